@@ -16,10 +16,14 @@ export const kubernetes: SystemDefinition = {
   format: kubernetesFormatInfo,
   manualRestoreSteps,
   serviceNeeds,
-  commands: (connection) =>
-    settingsSchema.parse(connection).incremental
-      ? ['restic in helper pods, and the commands in the annotations cluster-backup.dump']
-      : [],
+  commands(connection) {
+    const { incremental, databases } = settingsSchema.parse(connection);
+    if (!incremental) return [];
+    return [
+      'restic in helper pods, and the commands in the annotations cluster-backup.dump',
+      ...(databases ? ['the programs of the databases in pods that use a claim'] : []),
+    ];
+  },
   loadRehearsal: async () => (await import('./rehearsal/rehearsal')).startRehearsalSystem,
   checkRehearsal: async (env) => (await import('./rehearsal/programs')).checkPrograms(env),
   rehearsalNeedsRoot: true,

@@ -17,6 +17,11 @@ export const kubernetesErrors = errorTable('kubernetes', {
     category: 'failed',
     next: 'Try again. If it happens again, see "kubectl get events", and raise "claims.resources".',
   },
+  /** The image of a database can't be pulled for the temporary pod that loads its dump. */
+  imageMissing: {
+    category: 'failed',
+    next: 'Check that the registry has the image, and that the namespace has its pull secret. Then try again.',
+  },
   /** A claim is a block device, or only one pod may mount it. */
   notMountable: {
     category: 'refused',

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { incrementalField } from '../../core/incremental/settings';
+import { databasesField } from '../shared/databases/field';
 import { connectionFields } from './connection/fields';
 
 /** On a claim, "true" or "false" overrides `claims.include`. */
@@ -38,6 +39,7 @@ export const settingsSchema = z.object({
       'With false, objects outside of namespaces, such as CRDs and volumes, are left out. Default: true.',
     ),
   incremental: incrementalField,
+  databases: databasesField,
   claims: z
     .strictObject({
       include: claims

@@ -2,8 +2,10 @@ import { parseSelector } from '../../../core/model';
 import type { InspectOptions, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
 import { describeGaps } from './gaps';
+import { FORMAT_VERSION } from './layout';
 import { Overview } from './overview';
 import { ArchiveReader } from './reader';
+import { databaseDumpsOf, dumpId } from './storedData';
 
 /** They come first in the counts, because a summary shows only the first few. */
 const MAIN_KINDS = ['Namespace', 'Deployment', 'StatefulSet', 'Secret', 'ConfigMap', 'Service'];
@@ -36,6 +38,9 @@ export class KubernetesChecker implements SnapshotChecker {
     const only = header?.selection.only?.flatMap((folder) => parseSelector(folder) ?? []);
     const gaps = header && summary?.gaps.length ? describeGaps(summary.gaps, header) : undefined;
     const halfRestored = summary?.halfRestored;
+    const loads = databaseDumpsOf(summary?.data).map(
+      (one) => `${one.database.place} ${dumpId(one)}`,
+    );
     return {
       format: 'kubernetes',
       identity: defined({
@@ -45,11 +50,16 @@ export class KubernetesChecker implements SnapshotChecker {
       }),
       leftOut: defined({ scope: only && { only }, gaps, halfRestored, incomplete: halfRestored }),
       ...(summary?.data && { incremental: summary.data.incremental, manifestVersion: 3 }),
+      ...(header?.version === FORMAT_VERSION && { manifestVersion: 6 }),
       totalSize: this.#size,
       counts: Object.fromEntries(
         [...this.#counts].sort(([a, ofA], [b, ofB]) => rank(a) - rank(b) || ofB - ofA),
       ),
-      facts: defined({ ...header?.cluster, kubernetesVersion: header?.kubernetesVersion }),
+      facts: defined({
+        ...header?.cluster,
+        kubernetesVersion: header?.kubernetesVersion,
+        ...(loads.length > 0 && { loads }),
+      }),
       contentBytes: bytesIn,
     };
   }

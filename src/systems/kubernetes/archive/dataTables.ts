@@ -1,6 +1,6 @@
 import type { Column, Table } from '../../../core/sheet';
 import { browseAction, restoreOnlyAction, tableOf } from '../../shared/sheetParts';
-import { dumpId, volumeId } from './storedData';
+import { databaseDumpsOf, dumpId, volumeId } from './storedData';
 import type { StoredData } from './storedData';
 
 const SIZE: Column = { title: 'Size', figures: 'bytes' };
@@ -16,6 +16,7 @@ export function listData(data: StoredData | undefined) {
       ...sized(volumeId(one)),
       files: contents.get(volumeId(one))?.files ?? 0,
       wasInUse: one.wasInUse,
+      ...(databaseDumpsOf(data, volumeId(one)).length > 0 && { isDumped: true }),
     })),
     dumps: (data?.dumps ?? []).map((one) => sized(dumpId(one))),
   };
@@ -30,8 +31,13 @@ export function dataTables(
     isIntact
       ? [browseAction(nameOf(id), folder), restoreOnlyAction(nameOf(id), id.replace('/', ':'))]
       : [];
-  const volumeRows = volumes.map(({ id, files, bytes, wasInUse }) => ({
-    cells: [nameOf(id), files, bytes, wasInUse ? IN_USE : 'not in use'],
+  const volumeRows = volumes.map(({ id, files, bytes, wasInUse, isDumped }) => ({
+    cells: [
+      nameOf(id),
+      files,
+      bytes,
+      isDumped ? 'database dumped' : wasInUse ? IN_USE : 'not in use',
+    ],
     actions: buttons(id, id),
   }));
   const dumpRows = dumps.map(({ id, bytes }) => ({

@@ -10,7 +10,9 @@ import type { ObjectRef } from '../objects/paths';
 
 export const FORMAT_NAME = 'cluster-backup/kubernetes';
 /** Version 2 has data in repositories, which a reader of version 1 would overlook. */
-export const FORMAT_VERSION = 2;
+export const DATA_VERSION = 2;
+/** In version 3, dumps stand for the files of databases. A reader of version 2 would restore their claims empty. */
+export const FORMAT_VERSION = 3;
 export const SUMMARY_FILE = 'summary.json';
 
 const filterSchema = z.object({
@@ -56,7 +58,7 @@ const gapSchema = z.object({
 
 export const headerSchema = z.object({
   format: z.literal(FORMAT_NAME),
-  version: z.literal([1, FORMAT_VERSION]),
+  version: z.literal([1, DATA_VERSION, FORMAT_VERSION]),
   created: z.iso.datetime(),
   kubernetesVersion: z.string(),
   cluster: identitySchema,

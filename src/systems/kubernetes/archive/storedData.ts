@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { incrementalDataSchema } from '../../../core/incremental/incrementalData';
 import type { CoverageRule, WalkedData } from '../../../core/ports';
+import { dumpContentsSchema, storedDatabaseSchema } from '../../shared/databases/record';
+import { serverPodSchema } from '../objects/containers';
 import { nameSchema } from '../objects/object';
 import { filesOfTar } from '../../shared/tar/filesOfTar';
 import { claimUserSchema } from '../objects/pods';
@@ -21,21 +23,39 @@ const dumpSchema = z.object({
   load: z.string().optional(),
 });
 
+/** The dump of a server that the backup has found by itself. Its claim's content lacks the server's files. */
+const databaseDumpSchema = dumpSchema.extend({
+  database: storedDatabaseSchema,
+  pod: serverPodSchema,
+  contents: dumpContentsSchema,
+});
+
 /** What a backup has in repositories. */
 export const storedDataSchema = z.object({
   incremental: incrementalDataSchema,
   volumes: z.array(volumeSchema),
-  dumps: z.array(dumpSchema),
+  dumps: z.array(
+    z.union([databaseDumpSchema, dumpSchema.extend({ database: z.undefined().optional() })]),
+  ),
 });
 
 export type StoredVolume = z.infer<typeof volumeSchema>;
 export type StoredDump = z.infer<typeof dumpSchema>;
+export type DatabaseDump = z.infer<typeof databaseDumpSchema>;
 export type StoredData = z.infer<typeof storedDataSchema>;
 
 export const volumeId = ({ namespace, claim }: Pick<StoredVolume, 'namespace' | 'claim'>) =>
   `volume/${namespace}/${claim}`;
 export const dumpId = ({ namespace, workload, name }: StoredDump) =>
   `dump/${namespace}/${workload}/${name}`;
+
+export const claimOfPlace = (id: string) => id.slice(id.lastIndexOf('/') + 1);
+
+/** @param place default: those of all claims */
+export function databaseDumpsOf(data: StoredData | undefined, place?: string): DatabaseDump[] {
+  const all = data?.dumps.filter((one) => one.database !== undefined) ?? [];
+  return all.filter(({ database }) => (place ?? database.place) === database.place);
+}
 
 /** A backup says nothing about the files of other claims. */
 export function dataCoverage(data: StoredData | undefined): CoverageRule[] {

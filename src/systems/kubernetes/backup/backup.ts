@@ -17,7 +17,7 @@ import { isSameCluster, readIdentity, readVersion } from '../api/identity';
 import type { TakeObject } from '../api/list';
 import { resourceSchema } from '../objects/resource';
 import type { Resource } from '../objects/resource';
-import { FORMAT_NAME, FORMAT_VERSION } from '../archive/layout';
+import { DATA_VERSION, FORMAT_NAME, FORMAT_VERSION } from '../archive/layout';
 import type { Header } from '../archive/layout';
 import { writeArchive } from '../archive/writer';
 import type { AddObject } from '../archive/writer';
@@ -26,7 +26,7 @@ import type { KubernetesConnections } from '../connections';
 import type { KubernetesObject } from '../objects/object';
 import { pathOf } from '../objects/paths';
 
-import { savesData, WantedData } from './wantedData';
+import { findsDatabases, savesData, WantedData } from './wantedData';
 import { isHelper } from '../objects/pods';
 import { dataCoverage } from '../archive/storedData';
 import { describeGaps, emptyError, gapId, momentNotes } from '../archive/gaps';
@@ -113,9 +113,10 @@ async function planBackup(
   const resources = new Map(
     lists.map(({ resource }) => [resource.id, resourceSchema.parse(resource)]),
   );
+  const withData = findsDatabases(connections.settings, request) ? FORMAT_VERSION : DATA_VERSION;
   const header: Header = {
     format: FORMAT_NAME,
-    version: savesData(connections.settings, request) ? FORMAT_VERSION : 1,
+    version: savesData(connections.settings, request) ? withData : 1,
     created,
     kubernetesVersion,
     cluster,

@@ -12,6 +12,10 @@ import type {
 import { afterAll } from '../../../core/util/afterAll';
 import { defined } from '../../../core/util/defined';
 import type { KubernetesObject } from '../objects/object';
+import { dataFilePatterns } from '../../shared/databases/dataFiles';
+import { scannedDump } from '../../shared/databases/dumpContents';
+import type { DumpContents } from '../../shared/databases/record';
+import { databaseTypeOf } from '../../shared/databases/types';
 import { textAt } from '../../shared/jsonValues';
 import type { Gap } from '../archive/layout';
 import { kubernetesErrors } from '../errors';
@@ -20,11 +24,12 @@ import type { DataRun } from '../data/dataRun';
 import { afterOtherHelpers, exceedsQuota, readerOf, withHelper } from '../data/helper/withHelper';
 import { MOUNT, refusedError } from '../data/helper/helperPod';
 import { claimNameOf, podsUsing } from '../data/site/claimUsers';
-import { dumpId, volumeId } from '../archive/storedData';
-import type { StoredData } from '../archive/storedData';
+import { databaseDumpsOf, dumpId, volumeId } from '../archive/storedData';
+import type { StoredData, StoredDump } from '../archive/storedData';
 import { assertMountable, isExclusive } from '../data/chosenClaims';
-import { dumpOutput } from '../data/dumps';
+import { annotatedOutput, dumpOutput } from '../data/dumps';
 import type { Dump } from '../data/dumps';
+import type { FoundDatabase } from './findDatabases';
 
 interface Volume {
   id: string;
@@ -49,6 +54,14 @@ export class DataBackup {
     /** A safety backup has no use for a part of a claim. */
     private readonly needsAll: boolean,
   ) {}
+
+  /** Call it before `save`, which leaves out only the files of those whose dump is stored. */
+  async saveDatabases(all: readonly FoundDatabase[]): Promise<void> {
+    await pLimit(this.run.parallel).map(all, (found) =>
+      this.#saveDatabase(found).catch((error: unknown) => this.#fail(dumpId(found.dump), error)),
+    );
+    throwIfCancelled(this.run.context.signal);
+  }
 
   async save(
     claims: readonly KubernetesObject[],
@@ -128,13 +141,16 @@ export class DataBackup {
     const reader = await readerOf(cluster, volume);
     const wasInUse = reader.node !== undefined;
     assertMountable(claim, wasInUse);
+    const dumped = databaseDumpsOf(this.data, id).flatMap(({ database }) =>
+      dataFilePatterns(database, MOUNT),
+    );
     await withHelper(this.run, reader, async ({ shell, isRoot }) => {
       const repository = await this.#repositoryOf(volume.namespace);
       const saved = await repository.save(
         shell,
         {
           contents: [{ id, path: MOUNT }],
-          exclude: [`${MOUNT}/lost+found`],
+          exclude: [`${MOUNT}/lost+found`, ...dumped],
           parent: parentOf([id], repository.earlier),
           stop: stop && { ...stop, readsAhead: stop.readsAhead && wasInUse },
           phase: `Reading ${id}`,
@@ -174,16 +190,26 @@ export class DataBackup {
   }
 
   async #saveDump({ command, ...dump }: Dump): Promise<void> {
-    const repository = await this.#repositoryOf(dump.namespace);
-    this.#add(
-      repository,
-      await repository.saveStream(
-        dumpId(dump),
-        dumpOutput(this.run, { ...dump, command }),
-        this.run.context.signal,
-      ),
-    );
+    await this.#saveStream(dump, annotatedOutput(this.run, { ...dump, command }));
     this.data.dumps.push(dump);
+  }
+
+  async #saveDatabase(found: FoundDatabase): Promise<void> {
+    const { dump } = found;
+    let contents: DumpContents = { databases: [], tables: [] };
+    const output = dumpOutput(this.run, found);
+    const type = databaseTypeOf(dump.database);
+    await this.#saveStream(
+      dump,
+      scannedDump(type, output, (all) => (contents = all)),
+    );
+    this.data.dumps.push({ ...dump, contents });
+  }
+
+  async #saveStream(dump: StoredDump, bytes: AsyncIterable<Buffer>): Promise<void> {
+    const repository = await this.#repositoryOf(dump.namespace);
+    const { signal } = this.run.context;
+    this.#add(repository, await repository.saveStream(dumpId(dump), bytes, signal));
   }
 
   #repositoryOf(namespace: string): Promise<NodeRepository> {

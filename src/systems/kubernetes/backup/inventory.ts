@@ -1,9 +1,10 @@
 import type { Amount, FoundInventory } from '../../../core/inventory';
+import { withTables } from '../../shared/databases/dumpContents';
 import { textAt } from '../../shared/jsonValues';
 import type { Discovery } from '../api/discovery';
 import type { Gap, Selection } from '../archive/layout';
 import { matches, passes, selectionOf } from '../archive/selection';
-import { volumeId, type StoredData } from '../archive/storedData';
+import { databaseDumpsOf, dumpId, volumeId, type StoredData } from '../archive/storedData';
 import { wantsData } from '../data/chosenClaims';
 import { isGenerated } from '../objects/generated';
 import { CLAIMS } from '../objects/known';
@@ -66,6 +67,13 @@ export class InventoryCollector {
     const stored = { ...this.#namespaces };
     for (const { id, files, links, bytes } of contents)
       stored[id] = { files: files + links, bytes, ...defined({ instance: this.#volumes.get(id) }) };
+    for (const dump of databaseDumpsOf(data)) {
+      const { place } = dump.database;
+      const [own, ofPlace] = [stored[dumpId(dump)], stored[place]];
+      // A database is missed through its place.
+      if (own) own.isTransient = true;
+      if (ofPlace) stored[place] = withTables(ofPlace, dump.contents);
+    }
     const excluded = [
       ...(surveyed.namespaces ?? []).flatMap((name) =>
         passes(selection.namespaces, name) ? [] : `namespace/${name}`,

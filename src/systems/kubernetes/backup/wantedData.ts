@@ -11,11 +11,13 @@ import { CLAIMS } from '../objects/known';
 import type { Settings } from '../settings';
 import { DataRun } from '../data/dataRun';
 import { hasEnded, PODS } from '../objects/pods';
-import { dumpId, volumeId } from '../archive/storedData';
+import { databaseDumpsOf, dumpId, volumeId } from '../archive/storedData';
 import type { StoredData } from '../archive/storedData';
 import { claimNameOf } from '../data/site/claimUsers';
 import { wantsData } from '../data/chosenClaims';
 import { DataBackup } from './dataBackup';
+import { findDatabases } from './findDatabases';
+import type { Undumped } from './findDatabases';
 import { dumpsOf } from '../data/dumps';
 import type { Dump } from '../data/dumps';
 import { isHalfFilled } from '../objects/marks';
@@ -26,12 +28,18 @@ export function savesData({ incremental }: Settings, { purpose, scope }: BackupR
   return scope?.writes?.overwritten.some((path) => /^(volume|dump)\//.test(path)) === true;
 }
 
+/** A safety backup reads the files after a stop, and a comparison runs no command. */
+export function findsDatabases({ databases }: Settings, { purpose }: BackupRequest): boolean {
+  return Boolean(databases) && purpose === undefined;
+}
+
 /** Collects the claims and dumps among a backup's objects, and then saves them, or names them as missing. */
 export class WantedData {
-  /** These four are set by `save`. */
+  /** These are set by `save`. */
   data: StoredData | undefined;
   failed: string[] = [];
   halfRestored: string[] = [];
+  undumped: Undumped[] = [];
   readonly notes: string[] = [];
   readonly #claims: KubernetesObject[] = [];
   readonly #dumps = new Map<string, Dump>();
@@ -73,14 +81,17 @@ export class WantedData {
         ...[...this.#dumps.keys()].map((resource) => ({ ...unmade, resource })),
       ];
     }
-    assertContentCount(this.#claims.length + this.#dumps.size, 'claims.exclude');
-    const backup = new DataBackup(
-      await DataRun.open(connections, context),
-      request.repositories,
-      request.purpose !== undefined,
-    );
+    const run = await DataRun.open(connections, context);
+    const annotated = [...this.#dumps.values()];
+    const { found, undumped } = findsDatabases(connections.settings, request)
+      ? await findDatabases(run, this.#claims.map(claimNameOf), annotated)
+      : { found: [], undumped: [] };
+    this.undumped = undumped;
+    assertContentCount(this.#claims.length + annotated.length + found.length, 'claims.exclude');
+    const backup = new DataBackup(run, request.repositories, request.purpose !== undefined);
     const before = await this.#marked(context);
-    await backup.save(this.#claims, [...this.#dumps.values()], request.standstill);
+    await backup.saveDatabases(found);
+    await backup.save(this.#claims, annotated, request.standstill);
     // A restore on another machine may have begun or ended meanwhile.
     const after = await this.#marked(context);
     const marked = [...before.ids, ...after.ids];
@@ -96,13 +107,14 @@ export class WantedData {
     const live = data.volumes
       .filter(({ wasInUse }) => wasInUse)
       .map(volumeId)
+      .filter((id) => databaseDumpsOf(data, id).length === 0)
       .sort();
     if (live.length > 0)
       this.notes.push(
         `Read while in use, so their files may not match each other: ${truncatedListText(live, 100)}.`,
       );
     if (request.purpose === undefined && !passes(resources, PODS.id))
-      this.notes.push('Pods are excluded, so no dumps were made.');
+      this.notes.push('Pods are excluded, so the dumps in their annotations were not made.');
     return gaps;
   }
 

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { maskSharePasswords } from '../../../core/util/redact';
+import { userCommand } from '../../shared/databases/scripts';
 import { listAt, objectAt, textAt } from '../../shared/jsonValues';
 import type { KubernetesObject } from '../objects/object';
 import { kubernetesErrors } from '../errors';
@@ -12,8 +13,6 @@ import type { StoredDump } from '../archive/storedData';
 
 const DUMP = /^cluster-backup\.dump(\.(\w.*))?$/;
 const STALL_MINUTES = 30;
-/** Without pipefail, `dump | gzip` succeeds although the dump fails. Not every shell has it. */
-const SCRIPT = '(set -o pipefail) 2>/dev/null && set -- -o pipefail; sh "$@" -c "$0" </dev/null';
 
 export type Dump = StoredDump & { command: string };
 
@@ -40,6 +39,16 @@ export function dumpsOf(pod: KubernetesObject): Dump[] {
   });
 }
 
+/** The names that the workload of a dump may have. The pod of a StatefulSet comes before the StatefulSet. */
+export function workloadNamesOf({ workload }: Pick<StoredDump, 'workload'>): string[] {
+  return [...new Set([workload, workload.replace(/-\d+$/, '')])];
+}
+
+/** The keys that the field `databases` can have for it. */
+export function databaseKeysOf(dump: Pick<StoredDump, 'namespace' | 'workload'>): string[] {
+  return workloadNamesOf(dump).map((name) => `${dump.namespace}/${name}`);
+}
+
 export async function runningPodOf(
   { cluster }: Pick<DataRun, 'cluster'>,
   { namespace, workload }: StoredDump,
@@ -53,18 +62,23 @@ export async function runningPodOf(
   )[0];
 }
 
-/** Ends only if the command has succeeded, and all of its output has arrived. */
-export async function* dumpOutput(run: DataRun, dump: Dump): AsyncGenerator<Buffer> {
-  const failure = (message: string) => kubernetesErrors.commandFailed({ message });
+const failure = (message: string) => kubernetesErrors.commandFailed({ message });
+
+export async function* annotatedOutput(run: DataRun, dump: Dump): AsyncGenerator<Buffer> {
   const pod = (await runningPodOf(run, dump))?.metadata.name;
   if (pod === undefined) throw failure(`No pod of ${dump.workload} is running.`);
+  const command = ['sh', '-c', 'exec "$@" </dev/null', 'sh', ...userCommand(dump.command)];
+  yield* dumpOutput(run, { dump, pod, command });
+}
+
+/** Ends only if the command has succeeded, and all of its output has arrived. */
+export async function* dumpOutput(
+  run: DataRun,
+  { dump, pod, command }: { dump: StoredDump; pod: string; command: readonly string[] },
+): AsyncGenerator<Buffer> {
   const { signal, progress } = run.context;
   const shell = shellIn(run.cluster.client, { ...dump, pod }, 'confirmed');
-  const running = await shell({
-    command: ['sh', '-c', SCRIPT, dump.command],
-    input: Readable.from([]),
-    signal,
-  });
+  const running = await shell({ command, input: Readable.from([]), signal });
   const stall = setTimeout(
     () =>
       running.output.destroy(failure(`Its command printed nothing for ${STALL_MINUTES} minutes.`)),

@@ -58,14 +58,20 @@ export const claimUserSchema = z.object({
 });
 export type ClaimUser = z.infer<typeof claimUserSchema>;
 
-export function claimUserOf(pod: KubernetesObject, claim: string): ClaimUser {
+export function containerWith(pod: KubernetesObject, claim: string): JsonObject {
   const spec = podSpecOf(pod);
   const volume = listAt(spec, 'volumes').find(
     (one) => textAt(one, 'persistentVolumeClaim', 'claimName') === claim,
   );
-  const container = listAt(spec, 'containers').find((one) =>
-    listAt(one, 'volumeMounts').some((mount) => textAt(mount, 'name') === textAt(volume, 'name')),
+  return objectAt(
+    listAt(spec, 'containers').find((one) =>
+      listAt(one, 'volumeMounts').some((mount) => textAt(mount, 'name') === textAt(volume, 'name')),
+    ),
   );
+}
+
+export function claimUserOf(pod: KubernetesObject, container: JsonObject): ClaimUser {
+  const spec = podSpecOf(pod);
   return claimUserSchema.parse({
     pod: pod.metadata.name,
     ...objectAt(spec, 'securityContext'),

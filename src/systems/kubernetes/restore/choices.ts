@@ -30,11 +30,22 @@ export function assertValidChoices({ conflict, conflicts = {}, answers }: Restor
   }
 }
 
+const idOf = (selector: string) => selector.replace(/^([a-z]+):/, '$1/');
+/** `dump/NAMESPACE/WORKLOAD/TYPE/DATABASE` */
+const isDatabase = (id: string) => /^dump(\/[^/]+){4}/.test(id);
+
+/** The new names of single databases, by their IDs. */
+export function newDatabaseNames({ rename = {} }: RestoreChoices): Map<string, string> {
+  const all = Object.entries(rename).map(([id, to]) => [idOf(id), to] as const);
+  return new Map(all.filter(([id]) => isDatabase(id)));
+}
+
 /** The new names of namespaces, by their names in the backup. */
 export function newNamespaces({ rename = {} }: RestoreChoices): Map<string, string> {
   const names = new Map<string, string>();
   for (const [id, to] of Object.entries(rename)) {
-    const { resource, namespace, name } = parsePath(id.replace(/^([a-z]+):/, '$1/')) ?? {};
+    if (isDatabase(idOf(id))) continue;
+    const { resource, namespace, name } = parsePath(idOf(id)) ?? {};
     const from = resource === 'namespaces' ? name : resource === undefined ? namespace : undefined;
     if (from === undefined) {
       throw coreErrors.unsupported({ message: `${id} can't be renamed.`, next: RENAME_ADVICE });

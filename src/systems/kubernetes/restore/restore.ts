@@ -92,10 +92,10 @@ export function objectRestore(
         cluster,
         connections.records,
         steps,
-        placesOf(dataPlan?.fills ?? [], steps),
+        placesOf(dataPlan ?? {}, steps),
         choices,
       );
-      const { fills = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
+      const { fills = [], reloads = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
       const lacksSecrets =
         safetyBackup !== undefined && (safetyBackup.encryption?.kind ?? 'none') === 'none';
       const exceptedIds = new Set(excepted.map(({ id }) => id));
@@ -106,7 +106,7 @@ export function objectRestore(
           only,
           (ref) => isSelected(configured, ref) && !(lacksSecrets && ref.resource === 'secrets'),
         ),
-        ...fills.flatMap((fill) => fill.changes),
+        ...[...fills, ...reloads].flatMap((one) => one.changes),
         ...loads.map(({ change }) => change),
         ...excepted.map((one): PlannedChange => ({ ...one, action: 'leave', chosen: false })),
       ];

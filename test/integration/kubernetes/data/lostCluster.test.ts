@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { downloadDatabases } from '../../../programs/docker/databaseImage';
-import { exists, repositoryRoot } from '../../../programs/folders';
+import { exists } from '../../../programs/folders';
 import { startKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { NODE_ADDRESS } from '../../../programs/kubernetes/credentials';
-import { importImage } from '../../../programs/kubernetes/kubelet';
-import { noLog } from '../../../programs/log';
 import { startRelay } from '../../../programs/relay';
 import { startMinio } from '../../../programs/storage/minio';
 import type { RunningMinio } from '../../../programs/storage/minio';
@@ -25,44 +20,13 @@ import {
   userOf,
 } from '../support/disks';
 import { ENCRYPTED, KubernetesSite } from '../support/kubernetesSite';
+import { importDatabase, postgresIn, sqlIn } from '../support/postgres';
 import { run } from '../../../programs/processes';
 
-const POSTGRES = 'localhost/postgres:1';
 const FIRST_ROWS = 20_000;
-const START = `
-as='setpriv --reuid=postgres --regid=postgres --clear-groups'
-install -d -o postgres -m 700 /data/pg /var/run/postgresql
-test -e /data/pg/PG_VERSION || $as initdb -D /data/pg -A trust --locale=C -E UTF8 --no-sync
-exec $as postgres -D /data/pg -c listen_addresses=`;
 const WRITE = `do $$ begin loop
 insert into orders select max(n) + 1, md5(random()::text) from orders; commit; perform pg_sleep(0.02);
 end loop; end $$`;
-
-const databaseOf = (annotations: object) =>
-  objectOf('apps/v1/StatefulSet', 'shop/db', {
-    spec: {
-      selector: { matchLabels: { app: 'db' } },
-      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimOf('', '', 'db').spec }],
-      template: {
-        metadata: { labels: { app: 'db' }, annotations },
-        spec: {
-          containers: [
-            {
-              name: 'postgres',
-              image: POSTGRES,
-              command: ['sh', '-ec', START],
-              volumeMounts: [{ name: 'data', mountPath: '/data' }],
-              readinessProbe: {
-                exec: { command: ['pg_isready', '-U', 'postgres'] },
-                periodSeconds: 2,
-                timeoutSeconds: 60,
-              },
-            },
-          ],
-        },
-      },
-    },
-  });
 
 describe('A Kubernetes cluster that is lost with its disks @repeatable', function () {
   this.timeout(1_800_000);
@@ -71,20 +35,7 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
   let site: KubernetesSite;
   const running: { stop: () => Promise<void> }[] = [];
 
-  const sql = (query: string, database = 'shop') =>
-    cluster.kubectl([
-      'exec',
-      '-n',
-      'shop',
-      'db-0',
-      '--',
-      'psql',
-      '-XAtqU',
-      'postgres',
-      '-c',
-      query,
-      database,
-    ]);
+  const sql = (query: string) => sqlIn(cluster, 'shop', query);
   const countRows = async () => Number(await sql('select count(*) from orders'));
 
   /** Runs in the node's network, so that the bucket has the same address as for the pods. */
@@ -105,11 +56,9 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
       await startRelay(cluster.folder, inside, { port: Number(new URL(minio.endpoint).port) }),
     );
     await importRestic(cluster);
-    await importImage(cluster, POSTGRES, join(site.folder, 'image.tar'), {
-      Env: ['PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin'],
-    });
+    await importDatabase(cluster, 'postgres:17');
     await site.configure({ kubeconfig: cluster.kubeconfig });
-    await addDisk(cluster, 'db');
+    await addDisk(cluster, 'shop');
     return addDisk(cluster, 'uploads');
   }
 
@@ -124,33 +73,25 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
       {
         ...ENCRYPTED,
         namespaces: { include: ['shop'] },
+        databases: true,
         incremental: {
           repository: `s3://${minio.bucket}/data?endpoint=http://${NODE_ADDRESS}:9000`,
         },
       },
     );
-    // In a container, debootstrap makes /proc a link, on which runc mounts nothing.
-    const withoutProc = 'tar --delete ./proc < "$0" > image.tar';
-    await run('sh', ['-c', withoutProc, await downloadDatabases(noLog)], { cwd: site.folder });
   });
   after(() => Promise.all([deleteCluster(), minio.stop(), site.remove()]));
 
-  it('comes back from a bucket with its pods, files and rows, as the manual says', async () => {
-    const manual = await readFile(join(repositoryRoot, 'docs', 'kubernetes-volumes.md'), 'utf8');
-    const printed = (start: string) =>
-      new RegExp(`^ *${start} ([^#\n]+)`, 'm').exec(manual)?.[1]?.trim() ?? assert.fail(start);
-    const names = ['cluster-backup.dump', 'cluster-backup.load'];
-
+  it('comes back from a bucket with its pods, files and rows, with default options', async () => {
     const oldDisk = await startCluster();
     await inFolder(oldDisk, UNUSUAL_FILES);
     await cluster.create(
       objectOf('Namespace', 'shop'),
-      databaseOf(Object.fromEntries(names.map((name) => [name, printed(`${name}:`)]))),
+      postgresIn('shop'),
       claimOf('shop', 'uploads', 'uploads'),
       userOf('shop', 'uploads'),
     );
     for (const name of ['sts/db', 'deploy/uploads']) await untilReady(cluster, 'shop', name);
-    await sql('create database shop', 'postgres');
     await sql(`create table orders (n int primary key, item text);
       insert into orders select n, md5(random()::text) from generate_series(1, ${FIRST_ROWS}) n;
       create unlogged table carts as select 'only in the dump' as item`);
@@ -163,7 +104,8 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
     const committed = await countRows();
 
     await cli('create', 'prod');
-    const dumped = (await cli('cat', 'prod', 'dump/shop/db-0/dump')).match(/^\d+\t\w{32}$/gm) ?? [];
+    const dumped =
+      (await cli('cat', 'prod', 'dump/shop/db-0/postgres')).match(/^\d+\t\w{32}$/gm) ?? [];
     assert.ok(committed <= dumped.length && dumped.length < (await countRows()));
     assert.match(await minio.mc('ls', '-r', `minio/${minio.bucket}/data`), /snapshots\//);
     await deleteCluster();
@@ -171,14 +113,14 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
     assert.equal(await exists(oldDisk), false);
 
     const newDisk = await startCluster();
-    await cli('restore', 'prod', ...printed('cluster-backup restore BACKUP').split(' '), '--yes');
+    await cli('restore', 'prod', '--yes');
 
     for (const name of ['sts/db', 'deploy/uploads']) await untilReady(cluster, 'shop', name);
     assert.equal(await filesIn(newDisk), files);
     assert.match(await cluster.kubectl(['logs', '-n', 'shop', 'deploy/uploads']), /sparse/);
-    assert.deepEqual((await sql('copy orders to stdout')).trim().split('\n').sort(), dumped.sort());
+    assert.deepEqual((await sql('copy orders to stdout')).split('\n').sort(), dumped.sort());
     // PostgreSQL empties an unlogged table when it starts on the files of a running server.
-    assert.equal((await sql('table carts')).trim(), 'only in the dump');
+    assert.equal(await sql('table carts'), 'only in the dump');
     assert.equal(await cluster.kubectl(['get', 'jobs,secrets', '-n', 'shop', '-o', 'name']), '');
   });
 });

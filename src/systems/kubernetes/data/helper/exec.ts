@@ -5,6 +5,7 @@ import type { WebSocket } from 'ws';
 import { coreErrors } from '../../../../core/errors';
 import type { HelperShell } from '../../../../core/ports';
 import { asError } from '../../../../core/util/catchErrors';
+import { shellWord } from '../../../../text/escape';
 import { urlOf } from '../../objects/resource';
 import { reasonOf } from '../../api/responses';
 import type { KubernetesClient } from '../../connection/client';
@@ -27,6 +28,15 @@ const PING_MS = 20_000;
 const wrapper = (streams: string) =>
   `"$@"; code=$?; for to in ${streams}; do printf '\\001%s%03d' "$0" $code >&$to; done; while read -r _; do :; done`;
 
+/** The command is a part of the URL, which proxies limit to some 8 kB. */
+const MAX_QUERY_LENGTH = 4000;
+/** Reads a longer one from the first line of the input. Unlike `head`, `read` takes no byte more. */
+const READ_COMMAND = `IFS= read -r words && nl='\n' && eval "set -- $words" || exit; `;
+
+function commandLine(command: readonly string[]): Buffer {
+  return Buffer.from(`${command.map(shellWord).join(' ').replaceAll('\n', `'"$nl"'`)}\n`);
+}
+
 export interface Container {
   namespace: string;
   pod: string;
@@ -47,12 +57,12 @@ export function shellIn(
     const id = randomUUID();
     const errorMark = new EndMark(`\x01${id}`);
     const outputMark = kind === 'confirmed' ? new EndMark(`\x01${id}`) : undefined;
-    const socket = await connect(
-      client,
-      target,
-      ['sh', '-c', wrapper(outputMark ? '1 2' : '2'), id, ...command],
-      signal,
-    );
+    const script = wrapper(outputMark ? '1 2' : '2');
+    const isLong =
+      new URLSearchParams({ all: command.join() }).toString().length > MAX_QUERY_LENGTH;
+    const words = isLong ? [READ_COMMAND + script, id] : [script, id, ...command];
+    const socket = await connect(client, target, ['sh', '-c', ...words], signal);
+    if (isLong) socket.send(Buffer.concat([Buffer.of(STDIN), commandLine(command)]));
     const output = new Readable({ highWaterMark: 1 << 20, read: () => socket.resume() });
     const isComplete = () =>
       errorMark.code !== undefined && (outputMark ?? errorMark).code !== undefined;

@@ -5,12 +5,12 @@ import { versionProblem } from '../../../../restic/output';
 import { listAt, objectAt, textAt } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { kubernetesErrors } from '../../errors';
-import { isBeingDeleted, orRefusal, Refusal } from '../../cluster/cluster';
+import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
 import type { DataRun } from '../dataRun';
 import { hasEnded, HELPER_LABEL, isRunning, JOBS, PODS } from '../../objects/pods';
 import { runScript, shellIn } from './exec';
-import { admittedPod, CONTAINER, refusedError } from './helperPod';
+import { admittedPod, containerNameOf, refusedError } from './helperPod';
 import type { HelperRequest } from './helperPod';
 import type { Helper } from './helperPool';
 
@@ -18,6 +18,12 @@ import type { Helper } from './helperPool';
 const LIFETIME_SECONDS = 120;
 const RENEW_MS = 30_000;
 const START_SECONDS = 300;
+const POLICIES = {
+  id: 'networkpolicies.networking.k8s.io',
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  namespaced: true,
+};
 
 /** @throws `kubernetes.helperRefused`, `helperFailed` */
 export async function startHelper(run: DataRun, request: HelperRequest): Promise<Helper> {
@@ -52,18 +58,26 @@ export async function startHelper(run: DataRun, request: HelperRequest): Promise
     );
     if (created instanceof Refusal) throw refusedError(created.message);
     const readPod = async () => (await podsOfJob(cluster, job.ref))[0];
-    const pod = await untilRunning(readPod, admit, settings.claims?.startSeconds ?? START_SECONDS);
-    const shell = shellIn(cluster.client, {
-      namespace,
-      pod: pod.metadata.name,
-      container: CONTAINER,
-    });
+    if (request.database) await isolate(cluster, created);
+    const seconds = settings.claims?.startSeconds ?? START_SECONDS;
+    const pod = await untilRunning(request, readPod, admit, seconds);
+    const shell = shellIn(
+      cluster.client,
+      {
+        namespace,
+        pod: pod.metadata.name,
+        container: containerNameOf(request),
+      },
+      request.database ? 'confirmed' : 'dialogue',
+    );
     const whyEnded = async () => endedError(await readPod());
-    await checkRestic(shell, cluster.signal).catch(async (error: unknown) => {
-      throw (await whyEnded()) ?? error;
-    });
+    if (!request.database)
+      await checkRestic(shell, cluster.signal).catch(async (error: unknown) => {
+        throw (await whyEnded()) ?? error;
+      });
     return {
       job: name,
+      pod: pod.metadata.name,
       shell,
       isRoot,
       access,
@@ -81,6 +95,26 @@ function podsOfJob(cluster: Cluster, { namespace, name }: { namespace: string; n
   return cluster.list(PODS, namespace, undefined, `job-name=${name}`);
 }
 
+/** Nothing listens in the pod anyway, so it also runs if the policy is refused. The policy is deleted with the Job. */
+async function isolate(cluster: Cluster, job: KubernetesObject): Promise<void> {
+  const { name, namespace } = job.metadata;
+  const owner = { apiVersion: JOBS.apiVersion, kind: JOBS.kind, name, uid: uidOf(job) };
+  await orRefusal(
+    cluster.create(
+      { resource: POLICIES, ref: { resource: POLICIES.id, namespace, name } },
+      {
+        apiVersion: POLICIES.apiVersion,
+        kind: POLICIES.kind,
+        metadata: { name, labels: { [HELPER_LABEL]: 'write' }, ownerReferences: [owner] },
+        spec: {
+          podSelector: { matchLabels: { 'job-name': name } },
+          policyTypes: ['Ingress', 'Egress'],
+        },
+      },
+    ),
+  );
+}
+
 async function checkRestic(shell: HelperShell, signal: AbortSignal): Promise<void> {
   const problem = versionProblem((await runScript(shell, ['restic version >&2'], signal)).errors);
   if (problem !== undefined) throw imageError(`The helper's image ${problem}`);
@@ -93,7 +127,15 @@ function imageError(problem: string) {
   });
 }
 
+function pullError({ database }: HelperRequest, reason = '') {
+  if (database === undefined) return imageError(`The helper's image can't be pulled: ${reason}`);
+  return kubernetesErrors.imageMissing({
+    message: `The image ${database.image} can't be pulled: ${reason}.`,
+  });
+}
+
 async function untilRunning(
+  request: HelperRequest,
   readPod: () => Promise<KubernetesObject | undefined>,
   assertAdmitted: () => Promise<unknown>,
   seconds: number,
@@ -110,8 +152,7 @@ async function untilRunning(
       (one) => textAt(one, 'reason') === 'Unschedulable',
     );
     const reason = textAt(unscheduled ?? waiting, 'message')?.replace(/\.+$/, '');
-    if (textAt(waiting, 'reason')?.includes('Image'))
-      throw imageError(`The helper's image can't be pulled: ${reason ?? ''}`);
+    if (textAt(waiting, 'reason')?.includes('Image')) throw pullError(request, reason);
     if (performance.now() > end) {
       // Other helpers may have used up a quota since the dry run.
       if (pod === undefined) await assertAdmitted();

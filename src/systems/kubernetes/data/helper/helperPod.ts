@@ -1,7 +1,10 @@
 import { incrementalSettingsOf, RESTIC_IMAGE } from '../../../../core/incremental/settings';
 import { DATA_ROOT } from '../../../../core/ports';
 import { defined } from '../../../../core/util/defined';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { SCRATCH_MOUNT } from '../../../shared/databases/restoreDatabase';
+import type { Json, JsonObject } from '../../../shared/jsonValues';
+import type { DatabaseDump } from '../../archive/storedData';
+import type { ServerPod } from '../../objects/containers';
 import { kubernetesErrors } from '../../errors';
 import { Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import type { Settings } from '../../settings';
@@ -9,13 +12,25 @@ import { HELPER_LABEL, PODS } from '../../objects/pods';
 import type { ClaimUser } from '../../objects/pods';
 
 export const MOUNT = `${DATA_ROOT}/volume`;
-export const CONTAINER = 'restic';
 const NOBODY = 65_534;
 /** The Pod Security level "baseline" allows these. */
 const CAPABILITIES = {
   read: ['DAC_OVERRIDE'],
   write: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'FSETID', 'SETFCAP'],
+  database: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'SETUID', 'SETGID', 'SYS_CHROOT'],
 };
+
+/** A container with the image of a database, which a helper has instead of restic's. */
+export interface DatabaseContainer extends Omit<ServerPod, 'user'> {
+  image: string;
+  /** The server's own user, for a pod that names none and may not start as root. */
+  owner: { uid: number; gid: number };
+  mount: { path: string; target: string };
+  env: Json[];
+  envFrom: Json[];
+  /** It has an empty volume at `SCRATCH_MOUNT`. */
+  hasScratch?: boolean;
+}
 
 export interface HelperRequest {
   namespace: string;
@@ -24,8 +39,19 @@ export interface HelperRequest {
   user: ClaimUser | undefined;
   /** Default: the scheduler decides. */
   node?: string | undefined;
-  /** It only reads the repository. */
+  /** It has an empty volume instead of the claim. */
   isUnmounted?: boolean;
+  database?: DatabaseContainer;
+}
+
+export const containerNameOf = ({ database }: HelperRequest) => (database ? 'database' : 'restic');
+
+/** Returns the pod for a dump as its server ran when the backup was made. */
+export function asSaved({ namespace, database, pod: { user, ...pod } }: DatabaseDump) {
+  const { image, mount, uid, gid, folder, folderVariable: name } = database;
+  const env = name === undefined ? [] : [{ name, value: folder }];
+  const container = { ...pod, image: image.name, owner: { uid, gid }, mount, env, envFrom: [] };
+  return { namespace, access: 'write', user, database: container as DatabaseContainer } as const;
 }
 
 /**
@@ -44,7 +70,8 @@ export async function admittedPod(
     ref: { resource: PODS.id, namespace: request.namespace, name: '' },
   };
   let reason = '';
-  for (const isRoot of [true, false]) {
+  // A database whose pod never starts as root needs no root here either.
+  for (const isRoot of request.database && request.user?.runAsUser ? [false] : [true, false]) {
     const pod = helperPod(request, settings, isRoot);
     const refusal = await orRefusal(
       dryRun.create(located, { apiVersion: 'v1', kind: 'Pod', ...pod }),
@@ -69,7 +96,8 @@ export function refusedError(reason: string) {
 }
 
 function helperPod(request: HelperRequest, settings: Settings, isRoot: boolean): JsonObject {
-  const { claim, access, isUnmounted } = request;
+  const { claim, access, isUnmounted, database } = request;
+  const needed = CAPABILITIES[database ? 'database' : access];
   return {
     metadata: {
       generateName: 'cluster-backup-',
@@ -85,6 +113,7 @@ function helperPod(request: HelperRequest, settings: Settings, isRoot: boolean):
       terminationGracePeriodSeconds: 1,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
+      imagePullSecrets: database?.pullSecrets.map((name) => ({ name })) ?? [],
       securityContext: {
         seccompProfile: { type: 'RuntimeDefault' },
         ...identityOf(request, isRoot),
@@ -96,26 +125,42 @@ function helperPod(request: HelperRequest, settings: Settings, isRoot: boolean):
           ...(isUnmounted ? { emptyDir: {} } : { persistentVolumeClaim: { claimName: claim } }),
         },
         { name: 'tmp', emptyDir: {} },
+        ...(database?.hasScratch ? [{ name: 'scratch', emptyDir: {} }] : []),
       ],
       containers: [
         {
-          name: CONTAINER,
-          image: incrementalSettingsOf(settings.incremental)?.image ?? RESTIC_IMAGE,
+          name: containerNameOf(request),
+          ...(database ? databaseFields(database) : resticFields(request, settings)),
           command: ['sh', '-c', 'trap exit TERM; sleep 2000000 & wait'],
           resources: defined(settings.claims?.resources ?? {}),
-          volumeMounts: [
-            { name: 'data', mountPath: MOUNT, readOnly: access === 'read' },
-            { name: 'tmp', mountPath: '/tmp' },
-          ],
           securityContext: {
             allowPrivilegeEscalation: false,
-            readOnlyRootFilesystem: true,
-            capabilities: { drop: ['ALL'], add: isRoot ? CAPABILITIES[access] : [] },
+            readOnlyRootFilesystem: database?.isReadOnly ?? true,
+            capabilities: { drop: ['ALL'], add: isRoot ? needed : [] },
           },
         },
       ],
     },
   };
+}
+
+const TMP_MOUNT = { name: 'tmp', mountPath: '/tmp' };
+
+function resticFields({ access }: HelperRequest, { incremental }: Settings): JsonObject {
+  return {
+    image: incrementalSettingsOf(incremental)?.image ?? RESTIC_IMAGE,
+    volumeMounts: [{ name: 'data', mountPath: MOUNT, readOnly: access === 'read' }, TMP_MOUNT],
+  };
+}
+
+function databaseFields(container: DatabaseContainer): JsonObject {
+  const { image, pullPolicy, mount, env, envFrom, hasScratch } = container;
+  const volumeMounts = [
+    { name: 'data', mountPath: mount.target, subPath: mount.path },
+    TMP_MOUNT,
+    ...(hasScratch ? [{ name: 'scratch', mountPath: SCRATCH_MOUNT }] : []),
+  ];
+  return { image, ...defined({ imagePullPolicy: pullPolicy }), env, envFrom, volumeMounts };
 }
 
 /** `nodeName` would skip the scheduler, without which a new claim may get no volume. */
@@ -133,13 +178,13 @@ function placementOf({ node, user }: HelperRequest): JsonObject {
   };
 }
 
-function identityOf({ user, access }: HelperRequest, isRoot: boolean): JsonObject {
+function identityOf({ user, access, database }: HelperRequest, isRoot: boolean): JsonObject {
   const { runAsUser, runAsGroup, fsGroup, supplementalGroups = [], seLinuxOptions } = user ?? {};
   if (isRoot) return defined({ runAsUser: 0, runAsGroup: 0, seLinuxOptions });
   return defined({
     runAsNonRoot: true,
-    runAsUser: runAsUser || NOBODY,
-    runAsGroup,
+    runAsUser: runAsUser || database?.owner.uid || NOBODY,
+    runAsGroup: runAsGroup ?? database?.owner.gid,
     seLinuxOptions,
     supplementalGroups: supplementalGroups.concat(fsGroup ?? []),
     // An fsGroup makes the kubelet change the modes of all files, so a reader gets none.

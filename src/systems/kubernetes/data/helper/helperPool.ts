@@ -2,6 +2,7 @@ import type { HelperShell } from '../../../../core/ports';
 
 export interface Helper {
   job: string;
+  pod: string;
   shell: HelperShell;
   node: string | undefined;
   isRoot: boolean;

@@ -7,6 +7,7 @@ import type { DataRun } from '../dataRun';
 import {
   claimsOf,
   claimUserOf,
+  containerWith,
   hasEnded,
   HELPER_LABEL,
   isHelper,
@@ -44,7 +45,7 @@ export async function readerOf(
   const stopped =
     pods.length > 0 ? [] : await orRefusal(workloadsWanting(cluster, { namespace, claim }));
   const model = active ?? pods[0] ?? (stopped instanceof Refusal ? undefined : stopped[0]?.live);
-  const user = model && claimUserOf(model, claim);
+  const user = model && claimUserOf(model, containerWith(model, claim));
   return { namespace, claim, access: 'read', user, node: textAt(active, 'spec', 'nodeName') };
 }
 
@@ -55,7 +56,18 @@ export async function withHelper<T>(
   work: (helper: Helper) => Promise<T>,
 ): Promise<T> {
   const helper = await helperFor(run, request);
-  const result = await work(helper).catch(async (error: unknown) => {
+  const result = await workWith(run, helper, work);
+  await run.helpers.giveBack(volumeId(request), helper);
+  return result;
+}
+
+/** If the work fails, it stops the helper. The end of its pod is then the better reason. */
+export function workWith<T>(
+  run: DataRun,
+  helper: Helper,
+  work: (helper: Helper) => Promise<T>,
+): Promise<T> {
+  return work(helper).catch(async (error: unknown) => {
     try {
       throwIfCancelled(run.context.signal);
       throw (await helper.whyEnded()) ?? error;
@@ -63,8 +75,6 @@ export async function withHelper<T>(
       await helper.stop();
     }
   });
-  await run.helpers.giveBack(volumeId(request), helper);
-  return result;
 }
 
 async function helperFor(run: DataRun, request: HelperRequest): Promise<Helper> {

@@ -32,9 +32,9 @@ export function partIn(namespace: string, record: RestoreRecord): RestoreRecord 
 function wayIn(namespace: string, way: WayOut): WayOut | undefined {
   const { backup, path, choices } = withoutCommands(way);
   const isOwn = (id: string) => namespaceOf(id) === namespace;
-  const isRenamed = Object.entries(choices.rename ?? {}).some(
-    ([from, to]) => isOwn(from) || to === namespace,
-  );
+  const names = Object.entries(choices.rename ?? {});
+  const isDatabase = (id: string) => /^dump[:/]/.test(id);
+  const isRenamed = names.some(([id, to]) => !isDatabase(id) && (isOwn(id) || to === namespace));
   const all: ItemSelector[] = [{ kind: 'namespace', name: namespace }];
   const only = (choices.only ?? all).filter((one) => isOwn(selectorPath(one)));
   // A copy's address is left out, because a tenant could change it. Its ID finds it at the configured locations.
@@ -49,7 +49,7 @@ function wayIn(namespace: string, way: WayOut): WayOut | undefined {
       conflicts:
         choices.conflicts &&
         Object.fromEntries(Object.entries(choices.conflicts).filter(([id]) => isOwn(id))),
-      rename: choices.rename && {},
+      rename: choices.rename && Object.fromEntries(names.filter(([id]) => isOwn(id))),
     }),
   };
 }

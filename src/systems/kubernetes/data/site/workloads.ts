@@ -69,15 +69,25 @@ export function distinctUsers(users: readonly User[]): User[] {
 }
 
 /** Also finds those that have no pod at the moment. */
-export async function workloadsWanting(
+export function workloadsWanting(
   cluster: Cluster,
   { namespace, claim }: ClaimName,
 ): Promise<FoundWorkload[]> {
+  return findWorkloads(
+    cluster,
+    namespace,
+    (one) => wantedClaims(one).includes(claim) && controllerOf(one)['kind'] !== 'Deployment',
+  );
+}
+
+export async function findWorkloads(
+  cluster: Cluster,
+  namespace: string,
+  keep: (workload: KubernetesObject) => boolean,
+): Promise<FoundWorkload[]> {
   const found = [];
   for (const kind of STOPPABLE) {
-    const isUser = (one: KubernetesObject) =>
-      wantedClaims(one).includes(claim) && controllerOf(one)['kind'] !== 'Deployment';
-    for (const live of await cluster.list(resourceOf(kind), namespace, isUser))
+    for (const live of await cluster.list(resourceOf(kind), namespace, keep))
       found.push({ workload: workloadAt(kind, namespace, live.metadata.name), live });
   }
   return found;

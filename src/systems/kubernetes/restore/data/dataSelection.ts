@@ -33,6 +33,12 @@ export class DataSelection {
     return this.#excepted.some((path) => isWithin(id, path));
   }
 
+  /** Returns the ID of a dump if all of it is named, and else those of its named databases. */
+  partsOf(dump: string, databases: readonly string[] = []): string[] {
+    if (this.isNamed(dump)) return [dump];
+    return databases.map((name) => `${dump}/${name}`).filter((id) => this.#named.includes(id));
+  }
+
   /** A claim brings all its data, unless it is only there for single files. */
   pathsIn(volume: string, isClaimChosen: boolean): string[] {
     if (isClaimChosen || this.isNamed(volume)) return [volume];

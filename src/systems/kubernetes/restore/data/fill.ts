@@ -2,7 +2,7 @@ import { toErrorInfo } from '../../../../core/errors';
 import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlanLine, PlannedChange } from '../../../../core/plan';
-import type { DataReader, Place, UnpackRequest } from '../../../../core/ports';
+import type { DataReader, Place, Replacement, UnpackRequest } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
 import { Refusal } from '../../cluster/cluster';
@@ -13,7 +13,18 @@ import type { DataRun } from '../../data/dataRun';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { ClaimUser } from '../../objects/pods';
 import type { ClaimName } from '../../data/site/claimUsers';
+import type { DatabaseRestore } from '../../../shared/databases/restoreDatabase';
+import type { DatabaseDump } from '../../archive/storedData';
+import type { DatabaseRequest } from '../../data/helper/databasePod';
 import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
+
+/** Loads a dump into a claim whose server is stopped. */
+export interface DatabaseLoad extends Pick<DatabaseRestore, 'only'> {
+  /** In the namespace that it goes to. */
+  dump: DatabaseDump;
+  content: DataContent;
+  request: DatabaseRequest;
+}
 
 /** Writes a volume, or files and folders in it. */
 export interface Fill extends ClaimName {
@@ -24,6 +35,8 @@ export interface Fill extends ClaimName {
   content: DataContent;
   /** As `UnpackRequest.include`. */
   paths?: string[] | undefined;
+  /** The databases whose files are among these. The content lacks them, so they are loaded afterwards. */
+  databases: DatabaseLoad[];
   user: ClaimUser | undefined;
   users: User[];
   space?: Place['space'];
@@ -39,7 +52,15 @@ export interface DataPlanning {
   data: DataReader;
 }
 
-export const isActive = ({ changes }: Fill): boolean => changes.some(isActiveChange);
+export interface DataWriting {
+  run: DataRun;
+  choices: RestoreChoices;
+  data: DataReader;
+  replacement: Replacement;
+}
+
+export const isActive = ({ changes }: Pick<Fill, 'changes'>): boolean =>
+  changes.some(isActiveChange);
 
 export const replacesData = ({ chosen, action }: PlannedChange): boolean =>
   chosen && action === 'update';

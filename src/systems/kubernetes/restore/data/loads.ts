@@ -5,11 +5,12 @@ import type { DataReader } from '../../../../core/ports';
 import { maskSharePasswords } from '../../../../core/util/redact';
 import { parsePath } from '../../objects/paths';
 import { StepError, waitFor } from '../../cluster/waitFor';
-import { dumpsOf, runningPodOf } from '../../data/dumps';
+import { dumpsOf, runningPodOf, workloadNamesOf } from '../../data/dumps';
 import type { DataRun } from '../../data/dataRun';
 import { runScript, shellIn } from '../../data/helper/exec';
 import { isReady } from '../../objects/pods';
 import type { StoredDump } from '../../archive/storedData';
+import { dumpBytes } from './databaseLoad';
 import type { DataPlanning } from './fill';
 
 const READY_SECONDS = 300;
@@ -25,20 +26,19 @@ export interface Load {
 }
 
 /** @param path of a workload or a pod */
-export function isDumpOf(path: string, { namespace, workload }: StoredDump): boolean {
+export function isDumpOf(path: string, dump: StoredDump): boolean {
   const ref = parsePath(path);
-  return (
-    ref?.namespace === namespace &&
-    [workload, workload.replace(/-\d+$/, '')].includes(ref.name ?? '')
-  );
+  return ref?.namespace === dump.namespace && workloadNamesOf(dump).includes(ref.name ?? '');
 }
+
+export const loadAnswerOf = (id: string) => id.replace(/^dump\//, 'load:');
 
 /** Completes the change, which shows the command, so that the user confirms it with the plan. */
 export async function planLoad(
   { change, content, dump, isStarted }: Load,
   planning: DataPlanning,
 ): Promise<void> {
-  const answer = `load:${change.id.replace(/^dump\//, '')}`;
+  const answer = loadAnswerOf(change.id);
   const pod = await runningPodOf(planning, dump);
   const current = pod && dumpsOf(pod).find(({ name }) => name === dump.name);
   dump.load = planning.choices.answers?.[answer] ?? current?.load ?? dump.load;
@@ -66,7 +66,7 @@ export async function planLoad(
 export async function writeLoad(
   run: DataRun,
   data: DataReader,
-  { change, content, dump, isStarted }: Load,
+  { content, dump, isStarted }: Load,
 ): Promise<void> {
   const { signal, progress } = run.context;
   progress({ phase: `Waiting for ${dump.workload}` });
@@ -77,13 +77,8 @@ export async function writeLoad(
   const pod = await waitFor(`no pod of ${dump.workload} was ready`, readyPod, READY_SECONDS);
   let done = 0;
   async function* bytes() {
-    for await (const chunk of data.dump(content, signal)) {
-      progress({
-        phase: `Loading ${change.id}`,
-        done: (done += chunk.length),
-        total: content.bytes,
-        unit: 'bytes',
-      });
+    for await (const chunk of dumpBytes(data, content, run.context)) {
+      done += chunk.length;
       yield chunk;
     }
   }

@@ -4,6 +4,7 @@ import { applicableLines, info, warning } from '../../../../core/planLines';
 import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
 import type { Place, PlannedData } from '../../../../core/ports';
+import { snapshotErrors } from '../../../shared/snapshotErrors';
 import { pathOf } from '../../objects/paths';
 import { newNamespaces } from '../choices';
 import { CLAIMS } from '../../objects/known';
@@ -11,18 +12,22 @@ import { STORAGE_CLASS_ANSWER } from '../resources/volumes';
 import { isWritten } from '../step';
 import type { SourceObject, Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
-import { dumpId, volumeId } from '../../archive/storedData';
-import type { StoredData, StoredVolume } from '../../archive/storedData';
+import { databaseDumpsOf, dumpId, volumeId } from '../../archive/storedData';
+import type { StoredData, StoredDump, StoredVolume } from '../../archive/storedData';
 import { distinctUsers } from '../../data/site/workloads';
 import { DataSelection } from './dataSelection';
-import { planLoad, isDumpOf } from './loads';
+import { planLoad, isDumpOf, loadAnswerOf } from './loads';
 import type { Load } from './loads';
+import { databaseLines, planReload, reloadedPlaces } from './planDatabases';
+import type { Reload } from './planDatabases';
+import { serverOnTarget } from './serverOnTarget';
 import { planFill } from './planFill';
 import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
 import { startedPlaces } from './startGuard';
 
 export interface DataPlan {
   fills: Fill[];
+  reloads: Reload[];
   loads: Load[];
   items: PlanLine[];
 }
@@ -52,6 +57,13 @@ export async function planData(
   const targetOf = (namespace: string) =>
     newNamespaces(planning.choices).get(namespace) ?? namespace;
   const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
+  const contentOf = (dump: StoredDump) => {
+    const content = contents.get(dumpId(dump));
+    if (content !== undefined) return content;
+    throw snapshotErrors.badSummary({
+      message: `The backup names no snapshot of ${dumpId(dump)}.`,
+    });
+  };
   const changeOf = (id: string): PlannedChange => {
     const [kind = '', group = '', ...rest] = id.split('/');
     const name = rest.join('/');
@@ -75,7 +87,14 @@ export async function planData(
     const content = contents.get(volumeId(volume));
     const step = steps.find(({ id }) => id === claimPathOf(volume));
     if (content === undefined || step === undefined) continue;
+    const databases = [];
+    for (const one of databaseDumpsOf(stored, content.id)) {
+      const dump = { ...one, namespace: targetOf(one.namespace) };
+      const request = await serverOnTarget(planning.cluster, steps, dump, false);
+      databases.push({ dump, request, content: contentOf(one) });
+    }
     fills.push({
+      databases,
       claim: volume.claim,
       namespace: targetOf(volume.namespace),
       user: volume.user,
@@ -95,23 +114,35 @@ export async function planData(
       .map(({ ref }) => pathOf(ref)),
     ...active.flatMap(({ users }) => users.map(({ id }) => id)),
   ];
-  for (const dump of stored.dumps.filter((one) => selection.isNamed(dumpId(one)))) {
-    const content = contents.get(dumpId(dump));
-    if (content === undefined) continue;
-    const namespace = targetOf(dump.namespace);
-    const isStarted = started.some((path) => isDumpOf(path, { ...dump, namespace }));
-    const load = { change: changeOf(content.id), content, dump: { ...dump, namespace }, isStarted };
-    if (load.change.chosen) await planLoad(load, planning);
-    loads.push(load);
+  const reloads: Reload[] = [];
+  for (const one of stored.dumps) {
+    const id = dumpId(one);
+    const dump = { ...one, namespace: targetOf(one.namespace) };
+    if (dump.database && planning.choices.answers?.[loadAnswerOf(id)] === undefined) {
+      const changes = selection.partsOf(id, dump.contents.databases).map(changeOf);
+      if (changes.length === 0) continue;
+      const wanted = { dump, content: contentOf(one), changes };
+      reloads.push(await planReload(wanted, { fills, steps }, planning));
+    } else if (selection.isNamed(id)) {
+      const isStarted = started.some((path) => isDumpOf(path, dump));
+      const load = { change: changeOf(id), content: contentOf(one), dump, isStarted };
+      if (load.change.chosen) await planLoad(load, planning);
+      loads.push(load);
+    }
   }
   const restored = new Set(
     steps.filter(({ action }) => action === 'create').map(({ ref }) => ref.namespace),
   );
   for (const { namespace } of active) restored.add(namespace);
-  const unloaded = stored.dumps.filter(
-    (one) => restored.has(targetOf(one.namespace)) && !selection.isNamed(dumpId(one)),
-  );
-  return { fills, loads, items: linesOf(stored, active, unloaded.map(dumpId).map(changeOf)) };
+  const unloaded = stored.dumps
+    .filter((one) => restored.has(targetOf(one.namespace)) && !selection.isNamed(dumpId(one)))
+    // Otherwise it comes with its claim.
+    .filter(({ database }) => !database || !contents.has(database.place));
+  const items = [
+    ...linesOf(stored, active, reloads, unloaded.map(dumpId).map(changeOf)),
+    ...databaseLines(active, reloads.filter(isActive), planning.choices),
+  ];
+  return { fills, reloads, loads, items };
 }
 
 /** Ends only when no helper is left, also after a failure. */
@@ -132,7 +163,7 @@ async function planFills(
 
 /** @param steps tell which claims belong together before their workload exists */
 export function placesOf(
-  fills: readonly Fill[],
+  { fills = [], reloads = [] }: Partial<DataPlan>,
   steps: readonly Step[],
 ): Omit<PlannedData, 'records'> {
   const active = fills.filter(isActive);
@@ -154,13 +185,17 @@ export function placesOf(
       savedAs: isReplaced ? id : undefined,
     };
   });
-  return { places, users: distinctUsers(active.flatMap(({ users }) => users)) };
+  return {
+    places: [...places, ...reloads.flatMap(reloadedPlaces)],
+    users: distinctUsers([...active, ...reloads].flatMap(({ users }) => users)),
+  };
 }
 
 /** What the safety backup must contain. */
-export function replacedData({ fills, loads }: DataPlan): string[] {
+export function replacedData({ fills, reloads, loads }: DataPlan): string[] {
   return [
     ...fills.filter(({ changes }) => changes.some(replacesData)).map(volumeId),
+    ...reloads.flatMap(reloadedPlaces).map(({ id }) => id),
     ...loads.filter(({ change }) => replacesData(change)).map(({ dump }) => dumpId(dump)),
   ];
 }
@@ -168,14 +203,23 @@ export function replacedData({ fills, loads }: DataPlan): string[] {
 function linesOf(
   { volumes }: StoredData,
   fills: readonly Fill[],
+  reloads: readonly Reload[],
   unloaded: readonly PlannedChange[],
 ): PlanLine[] {
   const live = volumes
     .filter(({ wasInUse }) => wasInUse)
     .map(volumeId)
-    .filter((id) => fills.some(({ content }) => content.id === id));
+    .filter((id) =>
+      fills.some(({ content, databases }) => content.id === id && databases.length === 0),
+    );
   const changes = fills.flatMap((fill) => fill.changes).filter(isActiveChange);
-  const stops = [...new Set(changes.flatMap((change) => change.stops ?? []))];
+  const stops = [
+    ...new Set(
+      [...changes, ...reloads.flatMap((one) => one.changes)].flatMap(
+        (change) => change.stops ?? [],
+      ),
+    ),
+  ];
   const question = {
     answer: STORAGE_CLASS_ANSWER,
     title: 'Another storage class for the new claims',

@@ -2,6 +2,8 @@ import { hasCode } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
+import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
+import { pathInPlace } from '../../../shared/databases/dataFiles';
 import { Refusal, uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound, isExclusive } from '../../data/chosenClaims';
@@ -9,12 +11,14 @@ import { admittedPod } from '../../data/helper/helperPod';
 import type { HelperRequest } from '../../data/helper/helperPod';
 import type { Helper } from '../../data/helper/helperPool';
 import { afterOtherHelpers, readerOf, withHelper } from '../../data/helper/withHelper';
+import type { ClaimName } from '../../data/site/claimUsers';
 import { stop } from '../../data/site/holding';
 import { assertMayRecord } from '../../data/site/recordMaps';
 import { usersOf, workloadOfUser } from '../../data/site/workloads';
+import { DataSelection } from './dataSelection';
 import { problemText, unpackRequest } from './fill';
 import type { DataPlanning, Fill } from './fill';
-import { bytesOf, planFiles } from './planFiles';
+import { bytesOf, pathIn, planFiles } from './planFiles';
 import { survey, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 import { isHalfFilled } from '../../objects/marks';
 
@@ -23,6 +27,21 @@ const isProblem = (error: unknown) =>
   error instanceof Refusal ||
   hasCode(error, /^(restic\.|kubernetes\.(helper|command))/);
 
+export function block(changes: readonly PlannedChange[], error: unknown): void {
+  if (!isProblem(error)) throw error;
+  for (const change of changes)
+    Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason: problemText(error) });
+}
+
+/** Finds the programs that must be stopped for a claim. @throws StepError if one can't be */
+export async function planStops({ cluster }: DataPlanning, claim: ClaimName) {
+  await assertMayRecord(cluster, claim.namespace);
+  const users = await usersOf(cluster, claim);
+  for (const user of users) await stop(cluster, user);
+  const stops = users.filter(workloadOfUser).map(({ name }) => name);
+  return { users, ...(stops.length > 0 && { stops }) };
+}
+
 /** Completes the changes. @param bucket that of the content's repository */
 export async function planFill(
   fill: Fill,
@@ -30,21 +49,36 @@ export async function planFill(
   planning: DataPlanning,
 ): Promise<void> {
   const open = () => fill.changes.filter(({ chosen, action }) => chosen && action === 'leave');
-  const block = (changes: readonly PlannedChange[], error: unknown) => {
-    if (!isProblem(error)) throw error;
-    for (const change of changes)
-      Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason: problemText(error) });
-  };
   for (const change of open())
     await checkChange(fill, change, planning).catch((error: unknown) => block([change], error));
   const changes = open();
   if (changes.length === 0) return;
   try {
     await planning.data.assertUnpackable(fill.content, bucket, planning.cluster.signal);
-    const decision = await decide(fill, changes, planning);
-    for (const change of changes) Object.assign(change, decision);
+    await chooseDatabases(fill, changes, planning);
+    const { reason = '', ...decision } = await decide(fill, changes, planning);
+    const loaded = fill.databases.map(({ content }) => ` Then ${content.id} is loaded.`);
+    for (const change of changes)
+      Object.assign(change, decision, { reason: reason + loaded.join('') });
   } catch (error) {
     block(changes, error);
+  }
+}
+
+/** Writing a folder deletes the files of the databases in it, so they must be loaded. */
+async function chooseDatabases(
+  fill: Fill,
+  changes: readonly PlannedChange[],
+  { data, cluster, choices }: DataPlanning,
+): Promise<void> {
+  fill.databases = fill.databases.filter(({ dump }) => {
+    const folder = Buffer.from(pathInPlace(dump.database)).toString('latin1');
+    return changes.some((change) => isAtOrBelow(folder, pathIn(fill.content, change)));
+  });
+  for (const { content } of fill.databases) {
+    if (new DataSelection(choices).isExcepted(content.id))
+      throw new StepError(`Its database is only in ${content.id}. Do not leave that out.`);
+    await data.assertPresent(content, cluster.signal);
   }
 }
 
@@ -104,13 +138,10 @@ async function decide(
 ): Promise<Partial<PlannedChange>> {
   const { cluster, choices, run } = planning;
   const { live } = fill.step;
-  await assertMayRecord(cluster, fill.namespace);
+  const { users, ...common } = await planStops(planning, fill);
   const reader = await readerOf(cluster, fill);
   fill.user = reader.user ?? fill.user;
-  fill.users = await usersOf(cluster, fill);
-  for (const user of fill.users) await stop(cluster, user);
-  const stops = fill.users.filter(workloadOfUser).map(({ name }) => name);
-  const common = stops.length > 0 ? { stops } : {};
+  fill.users = users;
   if (
     !live ||
     !isBound(live) ||
@@ -128,6 +159,8 @@ async function decide(
   const { isRoot } = await afterOtherHelpers(run, fill.namespace, () =>
     admittedPod(cluster, { ...fill, access: 'write' }, run.settings),
   );
+  for (const { request } of fill.databases)
+    await afterOtherHelpers(run, fill.namespace, () => admittedPod(cluster, request, run.settings));
   await inspect(fill, reader, planning, (helper) => survey(fill, helper, planning));
   const effect = fill.paths
     ? 'It is replaced. In a folder, newer files are deleted.'

@@ -58,9 +58,14 @@ export async function assertFits(
 ): Promise<void> {
   const { run, choices } = surveying;
   const { content } = fill;
+  // A loaded database takes at least about as much space as its dump. One that is replaced frees its own.
+  const loaded = fill.space === UNTIL_BOUND ? fill.databases : [];
+  const added = loaded.reduce((sum, one) => sum + one.content.bytes, 0);
+  const withLoads = (own: Fill['space']) =>
+    own && 'growth' in own ? { ...own, growth: own.growth + added } : own;
   const shortageWith = (own: Fill['space']) =>
     shortagesOf(
-      [...others, { ...fill, space: own }].map((one) => ({
+      [...others, { ...fill, space: withLoads(own) }].map((one) => ({
         id: volumeId(one),
         isReplaced: true,
         space: one.space,

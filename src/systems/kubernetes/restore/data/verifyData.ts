@@ -21,7 +21,7 @@ function targetOf({ id, path = id }: PlannedChange): ClaimName {
 export async function verifyData(
   run: DataRun,
   {
-    content: { incremental },
+    content: { incremental, facts },
     changes,
     data,
   }: ItemisedRequest & { changes: readonly PlannedChange[] },
@@ -29,14 +29,18 @@ export async function verifyData(
   const { context } = run;
   const volumes = changes.filter((one) => one.kind === 'volume' && isActiveChange(one));
   run.helpers.keepFor(volumes.map(targetOf).map(volumeId));
+  // Each names a volume, and a dump that is loaded into it.
+  const loads = [facts['loads']].flat();
   for (const content of incremental?.contents ?? []) {
-    const own = destructiveChanges(changes).filter(({ id }) =>
-      `${id}/`.startsWith(`${content.id}/`),
+    const own = destructiveChanges(changes).filter(
+      ({ id }) =>
+        `${id}/`.startsWith(`${content.id}/`) ||
+        loads.includes(`${id.split('/', 3).join('/')} ${content.id}`),
     );
     const [first] = own;
     if (first === undefined || data === undefined) continue;
     context.progress({ phase: `Verifying ${content.id}` });
-    if (first.kind === 'dump') {
+    if (content.id.startsWith('dump/')) {
       await finished(Readable.from(data.dump(content, context.signal)).resume());
       continue;
     }

@@ -14,13 +14,13 @@ import { claimsOf } from '../../objects/pods';
 import { heldVersion } from '../../data/site/holding';
 import { volumeId } from '../../archive/storedData';
 import { isActive, problemText, replacesData } from './fill';
-import type { Fill } from './fill';
+import type { DataWriting, Fill } from './fill';
 import { isDumpOf, writeLoad } from './loads';
+import type { Reload } from './planDatabases';
 import type { DataPlan } from './planData';
 import { assertFits, NoSpaceError, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 import { startedPlaces } from './startGuard';
-import { podOf, withWriter, writeFill } from './writeFill';
-import type { DataWriting } from './writeFill';
+import { podOf, withWriter, writeFill, writeReloads } from './writeFill';
 
 const MISSING_CLAIM: PlaceAccess = {
   look: () => Promise.resolve('missing'),
@@ -55,6 +55,7 @@ export class DataWriter implements ClaimData {
   readonly results: ChangeResult[] = [];
   readonly #nodes = new Map<string, string | undefined>();
   readonly #fills: Fill[];
+  readonly #reloads = new Map<string, [Reload, ...Reload[]]>();
   readonly #users: User[];
   #settling: Promise<void> | undefined;
 
@@ -66,7 +67,11 @@ export class DataWriter implements ClaimData {
     this.#fills = plan.fills
       .filter(isActive)
       .sort((a, b) => Number(isUnbound(b)) - Number(isUnbound(a)));
-    this.#users = this.#fills.flatMap(({ users }) => users);
+    for (const reload of plan.reloads.filter(isActive)) {
+      const place = volumeId(reload.request);
+      this.#reloads.set(place, [reload, ...(this.#reloads.get(place) ?? [])]);
+    }
+    this.#users = [...this.#fills, ...plan.reloads].flatMap(({ users }) => users);
   }
 
   /**
@@ -119,9 +124,8 @@ export class DataWriter implements ClaimData {
             result: 'notReached',
             message: `its files were kept, because ${tooSmall[0]} is too small`,
           };
-        return withWriter(this.writing.run, fill, this.#nodes, (helper) =>
-          writeFill(helper, this.writing, fill, this.#fills.slice(at + 1)),
-        ).catch((error: unknown) => {
+        const later = this.#fills.slice(at + 1);
+        return writeFill(this.writing, fill, later, this.#nodes).catch((error: unknown) => {
           if (error instanceof NoSpaceError) tooSmall.push(volumeId(fill));
           throw error;
         });
@@ -129,12 +133,18 @@ export class DataWriter implements ClaimData {
       if (result === 'failed' || result === 'notReached') unfilled.push(fill.step);
     }
     this.writing.run.helpers.dismiss();
+    // Several servers can share a claim, which is complete only with all of them.
+    for (const all of this.#reloads.values()) {
+      const changes = all.flatMap((one) => one.changes);
+      await this.#attempt(changes, () => writeReloads(this.writing, all[0].request, all));
+    }
     return unfilled;
   }
 
   async waitsFor(step: Step): Promise<string | undefined> {
     const places = startedPlaces(step);
-    if (!this.#fills.some((fill) => places.includes(volumeId(fill)))) return undefined;
+    const written = [...this.#fills.map(volumeId), ...this.#reloads.keys()];
+    if (!written.some((id) => places.includes(id))) return undefined;
     await this.#settle();
     return this.writing.replacement.waitsFor({ id: pathOf(step.ref), places })[0];
   }

@@ -1,6 +1,6 @@
 import { hasCode } from '../../../../core/errors';
-import type { ChangeResult, RestoreChoices } from '../../../../core/model';
-import type { DataReader, PlaceAccess, Replacement } from '../../../../core/ports';
+import type { ChangeResult } from '../../../../core/model';
+import type { PlaceAccess, PlaceWrite } from '../../../../core/ports';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { textAt } from '../../../shared/jsonValues';
@@ -13,19 +13,14 @@ import type { DataRun } from '../../data/dataRun';
 import type { Helper } from '../../data/helper/helperPool';
 import { afterOtherHelpers, withHelper } from '../../data/helper/withHelper';
 import { claimsOf, HELPER_LABEL, JOBS, PODS } from '../../objects/pods';
+import type { ClaimName } from '../../data/site/claimUsers';
 import { podsUsing } from '../../data/site/claimUsers';
 import { volumeId } from '../../archive/storedData';
+import { loadDatabases } from './databaseLoad';
 import { unpackRequest } from './fill';
-import type { Fill } from './fill';
+import type { DatabaseLoad, DataWriting, Fill } from './fill';
 import { assertFits, UNTIL_BOUND } from './space';
 import { FILLING, isHalfFilled } from '../../objects/marks';
-
-export interface DataWriting {
-  run: DataRun;
-  choices: RestoreChoices;
-  data: DataReader;
-  replacement: Replacement;
-}
 
 export const podOf = (fill: Fill): string =>
   `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;
@@ -48,11 +43,61 @@ export function withWriter<T>(
 
 /** @param later the fills that follow */
 export async function writeFill(
+  writing: DataWriting,
+  fill: Fill,
+  later: readonly Fill[],
+  nodes: Map<string, string | undefined>,
+): Promise<Omit<ChangeResult, 'id'>> {
+  const { write, isRoot, node } = await withWriter(writing.run, fill, nodes, async (helper) => ({
+    ...helper,
+    write: await writeFiles(helper, writing, fill, later),
+  }));
+  if (write === undefined)
+    return {
+      result: 'left',
+      warning:
+        'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
+    };
+  const loaded = await loadDatabases(writing, fill.databases, node);
+  const { step, paths } = fill;
+  const { cluster } = writing.run;
+  const claim = paths === undefined ? await cluster.get(step) : undefined;
+  if (claim && isHalfFilled(claim))
+    await cluster.patch(step, { metadata: { annotations: { [FILLING]: null } } });
+  await write.complete();
+  const owner = isRoot ? '' : "The helper may not run as root, so the files have the pod's user.";
+  const message = `${loaded.message ?? ''} ${owner}`.trim();
+  return { result: 'done', ...loaded, ...(message !== '' && { message }) };
+}
+
+/** Loads dumps into a claim that keeps its other files. */
+export async function writeReloads(
+  writing: DataWriting,
+  claim: ClaimName,
+  reloads: readonly DatabaseLoad[],
+): Promise<Omit<ChangeResult, 'id'>> {
+  const { cluster } = writing.run;
+  await deleteOtherWriters(cluster, claim, 'none');
+  const write = await writing.replacement.begin(volumeId(claim), {
+    look: () => Promise.resolve('hasData'),
+    runningUsers: () => runningUsers(cluster, claim),
+  });
+  const loaded = await loadDatabases(writing, reloads);
+  await write.complete();
+  return { result: 'done', ...loaded };
+}
+
+async function runningUsers(cluster: Cluster, claim: ClaimName): Promise<string[]> {
+  return (await podsUsing(cluster, claim)).map(({ metadata }) => `Pod ${metadata.name}`);
+}
+
+/** @returns undefined if the claim keeps its files */
+async function writeFiles(
   helper: Helper,
   writing: DataWriting,
   fill: Fill,
   later: readonly Fill[],
-): Promise<Omit<ChangeResult, 'id'>> {
+): Promise<PlaceWrite | undefined> {
   const { shell, isRoot, job } = helper;
   const { run, choices, data, replacement } = writing;
   const { cluster, context } = run;
@@ -65,8 +110,7 @@ export async function writeFill(
   let found: unknown;
   const access: PlaceAccess = {
     look: async () => (found = await lookAt(shell, request, context.signal)),
-    runningUsers: async () =>
-      (await podsUsing(cluster, fill)).map(({ metadata }) => `Pod ${metadata.name}`),
+    runningUsers: () => runningUsers(cluster, fill),
   };
   const write = await replacement.begin(volumeId(fill), access).catch((error: unknown) => {
     if (!hasCode(error, 'core.placeHasFiles') || found !== 'hasData' || isBound(step.live))
@@ -78,30 +122,18 @@ export async function writeFill(
         'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
       );
     replacement.skip(volumeId(fill));
-    return {
-      result: 'left',
-      warning:
-        'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
-    };
+    return undefined;
   }
   // The claim is already marked as unfinished, so no workload starts on the empty volume if this check fails.
   if (fill.space === UNTIL_BOUND) await assertFits(fill, later, helper, writing);
   await data.unpack(shell, request, context);
-  if (fill.paths === undefined && isHalfFilled(claim))
-    await cluster.patch(step, { metadata: { annotations: { [FILLING]: null } } });
-  await write.complete();
-  return {
-    result: 'done',
-    ...(!isRoot && {
-      message: "The helper may not run as root, so the files have the pod's user.",
-    }),
-  };
+  return write;
 }
 
 /** The helper of a restore that was killed on another machine can go on writing until its deadline. */
 async function deleteOtherWriters(
   cluster: Cluster,
-  { namespace, claim }: Fill,
+  { namespace, claim }: ClaimName,
   own: string,
 ): Promise<void> {
   const pods = await cluster.list(

@@ -1,0 +1,51 @@
+import type { DataContent } from '../../../../core/incremental/incrementalData';
+import type { ChangeResult } from '../../../../core/model';
+import type { DataReader, RunContext } from '../../../../core/ports';
+import { isLenient } from '../../../shared/databases/loadLine';
+import { restoreDatabase } from '../../../shared/databases/restoreDatabase';
+import { volumeId } from '../../archive/storedData';
+import { withDatabasePod } from '../../data/helper/databasePod';
+import type { DatabaseLoad, DataWriting } from './fill';
+
+export async function* dumpBytes(
+  data: DataReader,
+  content: DataContent,
+  { signal, progress }: RunContext,
+): AsyncGenerator<Buffer> {
+  const phase = `Loading ${content.id}`;
+  let done = 0;
+  for await (const chunk of data.dump(content, signal)) {
+    progress({ phase, done: (done += chunk.length), total: content.bytes, unit: 'bytes' });
+    yield chunk;
+  }
+}
+
+/** Call it only while the claim is marked. @param node of the helper that had the claim last */
+export async function loadDatabases(
+  { run, data, choices }: DataWriting,
+  loads: readonly DatabaseLoad[],
+  node?: string,
+): Promise<Pick<ChangeResult, 'message' | 'warning'>> {
+  const ignored: string[] = [];
+  for (const { dump, content, request, only } of loads) {
+    // A claim may allow only one pod.
+    await run.helpers.take(volumeId(request))?.stop();
+    const restore = {
+      server: dump.database,
+      dump: { chunks: dumpBytes(data, content, run.context), bytes: content.bytes },
+      within: request.database.mount.target,
+      only,
+      isLenient: isLenient(choices),
+    };
+    const errors = await withDatabasePod(run, { ...request, node }, (container) =>
+      restoreDatabase(container, restore, run.context),
+    );
+    if (errors !== '') ignored.push(errors.slice(-600));
+  }
+  return {
+    ...(loads.length > 0 && { message: loads.map((one) => `Loaded ${one.content.id}.`).join(' ') }),
+    ...(ignored.length > 0 && {
+      warning: `Errors were ignored, the last of them: ${ignored.join(' ')}`,
+    }),
+  };
+}

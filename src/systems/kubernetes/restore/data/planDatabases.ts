@@ -1,0 +1,128 @@
+import { posix } from 'node:path';
+import type { DataContent } from '../../../../core/incremental/incrementalData';
+import type { RestoreChoices } from '../../../../core/model';
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import { applicableLines, info } from '../../../../core/planLines';
+import type { Place } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import type { User } from '../../../../core/restoreRecord';
+import { truncatedListText } from '../../../../text/figures';
+import { loadLine } from '../../../shared/databases/loadLine';
+import { volumeId } from '../../archive/storedData';
+import type { DatabaseDump } from '../../archive/storedData';
+import { uidOf } from '../../cluster/cluster';
+import { StepError } from '../../cluster/waitFor';
+import { isBound } from '../../data/chosenClaims';
+import { admittedPod } from '../../data/helper/helperPod';
+import { afterOtherHelpers } from '../../data/helper/withHelper';
+import { CLAIM_RESOURCE, CLAIMS } from '../../objects/known';
+import { isHalfFilled } from '../../objects/marks';
+import { newDatabaseNames } from '../choices';
+import type { Step } from '../step';
+import { isActive } from './fill';
+import type { DatabaseLoad, DataPlanning, Fill } from './fill';
+import { block, planStops } from './planFill';
+import { serverOnTarget } from './serverOnTarget';
+
+/** Loads a dump, or single databases in it, into the claim of an existing server. */
+export interface Reload extends DatabaseLoad {
+  changes: PlannedChange[];
+  users: User[];
+}
+
+/** Completes the changes. @param changes one for the whole dump, or one for each chosen database */
+export async function planReload(
+  {
+    dump,
+    content,
+    changes,
+  }: { dump: DatabaseDump; content: DataContent; changes: PlannedChange[] },
+  { fills, steps }: { fills: readonly Fill[]; steps: readonly Step[] },
+  planning: DataPlanning,
+): Promise<Reload> {
+  const { cluster, choices } = planning;
+  const chosen = changes.filter((one) => one.chosen);
+  const only = chosen.flatMap((change) => {
+    if (change.id === content.id) return [];
+    const database = change.id.slice(content.id.length + 1);
+    const target = newDatabaseNames(choices).get(change.id) ?? database;
+    Object.assign(change, { renamable: true }, target !== database && { target });
+    return { database, target };
+  });
+  const request = await serverOnTarget(cluster, steps, dump, true);
+  request.database.hasScratch = only.length > 0;
+  const reload = { dump, content, changes, request, users: [], ...(only.length > 0 && { only }) };
+  if (chosen.length > 0)
+    await decide(reload, chosen, fills, planning).catch((error: unknown) => block(chosen, error));
+  return reload;
+}
+
+async function decide(
+  reload: Reload,
+  changes: readonly PlannedChange[],
+  fills: readonly Fill[],
+  planning: DataPlanning,
+): Promise<void> {
+  const { cluster, run, data } = planning;
+  const { dump, content, request, only } = reload;
+  const { namespace, claim } = request;
+  const place = volumeId(request);
+  const active = fills.filter(isActive);
+  const loading = active.find((fill) => fill.databases.some((one) => one.content === content));
+  if (loading && only === undefined) {
+    for (const change of changes) change.reason = `It is loaded with ${loading.content.id}.`;
+    return;
+  }
+  if (loading || active.some((fill) => volumeId(fill) === place))
+    throw new StepError(`${place} is restored too. Restore them one after the other.`);
+  const ref = { resource: CLAIMS, namespace, name: claim };
+  const live = await cluster.get({ resource: CLAIM_RESOURCE, ref });
+  if (live === undefined || !isBound(live) || isHalfFilled(live))
+    throw new StepError(`${place} has no files to load it into. Restore ${dump.database.place}.`);
+  await data.assertPresent(content, cluster.signal);
+  const { users, ...stops } = await planStops(planning, request);
+  await afterOtherHelpers(run, namespace, () => admittedPod(cluster, request, run.settings));
+  reload.users = users;
+  for (const [at, change] of changes.entries()) {
+    const target = only?.[at]?.target;
+    const reason =
+      target === undefined
+        ? `It replaces all databases in ${place}, also those that were added later.`
+        : `It becomes the database ${target} in ${place}, and replaces one of that name. The others stay.`;
+    const decision = { action: 'update', destructive: true, version: uidOf(live), reason };
+    Object.assign(change, decision, stops, only === undefined && { bytes: content.bytes });
+  }
+}
+
+export function reloadedPlaces({ changes, request, dump, only }: Reload): Place[] {
+  const id = volumeId(request);
+  return changes.filter(isActiveChange).map((change, at) => ({
+    id,
+    paths: [posix.join('/', dump.name, only?.[at]?.target ?? '')],
+    change: change.id,
+    isReplaced: true,
+    savedAs: id,
+  }));
+}
+
+export function databaseLines(
+  fills: readonly Fill[],
+  reloads: readonly Reload[],
+  choices: RestoreChoices,
+): PlanLine[] {
+  const names = [...fills.flatMap(({ databases }) => databases), ...reloads].map(
+    ({ dump }) => `${dump.namespace}/${dump.workload}`,
+  );
+  const alone = reloads.flatMap(({ only, content, dump }) =>
+    only ? [] : dump.contents.databases.map((name) => `${content.id}/${name}`),
+  );
+  return applicableLines(
+    names.length > 0 && loadLine(names, choices),
+    alone.length > 1 &&
+      info(
+        'database.single',
+        'A single database can be restored instead',
+        `Select one of ${truncatedListText(alone, 10)}.`,
+      ),
+  );
+}

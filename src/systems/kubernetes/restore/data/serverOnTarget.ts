@@ -1,0 +1,91 @@
+import { defined } from '../../../../core/util/defined';
+import { mountWith } from '../../../shared/databases/dataFiles';
+import { listAt, textAt } from '../../../shared/jsonValues';
+import type { JsonObject } from '../../../shared/jsonValues';
+import { claimOfPlace } from '../../archive/storedData';
+import type { DatabaseDump } from '../../archive/storedData';
+import type { Cluster } from '../../cluster/cluster';
+import { workloadNamesOf } from '../../data/dumps';
+import type { DatabaseRequest } from '../../data/helper/databasePod';
+import { asSaved } from '../../data/helper/helperPod';
+import { wantedClaims } from '../../data/site/claimUsers';
+import { findWorkloads } from '../../data/site/workloads';
+import { containersOf, mountsOf, serverPodOf } from '../../objects/containers';
+import type { KubernetesObject } from '../../objects/object';
+import { controllerOf } from '../../objects/pods';
+import { isWritten } from '../step';
+import type { Step } from '../step';
+
+/**
+ * Returns the pod that loads a dump. It is like the server that will run on the claim: the restored one, or else the
+ * existing one, which may have a newer image.
+ *
+ * @param dump in the namespace that it goes to
+ * @param followsServer the claim is the one that this server uses now, instead of the one in the backup
+ */
+export async function serverOnTarget(
+  cluster: Cluster,
+  steps: readonly Step[],
+  dump: DatabaseDump,
+  followsServer: boolean,
+): Promise<DatabaseRequest> {
+  const { namespace, database } = dump;
+  const claim = claimOfPlace(database.place);
+  const isNamed = ({ metadata }: KubernetesObject) => workloadNamesOf(dump).includes(metadata.name);
+  const isOwner = (one: KubernetesObject) =>
+    controllerOf(one)['kind'] !== 'Deployment' &&
+    (isNamed(one) || wantedClaims(one).includes(claim));
+  const owners = [
+    ...steps.flatMap((one) =>
+      isWritten(one) && one.ref.namespace === namespace ? one.wanted : [],
+    ),
+    ...(await findWorkloads(cluster, namespace, isOwner)).map(({ live }) => live),
+  ].filter(isOwner);
+  const saved = { ...asSaved(dump), claim };
+  for (const owner of [...owners.filter(isNamed), ...owners]) {
+    const containers = containersOf(owner);
+    const named = containers.filter((one) => textAt(one, 'name') === dump.container);
+    for (const container of named.length > 0 || !isNamed(owner) ? named : containers) {
+      const { folder, ...variables } = variablesOf(container, dump);
+      const mounts = mountsOf(owner, container, dump.workload).filter(
+        (one) => one.claim === claim || (followsServer && one.claim !== undefined),
+      );
+      const { target, path, ...mount } =
+        mountWith(mounts, folder) ??
+        named.flatMap(() => mounts).find((one) => one.claim === claim) ??
+        {};
+      if (target === undefined || path === undefined) continue;
+      const { user, pullSecrets, ...pod } = serverPodOf(owner, container);
+      return {
+        ...saved,
+        ...defined(mount),
+        user,
+        database: {
+          ...saved.database,
+          ...pod,
+          ...variables,
+          image: textAt(container, 'image') ?? database.image.name,
+          // Those of a service account are only in the pod.
+          pullSecrets: [...new Set([...pullSecrets, ...dump.pod.pullSecrets])],
+          mount: { target, path },
+        },
+      };
+    }
+  }
+  return saved;
+}
+
+/** Gives a container the variable for the data folder as the server has it. Without one, the image decides. */
+function variablesOf(
+  container: JsonObject,
+  { database: { folder, folderVariable } }: DatabaseDump,
+) {
+  if (folderVariable === undefined) return { folder, env: [], envFrom: [] };
+  const own = listAt(container, 'env').findLast((one) => textAt(one, 'name') === folderVariable);
+  if (own === undefined) return { folder, env: [], envFrom: listAt(container, 'envFrom') };
+  const value = textAt(own, 'value');
+  // The variables that it refers to would have other values in another pod.
+  if (value?.includes('$('))
+    return { folder, env: [{ name: folderVariable, value: folder }], envFrom: [] };
+  return { folder: value ?? folder, env: [own], envFrom: [] };
+}

@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
+import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { useQuickResticKeys } from '../../../programs/storage/restic';
+import { objectOf } from '../../../support/kubernetes/archives';
+import { addDisk, importRestic, untilReady } from '../support/disks';
+import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
+import { importDatabase, postgresIn, postgresVariables, sqlIn } from '../support/postgres';
+
+const DUMP = 'dump/bank/db-0/postgres';
+const VOLUME = 'volume/bank/data-db-0';
+const STRICT = {
+  runAsNonRoot: true,
+  runAsUser: 999,
+  runAsGroup: 999,
+  seccompProfile: { type: 'RuntimeDefault' },
+};
+
+describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repeatable', function () {
+  this.timeout(900_000);
+  useQuickResticKeys();
+  let cluster: RunningKubernetes;
+  let site: KubernetesSite;
+  let backup = '';
+  const cli = async (...args: string[]) => {
+    const { out, err, code } = await site.cli.run(args, { PATH: process.env['PATH'] ?? '' });
+    return `${out}${err}\nexit ${code}`;
+  };
+  const restore = (...args: string[]) => cli('restore', backup, ...args, '--yes');
+  const sql = async (query: string, database?: string, namespace = 'bank') => {
+    await untilReady(cluster, namespace, 'sts/db');
+    return sqlIn(cluster, namespace, query, database);
+  };
+  const TABLES = "SELECT string_agg(relname, ',' ORDER BY relname) FROM pg_stat_user_tables";
+
+  before(async () => {
+    cluster = await sharedKubernetes();
+    await Promise.all([importRestic(cluster), importDatabase(cluster, 'postgres:17')]);
+    await addDisk(cluster, 'bank');
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+    const data = { PGDATA: '/var/lib/postgresql/data/own' };
+    const container = {
+      env: postgresVariables(),
+      envFrom: [{ configMapRef: { name: 'db' } }],
+      volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    };
+    await cluster.create(
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bank', labels } },
+      objectOf('ConfigMap', 'bank/db', { data }),
+      postgresIn('bank', container, { securityContext: STRICT }),
+    );
+    await sql('CREATE TABLE accounts AS SELECT generate_series(1, 1000) AS n');
+    site = await KubernetesSite.make(cluster, {
+      ...ENCRYPTED,
+      ...onlyNamespaces('bank'),
+      incremental: true,
+      databases: true,
+    });
+    backup = (await site.backUp()).manifest.id;
+  });
+  after(async () => {
+    await cluster.kubectl(['delete', 'ns', 'bank', 'twin', '--wait=false', '--ignore-not-found']);
+    await site.remove();
+  });
+
+  it('stores a dump instead of the files of the server, and keeps its configuration', async () => {
+    const files = await cli('ls', backup, `${VOLUME}/own/`);
+    assert.match(files, /pg_hba\.conf/);
+    assert.doesNotMatch(files, /pg_wal|PG_VERSION/);
+    assert.match(await cli('inspect', backup), /data-db-0 .*database dumped/);
+  });
+
+  it('restores one database under another name, and keeps the others', async () => {
+    await sql('DELETE FROM accounts WHERE n > 10; CREATE TABLE later ()');
+    const said = await restore('--only', `${DUMP}/shop`, '--rename', `${DUMP}/shop=old`);
+    assert.match(said, /exit 0$/);
+    assert.equal(await sql('SELECT count(*) FROM accounts', 'old'), '1000');
+    assert.equal(await sql('SELECT count(*) FROM accounts'), '10');
+  });
+
+  it('does not replace the claim without its dump', async () => {
+    const said = await restore('--only', VOLUME, '--except', DUMP, '--conflict', 'replace');
+    assert.match(said, /Its database is only in\s+dump\/bank/);
+    assert.equal(await sql(TABLES), 'accounts,later');
+  });
+
+  it('loads a copy of the namespace', async () => {
+    await addDisk(cluster, 'bank');
+    const said = await restore('--only', 'namespace:bank', '--rename', 'namespace/bank=twin');
+    assert.match(said, /exit 0$/);
+    assert.equal(await sql('SELECT count(*) FROM accounts', 'shop', 'twin'), '1000');
+    await cluster.kubectl(['delete', 'ns', 'twin', '--wait=false']);
+  });
+
+  it('replaces a running server with the image that its workload has by then', async () => {
+    await importDatabase(cluster, 'postgres:18');
+    await cluster.kubectl(['set', 'image', '-n', 'bank', 'sts/db', 'postgres=postgres:18']);
+    const said = await restore('--only', VOLUME, '--conflict', 'replace');
+    assert.match(said, /exit 0$/);
+    assert.match(await sql('SHOW server_version'), /^18/);
+    assert.equal(await sql(TABLES), 'accounts');
+    assert.equal(await sql('SELECT count(*) FROM accounts'), '1000');
+  });
+
+  it('stores the files if the dump fails', async () => {
+    await sql('CREATE TABLE broken AS SELECT 1 AS n');
+    const file = await sql("CHECKPOINT; SELECT pg_relation_filepath('broken')");
+    await cluster.kubectl(['exec', '-n', 'bank', 'db-0', '--', 'sh', '-c', `rm $PGDATA/${file}`]);
+    assert.match(await cli('create', 'prod'), /lacks the data of\s+dump\/bank/);
+    assert.match(await cli('ls', 'prod', `${VOLUME}/own/`), /PG_VERSION/);
+  });
+});
