@@ -28,7 +28,7 @@ export interface DatabaseType {
    * In a temporary container without a network, as the server's user. `$data` is the data folder, `$run` an empty
    * folder for sockets and logs, and `$setting_NAME` a setting:
    * - `data_files` says `file` for each of `Server.files` in `$data`.
-   * - `create` starts an empty server in a folder that has only other files, and keeps those.
+   * - `create` starts an empty server in a folder that has only other files, and keeps those. Only `load` follows it.
    * - `start` starts a server on existing files, which may be those of a crash. No scheduled job may run in it.
    * - `load` reads the dump from standard input. With `$lenient`, it continues after errors.
    * - `tables` prints the database, the name and the exact number of rows of each table, separated by tabs.
@@ -38,5 +38,7 @@ export interface DatabaseType {
    * - `stop` ends the server, with all data on the disk.
    */
   script: string;
+  /** Finds logins in the container's command. `login` gets them in `$hints`, separated by tabs, never as arguments. */
+  hintsIn?(command: readonly string[]): string[];
   scanner(): DumpScanner;
 }

@@ -1,7 +1,9 @@
+import { Readable } from 'node:stream';
 import { defined } from '../../../core/util/defined';
 import { isDataPath, mountWith } from './dataFiles';
 import type { DatabaseType } from './databaseType';
 import type { ServerSettings } from './field';
+import { loadScriptOf } from './loadScript';
 import { serverSchema, type Server } from './record';
 import { $, rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
 import { DATABASE_TYPES } from './types';
@@ -14,9 +16,15 @@ interface Described {
   mountPoint: string | undefined;
 }
 
+interface Dumper {
+  dumpCommand: string[];
+  /** If set, the command needs it on standard input. It may contain a password. */
+  dumpInput: string | undefined;
+}
+
 /** A server that runs in a container. `problem` is a sentence that says why it is not dumped. */
 export type FoundServer = { type: DatabaseType } & (
-  (Described & { dumpCommand: string[] }) | { problem: string; folder?: string }
+  (Described & Dumper) | { problem: string; folder?: string }
 );
 
 const TIMEOUT_MS = 120_000;
@@ -31,7 +39,9 @@ for process in /proc/[0-9]*; do
   printf '%s\t%s\t%s\n' "${$}{process#/proc/}" "$parent" "$name"
 done 2>/dev/null`;
 
-const DESCRIBE = `find_user; login || exit ${NO_LOGIN}
+const READ_HINTS = 'hints=; [ -z "$has_hints" ] || IFS= read -r hints; exec </dev/null';
+
+const DESCRIBE = `${READ_HINTS}; find_user; login || exit ${NO_LOGIN}
 say uid "$uid"; say gid "$gid"; say setting.programs "$programs"; describe || exit
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\\t%s\\n" "$f"; done' "$data"
 while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo`;
@@ -40,14 +50,17 @@ while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; don
  * Finds the database servers in a running container by their processes, and logs in. It changes nothing.
  *
  * @param name the container's key in the field `databases`
+ * @param command the container's program and arguments. A caller that passes them must also pass on `dumpInput`
  */
 export async function findServers(
   shell: Shell,
-  { name, settings }: { name: string; settings: ServerSettings },
+  { name, settings, command = [] }: { name: string; settings: ServerSettings; command?: string[] },
   signal: AbortSignal,
 ): Promise<FoundServer[]> {
-  const run = (command: string[]) =>
-    runCommand(shell, command, AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]));
+  const run = (script: string[], input?: string) => {
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    return runCommand(shell, script, limited, Readable.from(input ?? []));
+  };
   const processes = rowsOf((await run(['sh', '-c', LIST_PROCESSES])).output);
   const found: FoundServer[] = [];
   for (const type of DATABASE_TYPES) {
@@ -58,13 +71,16 @@ export async function findServers(
       .map(([id]) => Number(id))
       .sort((a, b) => a - b);
     if (pid === undefined) continue;
+    const hints = type.hintsIn?.(command).filter((hint) => !/[\t\n]/.test(hint)) ?? [];
+    const dumpInput = hints.length === 0 ? undefined : `${hints.join('\t')}\n`;
     const variables = {
       pid,
+      has_hints: dumpInput && 'yes',
       login_user: settings.user,
       login_variable: settings.passwordVariable,
       login_file: settings.passwordFile,
     };
-    const { code, output, errors } = await run(scriptCommand(type, variables, DESCRIBE));
+    const { code, output, errors } = await run(scriptCommand(type, variables, DESCRIBE), dumpInput);
     const described =
       code === NO_LOGIN
         ? { problem: noLoginText(type, name) }
@@ -73,12 +89,12 @@ export async function findServers(
           : { problem: `${type.title} did not report its settings: ${errors.slice(-300)}` };
     if (described === undefined) continue;
     const dumpCommand = scriptCommand(type, variables, DUMP);
-    found.push({ type, ...described, dumpCommand });
+    found.push({ type, ...described, dumpCommand, dumpInput });
   }
   return found;
 }
 
-const DUMP = `exec </dev/null; find_user; login || fail 'No login works any more.'; dump`;
+const DUMP = `${READ_HINTS}; find_user; login || fail 'No login works any more.'; dump`;
 
 function noLoginText({ title }: DatabaseType, name: string): string {
   return `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`;
@@ -112,6 +128,7 @@ function parseDescription(
     settings: Object.fromEntries(settings),
   });
   if (server === undefined) return refuse(`${type.title} did not report its data folder.`);
+  server.loadScript = loadScriptOf(server);
   // A loaded dump would be hidden by what that volume has.
   const inner = said.get('mounted')?.find((point) => isDataPath(server, server.folder, point));
   const subfolders = (said.get('subfolder') ?? []).filter((name) => isDataPath(server, '', name));

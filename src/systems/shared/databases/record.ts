@@ -23,6 +23,8 @@ export const serverSchema = z.object({
   files: z.array(text.regex(/^[^/]+$/).refine(isInside)),
   /** For the scripts of its type. They contain no password. */
   settings: z.record(z.string().regex(/^[a-z_]+$/), z.string().max(65_536)),
+  /** See `loadScriptOf`. Only the reader of a recovery sheet runs it. */
+  loadScript: z.string().optional(),
 });
 
 export const storedDatabaseSchema = serverSchema.extend({

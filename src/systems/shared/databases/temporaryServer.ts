@@ -38,7 +38,12 @@ say "$uid:$gid" "$data"`;
 const NOT_LOADED = 'did not load the dump';
 
 /** The programs of a server may be outside of its image's PATH. */
-const ENTER = `PATH=$PATH:$setting_programs; export HOME=$run; mkdir -p "$run" && cd "$run" || exit`;
+export const ENTER = `PATH=$PATH:$setting_programs; export HOME=$run; mkdir -p "$run" && cd "$run" || exit`;
+
+export function settingVariables({ settings }: Server): Record<string, string> {
+  const entries = Object.entries(settings);
+  return Object.fromEntries(entries.map(([name, value]) => [`setting_${name}`, value]));
+}
 
 /** A database server that only we can reach. Its methods throw `database.*`, and the errors of the shell. */
 export class TemporaryServer {
@@ -159,10 +164,7 @@ export class TemporaryServer {
   }
 
   #command(calls: string, variables: Record<string, string | undefined>): string[] {
-    const settings = Object.entries(this.server.settings).map(
-      ([name, value]) => [`setting_${name}`, value] as const,
-    );
-    const all = { ...Object.fromEntries(settings), ...this.paths, ...variables };
+    const all = { ...settingVariables(this.server), ...this.paths, ...variables };
     return scriptCommand(this.type, all, `${ENTER}\n${calls}`);
   }
 

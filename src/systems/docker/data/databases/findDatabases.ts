@@ -7,7 +7,7 @@ import { mountWith } from '../../../shared/databases/dataFiles';
 import { serverSettingsOf, type DatabasesField } from '../../../shared/databases/field';
 import { findServers } from '../../../shared/databases/findServers';
 import type { Shell } from '../../../shared/databases/scripts';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { listAt, type JsonObject } from '../../../shared/jsonValues';
 import { dumpId, type Definition } from '../../archive/layout';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
@@ -121,7 +121,12 @@ async function lookInto(
   const places = mounts.flatMap((mount) => placeOf(mount, onNode)?.content.id ?? []);
   if (places.length === 0) return [];
   const shell: Shell = (request) => runInContainer(engine, container, { ...request, purpose });
-  const servers = await findServers(shell, { name: keys[0] ?? owner.name, settings }, signal);
+  const command = listAt(inspected, 'Args').filter((one) => typeof one === 'string');
+  const servers = await findServers(
+    shell,
+    { name: keys[0] ?? owner.name, settings, command },
+    signal,
+  );
   const service = owner.name;
   return servers.flatMap((one): (DumpCommand | Undumped)[] => {
     const folder = 'problem' in one ? one.folder : one.server.folder;
@@ -142,7 +147,12 @@ async function lookInto(
     };
     if (!isPaused) leaveToDump(place.content, database, one.subfolders);
     const dump = one.type.id + suffix;
-    const found = { database, command: one.dumpCommand, task: { engine, container } };
+    const found = {
+      database,
+      command: one.dumpCommand,
+      input: one.dumpInput,
+      task: { engine, container },
+    };
     const named = { id: dumpId(service, dump), serviceId: ownerId(owner), service, name: dump };
     return [{ ...named, command: '', load: undefined, found }];
   });

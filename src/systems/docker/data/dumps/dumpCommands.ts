@@ -19,6 +19,8 @@ const MAX_SHOWN_CHARS = 100;
 export interface FoundDatabase {
   database: StoredDatabase;
   command: string[];
+  /** For the command's standard input. It may contain a password. */
+  input: string | undefined;
   task: { engine: DockerEngine; container: string };
   /** Set when the dump is complete. */
   contents?: DumpContents;

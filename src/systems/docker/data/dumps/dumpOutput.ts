@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import type { RunContext } from '../../../../core/ports';
 import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
@@ -35,20 +36,21 @@ export function dumpOutput(
   task: DumpTask,
   context: RunContext,
 ): AsyncGenerator<Buffer> {
-  const output = commandOutput(service, found?.command ?? userCommand(command), task, context);
+  const output = commandOutput(service, found ?? { command: userCommand(command) }, task, context);
   if (found === undefined) return output;
   return scannedDump(databaseTypeOf(found.database), output, (all) => (found.contents = all));
 }
 
 async function* commandOutput(
   service: string,
-  command: readonly string[],
+  { command, input }: { command: readonly string[]; input?: string | undefined },
   { engine, container }: DumpTask,
   { signal, progress }: RunContext,
 ): AsyncGenerator<Buffer> {
   progress({ phase: `Writing the dump of ${service}` });
   const running = await runInContainer(engine, container, {
     command,
+    ...(input !== undefined && { input: Readable.from(input) }),
     purpose: `write the dump of ${service}`,
     signal,
     idle: DUMP_IDLE_TIMEOUT_SECONDS,
