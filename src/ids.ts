@@ -47,6 +47,7 @@ export const commands = {
   restoreFile: 'clusterBackup.file.restore',
   importFile: 'clusterBackup.file.take',
   restoreSecret: 'clusterBackup.backup.restoreSecret',
+  openDatabase: 'clusterBackup.backup.openDatabase',
   rehearseRestore: 'clusterBackup.backup.rehearse',
   addLocation: 'clusterBackup.cluster.addLocation',
   copyBackups: 'clusterBackup.cluster.copyBackups',

@@ -87,6 +87,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'print one object of a backup',
       load: async () => (await import('./commands/contents/cat')).catCommand,
     },
+    'open-database': {
+      summary: 'query a database of a backup with its own client',
+      load: async () => (await import('./commands/contents/openDatabase')).openDatabaseCommand,
+    },
     find: {
       summary: 'search backups for text',
       load: async () => (await import('./commands/contents/find')).findCommand,

@@ -115,6 +115,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   find: ['find 7f3k2a postgres://', 'find --all db.internal', 'find --cluster prod --show-secrets'],
   diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
+  'open-database': [
+    'open-database prod --at 2026-12-15T14:00',
+    'open-database 7f3k2a shop-db-1 --database shop < query.sql > result.txt',
+  ],
   history: ['history prod kv/config/limits --patch'],
   verify: ['verify 7f3k2a', 'verify prod'],
   restore: [

@@ -219,3 +219,10 @@ export const manifestSchema = z.object({
 export type Manifest = z.infer<typeof manifestSchema>;
 export type Verification = z.infer<typeof verificationSchema>;
 export type Rehearsal = z.infer<typeof rehearsalSchema>;
+export type StartedDatabase = NonNullable<Rehearsal['databases']>[number];
+
+/** Returns the manifest's field for the dumps of a report. */
+export function listedDatabases(dumps: object = {}): Pick<Manifest, 'databases'> {
+  const databases = Object.keys(dumps);
+  return databases.length === 0 ? {} : { databases };
+}

@@ -21,6 +21,7 @@ import { openBackupFolder } from '../backupFolder/backupFolder';
 import { openFolderOrCopies } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
 import { createContentsOperations } from './calls/contentsOperations';
+import { createDatabaseOperations } from './calls/databaseOperations';
 import { createHistoryOperations } from './calls/historyOperations';
 import { createIndexOperations } from './calls/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
@@ -113,6 +114,7 @@ export function createOperations(options: OperationsOptions) {
     ...createCopyOperations(runtime),
     ...createRefillOperations(runtime),
     ...createRehearsalOperations(runtime),
+    ...createDatabaseOperations(runtime),
     ...createPassphraseOperations(),
     ...createEncryptionOperations(),
     ...createIncrementalSetupOperations(runtime),

@@ -14,6 +14,7 @@ import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
 import { missingObjectsOf } from '../core/backups/halfRestored';
+import { startedText, tablesTable } from './databases';
 import { TO_BE_PRUNED } from './row';
 import { addedBytesOf, sizeOf } from '../core/backups/sizes';
 import { sizeFacts } from './rows/sizeFacts';
@@ -115,6 +116,7 @@ export function backupSheet(
     facts: backupFacts(backup, context),
     notices: [
       notUnderstoodNotice(verification?.notUnderstood),
+      ...startedNotices(backup),
       ...remarks.map((remark): Notice => ({ tone: 'info', badge: 'Note', title: remark })),
     ],
     sections: [
@@ -127,6 +129,11 @@ export function backupSheet(
 function hiddenNotice(how: string): Notice & { icon: string } {
   const text = `Someone has ${how} this copy. The bucket has kept a version, which can be restored.`;
   return { tone: 'warning', icon: 'warning', title: 'Hidden version', text };
+}
+
+function startedNotices(backup: BackupFile | undefined): Notice[] {
+  const started = backup?.manifest.drill?.databases ?? [];
+  return started.map((one) => ({ tone: 'good', icon: 'database', title: `${startedText(one)}.` }));
 }
 
 function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
@@ -238,9 +245,15 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
   const stored = applicableEntries(backup && backupFacts(backup, context));
   return {
     ...sheet,
-    notices: [...damagedCopyNotices(backup), ...applicableEntries(sheet.notices)],
+    notices: [
+      ...damagedCopyNotices(backup),
+      ...startedNotices(backup),
+      ...applicableEntries(sheet.notices),
+    ],
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
-    tables: applicableEntries(sheet.tables).filter(({ rows }) => rows.length > 0),
+    tables: [tablesTable(file.databases), ...applicableEntries(sheet.tables)].filter(
+      ({ rows }) => rows.length > 0,
+    ),
   };
 }
 

@@ -5,6 +5,7 @@ import { applicableEntries } from '../core/sheet';
 import type { Verdict } from '../core/verdict/verdict';
 import { protectionCounts, verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
 import { bytesText, counted } from '../text/figures';
+import { startedTexts } from './databases';
 import { verdictTone } from './verdict';
 
 const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>> = {
@@ -29,7 +30,14 @@ export function protectionSheet(cluster: string, verdict: Verdict, now: Date): S
   return {
     title: cluster,
     verdict: { tone, title: verdictHeadline(verdictReport(verdict, now)) },
-    notices: reasons.map((one): Notice => ({ tone, title: one.text, ...pickNextStep(one) })),
+    notices: [
+      ...reasons.map((one): Notice => ({ tone, title: one.text, ...pickNextStep(one) })),
+      ...startedTexts(verdict, now).map((text): Notice => ({
+        tone: 'good',
+        icon: 'database',
+        title: `${text}.`,
+      })),
+    ],
     tables: [protection.length > 0 && protectionTable(protection)],
   };
 }

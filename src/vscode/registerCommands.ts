@@ -186,6 +186,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.importFile]: fileCommand(async (s, path) =>
     (await import('./import/importFile')).importFile(s, path),
   ),
+  [commands.openDatabase]: clusterCommand(async (s, a) =>
+    (await import('./databases/openDatabase')).openDatabase(s, a),
+  ),
   [commands.rehearseRestore]: clusterCommand(async (s, a) =>
     (await import('./restore/rehearseRestore')).rehearseRestore(s, a),
   ),

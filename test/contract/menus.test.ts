@@ -134,6 +134,10 @@ describe('The menus of the Clusters view', () => {
     const manage = 'manage(label pin export reveal copyPath) delete';
     for (const system of ['consul', 'swarm'])
       assert.equal(of(system), `restore planRestore rehearse lookInside compare verify ${manage}`);
+    assert.equal(
+      of('swarm', sampleBackup({ databases: ['dump/db/postgres'] })),
+      `restore rehearse lookInside openDatabase compare verify ${manage.replace('(', '(planRestore ')}`,
+    );
     assert.equal(of('ucp'), `restore planRestore lookInside compare verify ${manage}`);
     assert.equal(
       of('dcos'),

@@ -144,7 +144,7 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
 /** What this machine lacks is a problem only if rehearsals are scheduled. */
 async function checkRehearsalNeeds(
   cli: Cli,
-  { policy }: ClusterConfig,
+  { policy, connection }: ClusterConfig,
   definition: SystemDefinition | undefined,
 ): Promise<CheckFinding[]> {
   try {
@@ -152,6 +152,8 @@ async function checkRehearsalNeeds(
     return [];
   } catch (error) {
     const { message, next } = toErrorInfo(error);
+    if (definition?.loadDatabases !== undefined && connection['databases'])
+      return [{ state: 'ok', message: `Only the databases are rehearsed. ${message}`, next }];
     return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
   }
 }

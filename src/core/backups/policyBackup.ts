@@ -4,6 +4,7 @@ import { defined } from '../util/defined';
 import type { BackupFile } from '../model';
 import type { Inventory } from '../inventory';
 import { addedBytesOf, sizeOf } from './sizes';
+import type { StartedDatabase } from '../manifest';
 
 /** The facts about a backup that a policy needs. Plain data. */
 export interface PolicyBackup {
@@ -55,7 +56,7 @@ export interface PolicyBackup {
   /** See `sizeOf` and `addedBytesOf`. */
   incremental?: { size: number; added: number };
   /** The time (milliseconds since 1970) and result of the last rehearsal. */
-  rehearsed?: { at: number; isGood: boolean; isPartial?: boolean };
+  rehearsed?: { at: number; isGood: boolean; isPartial?: boolean; databases?: StartedDatabase[] };
   /** The addresses of the locations that have a copy which is not known to be damaged. */
   copies?: readonly string[];
   /** The addresses of the locations whose copy was found damaged, and can be made again from this file. */
@@ -108,7 +109,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
       rehearsed: {
         at: Date.parse(manifest.drill.at),
         isGood: manifest.drill.result === 'ok',
-        ...defined({ isPartial: manifest.drill.partial }),
+        ...defined({ isPartial: manifest.drill.partial, databases: manifest.drill.databases }),
       },
     }),
     ...defined({ copies: manifest.copies?.flatMap(({ at, damaged }) => (damaged ? [] : at)) }),

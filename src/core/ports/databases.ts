@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { Rehearsal } from '../manifest';
+import type { StartedDatabase } from '../manifest';
 import type { DataReader } from './repositories';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
@@ -37,7 +37,7 @@ export interface DatabaseUser {
 }
 
 export interface DatabaseRehearsal {
-  databases: NonNullable<Rehearsal['databases']>;
+  databases: StartedDatabase[];
   /** Sentences about what was not proved. They are stored unencrypted. */
   notes: string[];
   /** Other data that was restored on the way, by kind. */

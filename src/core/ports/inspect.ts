@@ -54,6 +54,7 @@ export interface InspectedFile extends Description {
   /** Bytes as stored. */
   size: number;
   backup?: BackupFile | undefined;
+  databases?: SnapshotReport['databases'];
   encryption: Manifest['encryption'];
   /** Absent for a file that is no backup, or has a newer format. */
   verification?: Verification | undefined;

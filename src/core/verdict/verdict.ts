@@ -21,6 +21,7 @@ import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
 import { backupName, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+import type { StartedDatabase } from '../manifest';
 
 /** Whether a cluster could be restored today. */
 export interface Verdict<B extends PolicyBackup = PolicyBackup> {
@@ -31,6 +32,8 @@ export interface Verdict<B extends PolicyBackup = PolicyBackup> {
   reasons: VerdictReason[];
   /** All that the cluster has. Set if there is a `backup`. */
   protection?: Protection[];
+  /** The databases that the last rehearsal has started, and the backup that they were from. */
+  started?: { id: string; created: number; databases: StartedDatabase[] };
 }
 
 export interface VerdictReason {
@@ -131,7 +134,17 @@ export function verdictOf<B extends PolicyBackup>(
     // Last, so that they hide no new problem.
     ...unprotected.filter(({ code }) => LASTING.has(code)),
   ]);
-  return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons, protection };
+  const state = reasons.length === 0 ? 'restorable' : 'atRisk';
+  return { state, backup, reasons, protection, ...startedDatabases(list.backups) };
+}
+
+/** A later rehearsal that has failed proves nothing, so an earlier one does not count either. */
+function startedDatabases(backups: readonly PolicyBackup[]): Pick<Verdict, 'started'> {
+  const [last] = backups
+    .flatMap(({ id, created, rehearsed }) => (rehearsed ? { id, created, ...rehearsed } : []))
+    .sort((a, b) => b.at - a.at);
+  if (last?.databases === undefined) return {};
+  return { started: { id: last.id, created: last.created, databases: last.databases } };
 }
 
 /** Whether the backup folder has a backup's manifest, but not its file. */

@@ -1,6 +1,7 @@
 import { ageText } from '../../text/figures';
 import type { Verdict, VerdictReason } from './verdict';
 import type { Protection } from '../protection/protection';
+import type { StartedDatabase } from '../manifest';
 
 /** A verdict as scripts get it: in `--json`, `/healthz` and notifications. */
 export interface VerdictReport {
@@ -14,6 +15,8 @@ export interface VerdictReport {
   reasons: Pick<VerdictReason, 'code' | 'text' | 'next'>[];
   /** How many of the cluster's objects are in each state. Absent if there is no backup to restore from. */
   protection?: Record<Protection['state'], number>;
+  /** The databases that the last rehearsal has started, each with the backup that it was from. */
+  databases?: (StartedDatabase & { backupId: string })[];
 }
 
 export const VERDICT_TITLES: Readonly<Record<Verdict['state'], string>> = {
@@ -24,7 +27,7 @@ export const VERDICT_TITLES: Readonly<Record<Verdict['state'], string>> = {
 };
 
 export function verdictReport(verdict: Verdict, now: Date): VerdictReport {
-  const { state, backup, reasons, protection } = verdict;
+  const { state, backup, reasons, protection, started } = verdict;
   return {
     state,
     ...(backup && { backupId: backup.id }),
@@ -35,6 +38,9 @@ export function verdictReport(verdict: Verdict, now: Date): VerdictReport {
       }),
     reasons: reasons.map(({ code, text, next }) => ({ code, text, next })),
     ...(protection && { protection: protectionCounts(protection) }),
+    ...(started && {
+      databases: started.databases.map((one) => ({ ...one, backupId: started.id })),
+    }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { shownVersionOf } from '../../core/contents/changeTexts';
-import { compareContents } from '../../core/contents/compare';
+import { compareContents, type Comparison } from '../../core/contents/compare';
+import { withLostTables } from '../../core/contents/lostTables';
 import { findObject, isSameObject, listFolder } from '../../core/contents/data/lookUp';
 import { pathNotFoundError } from '../../core/contents/errors';
 import { readLiveContents } from '../../core/operations/liveContents';
@@ -17,6 +18,7 @@ import type {
   ContentsQuery,
   DecryptionSecrets,
   RunContext,
+  SnapshotReport,
 } from '../../core/ports';
 import type { SourceRef } from '../cluster/createClusterDependencies';
 import { tableOf } from '../indexing/tableOf';
@@ -26,7 +28,7 @@ import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
 import { saveObjects } from './saveObjects';
 
-type Session = OpenContents & OpenSide;
+type Session = OpenContents & OpenSide & Pick<SnapshotReport, 'databases'>;
 
 interface PathParams {
   session: number;
@@ -74,7 +76,9 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         damaged,
         raw: true,
       });
-      return registerSession(damaged === true ? opened : { ...opened, source, decryption });
+      if (damaged === true) return registerSession(opened);
+      const { databases } = await opened.reader.partial();
+      return registerSession({ ...opened, source, decryption, databases });
     },
 
     /** Opens a session for the current contents of a cluster. */
@@ -126,11 +130,13 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       const { before, after, ...query } = p;
       const was = sessionOf(before);
       const is = sessionOf(after);
+      const withTables = (compared: Comparison) =>
+        withLostTables(compared, was.databases, is.databases);
       if (!was.contents.data && !is.contents.data)
-        return compareContents(was.contents, is.contents, query, context.signal);
+        return withTables(await compareContents(was.contents, is.contents, query, context.signal));
       // With the index, only the files that have changed are read.
       const { table, ids } = await tableOf([was, is], options, context);
-      return table.compare(ids[0] ?? '', ids[1] ?? '', context.signal, query);
+      return withTables(await table.compare(ids[0] ?? '', ids[1] ?? '', context.signal, query));
     },
 
     /**

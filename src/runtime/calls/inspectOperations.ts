@@ -113,7 +113,15 @@ async function inspect(
   const { size } = stored;
   const common = { product: kind, encryption, storedBytes: size, verification, report };
   const document = forPage ? {} : { ...common, ...description.document };
-  return { ...description, ...result, path, size, backup, document };
+  return {
+    ...description,
+    ...result,
+    path,
+    size,
+    backup,
+    document,
+    ...defined({ databases: report.databases }),
+  };
 }
 
 /** Only the file of an incremental backup was read. Recorded damage of its data still applies. */

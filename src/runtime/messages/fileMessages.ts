@@ -67,6 +67,7 @@ export interface ContentsRows {
 export type FileRequest =
   /** `ready`: the page's script is listening. Also sent when a hidden page is shown again. */
   | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
+  | { type: 'openDatabase' }
   /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
   | {
       type: 'json' | 'compose' | 'compare' | 'open' | 'history' | 'objectActions' | 'folderActions';

@@ -17,7 +17,7 @@ export type WorkerRequest =
     }
   | { type: 'cancel'; id: number }
   /** A requested callback has finished or failed. */
-  | { type: 'answer'; ask: number; error?: ErrorInfo; key?: string | undefined };
+  | { type: 'answer'; ask: number; error?: ErrorInfo; value?: unknown };
 
 /** From the operations process to the caller. */
 export type WorkerReply =

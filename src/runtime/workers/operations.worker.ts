@@ -19,11 +19,11 @@ const running = new Map<number, AbortController>();
 /** Callbacks that the caller has not finished yet. A caller that cancels also ends them, and answers. */
 const pendingCallbacks = new Map<
   number,
-  { resolve: (key: string | undefined) => void; reject: (error: unknown) => void }
+  { resolve: (value: unknown) => void; reject: (error: unknown) => void }
 >();
 let asks = 0;
 
-function askCaller(question: (ask: number) => WorkerReply): Promise<string | undefined> {
+function askCaller(question: (ask: number) => WorkerReply): Promise<unknown> {
   const number = ++asks;
   return new Promise((resolve, reject) => {
     pendingCallbacks.set(number, { resolve, reject });
@@ -56,7 +56,8 @@ async function runOperation({ id, method, params, asks: names, hasKeys }: Call):
     },
   };
   if (hasKeys)
-    context.askKey = (request) => askCaller((ask) => ({ type: 'askKey', id, ask, request }));
+    context.askKey = (request) =>
+      askCaller((ask) => ({ type: 'askKey', id, ask, request })) as Promise<string | undefined>;
   try {
     const operation = (
       operations as unknown as Record<string, (p: unknown, c: RunContext) => Promise<unknown>>
@@ -95,7 +96,7 @@ process.on('message', (message: WorkerRequest) => {
   else {
     const waiting = pendingCallbacks.get(message.ask);
     pendingCallbacks.delete(message.ask);
-    if (message.error === undefined) waiting?.resolve(message.key);
+    if (message.error === undefined) waiting?.resolve(message.value);
     else waiting?.reject(fromErrorInfo(message.error));
   }
 });

@@ -31,13 +31,13 @@ interface PendingCall {
   reject: (error: unknown) => void;
   progress: Progress | undefined;
   askKey: AskKey;
-  callback: (name: string, args: unknown[]) => Promise<void>;
+  callback: (name: string, args: unknown[]) => Promise<unknown>;
 }
 
 /**
  * A function parameter. It runs in the caller's process when the operation calls it, with the arguments and a signal.
  */
-type Callback = (...args: unknown[]) => Promise<void>;
+type Callback = (...args: unknown[]) => Promise<unknown>;
 
 /** Calls operations in child processes. Worker threads would share garbage collection with the editor, and pause it. */
 export class OperationsClient {
@@ -148,7 +148,7 @@ class OperationsProcess {
     const { plain, callbacks } = splitCallbacks(params);
     const ended = new AbortController();
     const stop = AbortSignal.any([ended.signal, ...(signal === undefined ? [] : [signal])]);
-    const called = new Set<Promise<void>>();
+    const called = new Set<Promise<unknown>>();
     const callback = (name: string, args: unknown[]) => {
       const call = Promise.resolve().then(() => callbacks.get(name)?.(...args, stop));
       called.add(call);
@@ -185,10 +185,10 @@ class OperationsProcess {
   ): Promise<void> {
     const { ask } = question;
     try {
-      let key: string | undefined;
-      if (question.type === 'askKey') key = await call?.askKey(question.request);
-      else await call?.callback(question.name, question.given);
-      this.#post({ type: 'answer', ask, key });
+      const value = await (question.type === 'askKey'
+        ? call?.askKey(question.request)
+        : call?.callback(question.name, question.given));
+      this.#post({ type: 'answer', ask, value });
     } catch (error) {
       this.#post({ type: 'answer', ask, error: toErrorInfo(error) });
     }

@@ -35,6 +35,7 @@ export const docker: SystemDefinition = {
   ),
   rehearsalNeedsRoot: true,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
+  loadDatabases: async () => (await import('./rehearsal/databaseSite')).dockerDatabases,
   find: async (env) => (await import('./setup/findTypedEngines')).findTypedEngines(env),
   commands: (connection) =>
     (dockerSchema.parse(connection).dumps ?? []).map(

@@ -33,6 +33,7 @@ export const PALETTE_CAPABILITIES = {
   rehearse: ({ definition }) =>
     definition.loadRehearsal !== undefined ||
     definition.capabilities.hosted?.rehearse !== undefined,
+  query: ({ backups }) => backups.some(({ files }) => files[0].manifest.databases !== undefined),
   download: ({ definition }) => definition.capabilities.hosted?.download !== undefined,
   backupFolder: ({ definition }) => backupFolderLabels(definition) !== undefined,
   mounts: ({ definition }) => definition.capabilities.folders !== undefined,

@@ -64,6 +64,14 @@ export function connectPanel(
     restore: () => run(commands.restoreFile, () => document.runExclusive('restore')),
     restoreOnly: (selector) =>
       run(commands.restoreFile, () => document.restore(parseSelector(selector))),
+    openDatabase: () =>
+      run(commands.openDatabase, async () =>
+        (await import('../databases/openDatabase')).openDatabase(
+          services,
+          document.owner,
+          document.decryption,
+        ),
+      ),
     copyJson: () => document.runExclusive('copyJson'),
     json: (id) => openText(id, 'json'),
     compose: (id) => openText(id, 'compose'),

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
 import { changesText } from '../../sheets/backup';
+import { lostTablesSummary, lostTableText } from '../../sheets/databases';
 import { notComparedTexts } from '../../sheets/search';
 import { cacheComparisonTexts, withReadProgress } from '../documents/definitionContent';
 import { registerComparison } from '../documents/comparisonTabs';
@@ -78,7 +79,7 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const compared = await withReadProgress('the differences', (options) =>
     client.call('contentsCompare', request, options),
   );
-  const { differences, next } = compared;
+  const { differences, next, lostTables } = compared;
   const leftOut = notComparedTexts(compared).join(' ');
   if (differences.length === 0) {
     const result =
@@ -107,6 +108,10 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     registerComparison(title, { files: [before.file, after.file], documents }),
     changes,
   );
+  if (lostTables !== undefined) {
+    const more = lostTables.map((one) => `${lostTableText(one)}.`).join('\n');
+    void ui.warn({ text: `${lostTablesSummary(lostTables)} since ${before.name}.`, more });
+  }
   if (next !== undefined) {
     void ui.info({
       text: `The first ${MAX_DIFFERENCES} differences are shown.`,

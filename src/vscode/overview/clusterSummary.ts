@@ -20,6 +20,7 @@ import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { remedyFor } from '../ui/remedies';
 import { protectionSummary } from '../../sheets/protection';
+import { startedTexts } from '../../sheets/databases';
 
 /** A cluster, and all that is known about it. */
 export interface ClusterFindings {
@@ -66,6 +67,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     scheduleFact(findings, now),
     copiesFact(findings),
     rehearsalFact(findings, now),
+    ...startedTexts(state.verdict ?? {}, now).map((text): Fact => ({ icon: 'database', text })),
     countFact(findings),
   ]);
   const shown: ShownCluster = {

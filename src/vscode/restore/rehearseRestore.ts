@@ -3,6 +3,7 @@ import { isUsableFile } from '../../core/backups/backup';
 import { toErrorInfo } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
+import { startedText } from '../../sheets/databases';
 import { spanText } from '../../text/figures';
 import { planLineText } from '../backup/backupPlanText';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
@@ -63,7 +64,8 @@ export async function rehearseRestore(
     }),
   );
   if (rehearsal === undefined) return;
-  const { result, seconds = 0, message: more } = rehearsal;
+  const { result, seconds = 0, message, databases = [] } = rehearsal;
+  const more = [...databases.map((one) => `${startedText(one)}.`), message ?? []].flat().join('\n');
   if (result === 'ok') {
     const text = rehearsal.partial
       ? `The rehearsal restored ${name}, but did not prove that its data can be read.`

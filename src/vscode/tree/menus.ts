@@ -54,6 +54,7 @@ export function backupMenu({ definition }: ClusterEntry, backup: StoredBackup): 
     restorable: isUsable && restores,
     byName: isUsable && definition.capabilities.secretByName !== undefined,
     rehearsable: isUsable && definition.loadRehearsal !== undefined,
+    databases: isUsable && hasDatabases(backup),
     pinned: isInFolder && restores && backup.pinned,
     unpinned: present && restores && !backup.pinned,
   });
@@ -73,6 +74,10 @@ export function hostedMenu({ definition }: ClusterEntry, hosted: HostedBackup): 
 /** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
 export function hasFile({ files, copies }: StoredBackup): boolean {
   return copies !== undefined || files.some(({ state }) => state === 'present');
+}
+
+export function hasDatabases(backup: StoredBackup): boolean {
+  return hasFile(backup) && backup.files[0].manifest.databases !== undefined;
 }
 
 export function isFolderMissing({ unknown }: ClusterEntry): boolean {

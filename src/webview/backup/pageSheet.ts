@@ -17,6 +17,8 @@ const readAction = (title: string): Action => ({
 
 const RESTORE: Action = { id: 'restore', title: 'Restore…', icon: 'history' };
 
+const OPEN_DATABASE: Action = { id: 'openDatabase', title: 'Open Database…', icon: 'database' };
+
 const HEADING_FACTS = ['Label', 'Cluster', 'Cluster type'];
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
@@ -62,7 +64,11 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
       title: name,
       verdict: copyNotice(listed),
       ...(listed && withFoldedFacts({ facts: backupSheet(listed, { time: timeText }).facts })),
-      actions: [{ ...RESTORE, primary: true, busy }, read],
+      actions: [
+        { ...RESTORE, primary: true, busy },
+        read,
+        listed?.manifest.databases && OPEN_DATABASE,
+      ],
     };
   }
   if (state.kind !== 'shown') return { title: name, verdict: unavailableNotice(state) };
@@ -92,6 +98,7 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
     actions: [
       { ...RESTORE, ...slowAction, ...restore },
       browsable && { id: 'browse', title: 'Browse Backup', icon: 'search' },
+      listed?.manifest.databases && OPEN_DATABASE,
       { id: 'verify', title: 'Verify Again', icon: 'verified', ...slowAction },
       vendor?.copyHint !== undefined && {
         id: 'copyJson',

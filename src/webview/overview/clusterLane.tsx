@@ -66,14 +66,14 @@ function Header({ cluster, name, type, verdict, state, problems, explanation, bu
 function Facts({ cluster, name, facts }: Props) {
   return (
     <ul class="lane-facts" aria-label={`Facts of ${name}`}>
-      {facts.map(({ id, icon, text, hint }) => {
+      {facts.map(({ id, icon, text, hint }, at) => {
         const content = (
           <>
             <Icon name={icon} /> {text}
           </>
         );
         return (
-          <li key={icon}>
+          <li key={id ?? at}>
             {id === undefined ? (
               <span>{content}</span>
             ) : (

@@ -103,8 +103,11 @@ describe('A backup with a damaged file', function () {
     await writeFile(path, bytes);
   }
 
-  /** Each returns whether it has got the backup's contents. A Consul snapshot has no texts for `backupText`. */
-  const readers: Record<Exclude<ReadingOperation, 'backupText'>, () => Promise<boolean>> &
+  /** Each returns whether it has got the backup's contents. A Consul snapshot has no texts and no databases. */
+  const readers: Record<
+    Exclude<ReadingOperation, 'backupText' | 'openDatabase'>,
+    () => Promise<boolean>
+  > &
     Record<string, () => Promise<boolean>> = {
     verify: async () => {
       const { error } = await operations.verify({ source, decryption }, context);
@@ -124,6 +127,8 @@ describe('A backup with a damaged file', function () {
       (await operations.rehearse({ source, decryption }, context)).result === 'ok',
     exportBackup: async () => (await exported()).equals(await readFile(copyAt(locations[1]))),
     inspect: async () => !(await operations.inspect({ source, decryption }, context)).error,
+    backupTables: async () =>
+      (await operations.backupTables({ source, decryption }, context)) === undefined,
     contentsOpen: async () => {
       const session = await operations.contentsOpen({ source, decryption }, context);
       const { entries } = await operations.contentsList(

@@ -5,6 +5,7 @@ export const PALETTE_WORDS = {
   overview: commands.showOverview,
   status: commands.showOverview,
   rehearse: commands.rehearseRestore,
+  database: commands.openDatabase,
   'dry run': commands.planRestore,
   retention: commands.editPolicy,
   schedule: commands.editPolicy,

@@ -77,7 +77,10 @@ export function agentRequirements(
     if (system === undefined) continue;
     usedSystems.add(system);
     const { drill } = cluster.policy ?? {};
-    if (drill && drill.host === undefined && system.rehearsalNeedsRoot) rehearsesAsRoot = true;
+    // A weekly rehearsal of databases is the default, and must not cost the unit its restrictions.
+    const hasDatabases = system.loadDatabases !== undefined && !!cluster.connection['databases'];
+    if (drill && drill.host === undefined && system.rehearsalNeedsRoot && !hasDatabases)
+      rehearsesAsRoot = true;
     files.push(...keyAndCertificatePaths(cluster, system));
     for (const { reference, title } of [
       ...secretNeeds(cluster, system),

@@ -2,14 +2,16 @@ import type { Command } from 'commander';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
 import type { Comparison, Difference } from '../../../core/contents/compare';
+import { withLostTables, type LostTable } from '../../../core/contents/lostTables';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { changesText } from '../../../sheets/backup';
+import { lostTablesSummary, lostTableText } from '../../../sheets/databases';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { notComparedTexts } from '../../../sheets/search';
-import type { ComparedSide } from '../../../runtime/indexing/tableOf';
+import type { ComparedSide, StoredSide } from '../../../runtime/indexing/tableOf';
 import { resolveClusterSecrets } from '../../secrets';
 import {
   resolveSource,
@@ -62,7 +64,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       const sides = { before: before.side, after: after.side };
       const compared =
         options.patch === true ? await compareValues(cli, sides) : await comparePaths(cli, sides);
-      const { differences, notCompared, valuesNotCompared } = compared;
+      const { differences, notCompared, valuesNotCompared, lostTables } = compared;
       const counts = countByKind(differences);
       cli.out.document({
         before: sourceDocument(before.source),
@@ -71,7 +73,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         counts,
         differences,
         ...(notCompared !== 0 && { notCompared }),
-        ...defined({ valuesNotCompared }),
+        ...defined({ valuesNotCompared, lostTables }),
       });
       const leftOut = notComparedTexts(compared);
       for (const text of leftOut) cli.out.warn(text);
@@ -81,6 +83,10 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         return;
       }
       await compared.print();
+      if (lostTables !== undefined) {
+        const lines = lostTables.map((one) => `  ${lostTableText(one)}\n`);
+        cli.out.text(`\n${lostTablesSummary(lostTables)}:\n${lines.join('')}`);
+      }
       const kinds = Object.entries(counts).map(([kind, one]) => `${kind} ${changesText(one)}`);
       throw cliErrors.different({
         message: `${after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
@@ -92,6 +98,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
 type Sides = Record<'before' | 'after', ComparedSide>;
 
 interface PrintableComparison extends Comparison {
+  lostTables?: LostTable[];
   print(): Promise<void> | void;
 }
 
@@ -99,8 +106,22 @@ const lineOf = ({ change, path }: Difference) => `${SIGNS[change]} ${path}\n`;
 
 /** Uses the index, if it has the backups. */
 async function comparePaths(cli: Cli, sides: Sides): Promise<PrintableComparison> {
-  const compared = await (await cli.operations()).contentsDiff(sides, cli.context);
-  return { ...compared, print: () => cli.out.text(compared.differences.map(lineOf).join('')) };
+  const operations = await cli.operations();
+  const { differences, ...rest } = await operations.contentsDiff(sides, cli.context);
+  const print = () => cli.out.text(differences.map(lineOf).join(''));
+  const compared = { ...rest, differences, print };
+  const { before, after } = sides;
+  const hasChangedDump = differences.some(
+    ({ change, path }) => change === 'changed' && path.startsWith('dump/'),
+  );
+  if (!hasChangedDump || !canReadAgain(before) || !canReadAgain(after)) return compared;
+  // The index has no tables.
+  const tablesOf = (side: StoredSide) => operations.backupTables(side, cli.context);
+  return withLostTables(compared, await tablesOf(before), await tablesOf(after));
+}
+
+function canReadAgain(side: ComparedSide): side is StoredSide {
+  return 'source' in side && !(side.source.kind === 'file' && side.source.path === STDIN);
 }
 
 /** Reads both sides. They stay open until the process exits. */

@@ -6,6 +6,7 @@ import { withKeyOptions, withKeys } from '../../options/keys';
 import type { KeyOptions } from '../../options/keys';
 import type { Cli, WithCli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
+import { startedText } from '../../../sheets/databases';
 import { restoreSheet } from '../../../sheets/restore';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import {
@@ -51,7 +52,7 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
         { source: source.ref, decryption, cluster },
         (await withKeys(cli, options)).context,
       );
-      const { result, seconds = 0, message = '', restored = {} } = rehearsal;
+      const { result, seconds = 0, message = '', restored = {}, databases = [] } = rehearsal;
       cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
       const system = source.backup?.backup.manifest.system.kind;
       const texts = (await cli.services.systems()).find(({ id }) => id === system)?.rehearsalTexts;
@@ -61,6 +62,7 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
         const done = objects.length === 0 ? 'restored' : (texts?.done ?? 'restored and compared');
         const verdict = rehearsal.partial ? 'PARTIAL' : 'OK';
         cli.out.text(`${verdict}  ${source.name}: ${done} in ${seconds} s${objectsText}.\n`);
+        for (const one of databases) cli.out.text(`${startedText(one)}.\n`);
         if (message !== '') cli.out.alert(message);
         return;
       }

@@ -28,6 +28,7 @@ import { runWithLock, lockIfPossible } from '../optionalWrite';
 import { writePlain, writePreEncrypted } from './writeContent';
 import { isCompared, nextInventory } from '../../protection/nextInventory';
 import { backupsOf } from '../../backups/backup';
+import { listedDatabases } from '../../manifest';
 
 export interface BackupOptions extends BackupChoices {
   /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
@@ -181,6 +182,7 @@ async function writeAndCommit(
       encryption: { kind, ...(keyIds.length > 0 && { keyIds }) },
       snapshot: report.identity,
       counts: report.counts,
+      ...listedDatabases(report.databases),
       ...defined({ incremental: report.incremental }),
       ...remarksOf(source, options),
       ...(source.gaps?.length && { gaps: source.gaps }),

@@ -7,6 +7,7 @@ import type { StoredSource } from '../storedSource';
 import { verifySource } from '../verifySource';
 import type { IncrementalData } from '../../incremental/incrementalData';
 import { defined } from '../../util/defined';
+import { listedDatabases } from '../../manifest';
 
 export interface ImportOptions {
   /** The system and format of the cluster that the file is imported for. */
@@ -84,6 +85,7 @@ export async function importFile(
         snapshot: identity,
         counts,
         ...leftOut,
+        ...listedDatabases(result.report.databases),
         ...defined({ incremental }),
       }),
       verification: result.verification,

@@ -17,6 +17,7 @@ import type { VerifyResult } from '../verifySource';
 import { verifySource, findStoredDamage, damagedVerification } from '../verifySource';
 import { defined } from '../../util/defined';
 import { withVerifiedData, type DataVerifier } from './dataResult';
+import { listedDatabases } from '../../manifest';
 
 /** A verification, with the error if it found damage. */
 export interface CheckResult {
@@ -66,6 +67,7 @@ export async function verifyBackup(
         ...(incremental && defined({ incremental, version })),
         snapshot: result.report.identity,
         counts: result.report.counts,
+        ...listedDatabases(result.report.databases),
         ...(manifest.origin.kind === 'adopted' && result.report.leftOut),
       }),
     }));

@@ -10,6 +10,7 @@ import { dataSummaries } from './listedData';
 import { ArchiveReader } from './archiveReader';
 import { valueAt } from '../../shared/jsonValues';
 import {
+  databaseDumpsOf,
   isPlainContent,
   type ContentSummary,
   type Definition,
@@ -120,6 +121,8 @@ class ReportFacts {
             },
       ...defined({ leftOut: manifest && leftOutOf(manifest, reader.summary) }),
       ...(manifest && reader.summary && { amounts: amountsOf(manifest, reader.summary) }),
+      ...(manifest &&
+        databaseDumpsOf(manifest).length > 0 && { databases: reader.summary?.databases ?? {} }),
       servers: this.servers,
       stats,
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),

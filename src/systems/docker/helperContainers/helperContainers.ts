@@ -13,6 +13,7 @@ import { isStatus, unlessNotFound } from '../engine/errors';
 import { readFirstTarFile } from '../engine/readFirstFile';
 import { swarmErrors } from '../errors';
 import { mountsOf, TARGET, type HelperMount } from './helperMounts';
+import { textAt } from '../../shared/jsonValues';
 import type { Journal } from '../../shared/journal';
 import { beginRunJournal, type RunKind, type StoppedService } from './runJournal';
 import { containerSchema, createdSchema, labelledSchema } from '../engine/apiSchemas';
@@ -24,7 +25,7 @@ export const RUN_LABEL = 'cluster-backup.run';
 /** The label of a container that records which containers are paused. It is removed only after they are unpaused. */
 export const PAUSED_LABEL = 'cluster-backup.paused';
 /** The label of a helper container whose volume is removed with it. */
-const OWN_VOLUME_LABEL = 'cluster-backup.own-volume';
+export const OWN_VOLUME_LABEL = 'cluster-backup.own-volume';
 const REPOSITORY = 'cluster-backup-empty';
 /** The timeout of requests that must finish even after a cancellation. */
 const UNCANCELLABLE_TIMEOUT_MS = 30_000;
@@ -286,6 +287,12 @@ export function isHelperContainer(
   labels: Readonly<Record<string, string>> | null | undefined,
 ): boolean {
   return labels?.[RUN_LABEL] !== undefined;
+}
+
+/** Whether a volume is deleted with its helper, as that of a temporary database is. A named one is the user's. */
+export function isHelperVolume(volume: unknown): boolean {
+  const isUnnamed = /^[0-9a-f]{64}$/.test(textAt(volume, 'Name') ?? '');
+  return isUnnamed && textAt(volume, 'Labels', RUN_LABEL) !== undefined;
 }
 
 function volumeLostError(engine: DockerEngine, volume: string) {

@@ -28,6 +28,7 @@ import { VXLAN_IDS } from '../objects/references';
 import { containerLabels, containerNameOf } from '../objects/containers/order';
 import { readContainers, readLocalNetworks } from './readContainers';
 import { asReleased } from './heldState';
+import { isHelperVolume } from '../helperContainers/helperContainers';
 import { isRecordVolume, recordsIn } from './recordVolumes';
 
 /** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
@@ -272,7 +273,7 @@ export async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
     request,
     volumesSchema,
   );
-  return { engine, values: Volumes ?? [] };
+  return { engine, values: (Volumes ?? []).filter((one) => !isHelperVolume(one)) };
 }
 
 async function readNodeObjects(engine: NodeEngine, signal: AbortSignal) {

@@ -4,10 +4,15 @@ import * as z from 'zod';
 import { hasCode, isCancellation } from '../../../core/errors';
 import type { Contents, Log, RehearsalHost, StartRehearsalSystem } from '../../../core/ports';
 import { callEngine } from '../engine/callEngine';
-import { ClusterEngines } from '../cluster/engines';
+import { ClusterEngines, type Environment } from '../cluster/engines';
 import { swarmErrors } from '../errors';
-import { removeEngineObject, RUN_LABEL } from '../helperContainers/helperContainers';
-import { createdSchema, infoSchema, labelledSchema, nodesSchema } from '../engine/apiSchemas';
+import {
+  isHelperVolume,
+  OWN_VOLUME_LABEL,
+  removeEngineObject,
+  RUN_LABEL,
+} from '../helperContainers/helperContainers';
+import { infoSchema, labelledSchema, nodesSchema } from '../engine/apiSchemas';
 import type { EngineInfo } from '../engine/apiSchemas';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
@@ -35,6 +40,7 @@ const volumesSchema = z.looseObject({
   Volumes: z.array(labelledSchema.extend({ Name: z.string() })).nullish(),
 });
 const networksSchema = z.array(z.looseObject({ Name: z.string() }));
+const helperSchema = labelledSchema.extend({ Id: z.string(), State: z.string().optional() });
 const clockSchema = z.looseObject({ SystemTime: z.string() });
 
 /**
@@ -49,7 +55,7 @@ export async function startOnConfiguredEngine(
   { env, contents, report }: Parameters<StartRehearsalSystem>[0],
   { signal, log }: Parameters<StartRehearsalSystem>[1],
 ): ReturnType<StartRehearsalSystem> {
-  const sshEnv = Object.fromEntries(SSH_VARIABLES.map((name) => [name, env[name]]));
+  const sshEnv = sshVariablesOf(env);
   const connection = { host };
   const target = await resolveEngineTarget(swarmConnectionSchema.parse(connection), sshEnv);
   const engine = openEngine(target, sshEnv);
@@ -115,6 +121,10 @@ export async function startOnConfiguredEngine(
     await engine.close();
     throw error;
   }
+}
+
+export function sshVariablesOf(env: Environment): Environment {
+  return Object.fromEntries(SSH_VARIABLES.map((name) => [name, env[name]]));
 }
 
 function unsuitableEngineError(
@@ -209,7 +219,7 @@ async function assertEngineUnused(
     request,
     volumesSchema,
   );
-  const [volume] = Volumes ?? [];
+  const volume = Volumes?.find((one) => !isHelperVolume(one));
   if (volume !== undefined)
     throw unsuitableEngineError(engine, `it has volumes, such as ${volume.Name}`);
   const existing = (
@@ -290,10 +300,13 @@ async function removeRehearsal(engine: DockerEngine, networks: readonly string[]
       (docker) =>
         kind === 'container' ? docker.listContainers(labelQuery) : docker.listImages(labelQuery),
       request,
-      z.array(createdSchema),
+      z.array(helperSchema),
     );
-    for (const { Id } of listed) {
-      await removeEngineObject(engine, kind, Id, { force: true });
+    for (const { Id, Labels, State } of listed) {
+      const v = Labels?.[OWN_VOLUME_LABEL] !== undefined;
+      // Someone may have opened a database here. It ends with its own process.
+      if (v && State === 'running') continue;
+      await removeEngineObject(engine, kind, Id, { force: true, ...(v && { v }) });
     }
   }
   const { Volumes } = await callEngine(

@@ -1,5 +1,6 @@
 import { errorTable } from '../../../core/errors';
 
+/** A database could not be loaded, rehearsed or opened. */
 export const databaseErrors = errorTable('database', {
   /** A dump lacks its end. */
   dumpCut: { category: 'refused', next: 'Use another backup, or make a new one.' },

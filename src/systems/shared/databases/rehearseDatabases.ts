@@ -14,6 +14,8 @@ const LACKS_RESOURCES =
   /no space left|disk (is )?full|disk quota|out of memory|cannot allocate|too many open files|exit code was (137|-1)\b/i;
 /** Succeeds unless Linux has killed a process of the container for its memory. */
 const NOTHING_KILLED = `! grep -qs '^oom_kill [1-9]' /sys/fs/cgroup/memory.events /sys/fs/cgroup/memory/memory.oom_control`;
+/** The real container may have mounted only a part of the place, and so never passed the folders above it. */
+const OPEN_PARENTS = 'up=$0; while up=${up%/*}; [ -n "$up" ]; do chmod a+x "$up"; done 2>/dev/null';
 /** Prints the links whose target is missing. Servers link to their sockets. */
 const BROKEN_LINKS = `find -L "$0" -type l ! -name '*.sock' 2>/dev/null`;
 
@@ -86,7 +88,7 @@ async function rehearseOne(trial: Trial, context: RunContext) {
   if (from === 'files') {
     context.progress({ phase: `Restoring the files of ${name}` });
     await container.restoreFiles(signal);
-    if ((await shell(BROKEN_LINKS, folder)).output !== '') {
+    if ((await shell(`${OPEN_PARENTS}; ${BROKEN_LINKS}`, folder)).output !== '') {
       notes.push(`${name} was not started from its files, because they link to other folders.`);
       return undefined;
     }

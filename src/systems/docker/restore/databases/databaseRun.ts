@@ -132,6 +132,6 @@ export class DatabaseRun {
   }
 }
 
-function isStoredAs(image: DatabaseImage, stored: StoredImage): boolean {
+export function isStoredAs(image: DatabaseImage, stored: StoredImage): boolean {
   return stored.id === undefined ? stored.name === image.name : stored.id === image.id;
 }

@@ -1,0 +1,219 @@
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { rm } from '../../backupFolder/fs/retryingFs';
+import { advise, commandPart } from '../../core/advice';
+import { ContentsReader } from '../../core/contents/contentsReader';
+import {
+  coreErrors,
+  fromErrorInfo,
+  isClusterBackupError,
+  throwIfCancelled,
+} from '../../core/errors';
+import { openPlain } from '../../core/operations/storedSource';
+import type { StoredSource } from '../../core/operations/storedSource';
+import type {
+  ClusterDependencies,
+  DatabaseRehearsal,
+  DecryptionSecrets,
+  ObjectWalker,
+  RehearsalHost,
+  RehearsalResult,
+  RunContext,
+  SnapshotReport,
+  SystemDefinition,
+} from '../../core/ports';
+import {
+  formatOfSource,
+  loadEncryptor,
+  withClusterDependencies,
+} from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { OperationsOptions } from '../messages/workerMessages';
+import { createPlainBytesReader } from '../reading/decryptedBytes';
+import { readToEnd } from '../reading/readToEnd';
+import { selfContainedSource } from '../reading/selfContained';
+import { createTempFileSet } from '../state/encryptedTempFile';
+import { STDIN } from '../storage/stdinSource';
+import { databaseSourceOf, verifiedReport, type RehearsedCluster } from './databaseSource';
+import { restoreAndCompare } from './restoreAndCompare';
+
+/** Bytes that have no file to seek in. */
+const STREAMED: SourceRef = { kind: 'file', path: STDIN };
+/** For a format whose objects can be read only after a restore. */
+const NO_OBJECTS: ObjectWalker = { push: () => undefined, finish: () => ({}) };
+
+interface RehearsalRequest {
+  source: SourceRef;
+  decryption: DecryptionSecrets;
+  cluster: RehearsedCluster | undefined;
+  definition: SystemDefinition;
+  options: OperationsOptions;
+  threaded: (deps: ClusterDependencies) => ClusterDependencies;
+}
+
+interface Rehearsed extends RehearsalResult, Pick<DatabaseRehearsal, 'databases'> {
+  /** The codes of the failures that this rehearsal could not have found, because it has left out their steps. */
+  untested: string[];
+}
+
+const SYSTEM_FAULT = 'core.checkAfterRestore';
+const DATABASE_FAULT = 'database.notRestorable';
+
+/** Whether an error is caused by the backup, and not by the temporary system. */
+export function isBackupFault(error: unknown): boolean {
+  const codes =
+    /^(snapshot|verify)\.|^openpgp\.damaged$|^restic\.(failed|damaged|noRepository)$|^(core|database)\.notRestorable$|^core\.(checkAfterRestore|restoreIncomplete)$/;
+  return isClusterBackupError(error) && codes.test(error.code);
+}
+
+/** Restores a backup into a temporary system, and then starts its databases. */
+export async function rehearseBackup(
+  stored: StoredSource,
+  request: RehearsalRequest,
+  context: RunContext,
+): Promise<Rehearsed> {
+  const { report, isSkipped, ...system } = await restoreIntoSystem(stored, request, context);
+  const started = await startDatabases(stored, report, request, context);
+  const { databases } = started;
+  const notes = [...system.notes, ...started.notes];
+  const restored = { ...system.restored, ...started.restored };
+  const isProved = system.partial ?? report.notUnderstood !== undefined;
+  if (!isProved && Object.keys(restored).length + databases.length === 0)
+    throw nothingRestoredError(stored, notes);
+  const untested = [
+    ...(isSkipped || system.partial ? [SYSTEM_FAULT] : []),
+    ...(databases.length === 0 ? [DATABASE_FAULT] : []),
+  ];
+  return { ...system, notes, restored, databases, untested };
+}
+
+/** @param read the report of the backup as one file */
+async function startDatabases(
+  stored: StoredSource,
+  read: SnapshotReport,
+  { definition, cluster, decryption, options }: RehearsalRequest,
+  context: RunContext,
+): Promise<DatabaseRehearsal> {
+  const databases = await definition.loadDatabases?.();
+  if (databases === undefined || cluster === undefined) {
+    const note = 'Its databases were not started, because its cluster is not in the configuration.';
+    return { databases: [], notes: read.databases ? [note] : [] };
+  }
+  const isRebuilt = stored.backup?.manifest.incremental && read.incremental === undefined;
+  const report = isRebuilt ? await verifiedReport(stored, decryption, context) : read;
+  const source = await databaseSourceOf(stored, report, { decryption, cluster }, options, context);
+  return databases.rehearse(source, context);
+}
+
+async function restoreIntoSystem(
+  stored: StoredSource,
+  { source, decryption, cluster, definition, options, threaded }: RehearsalRequest,
+  context: RunContext,
+): Promise<RehearsalResult & { report: SnapshotReport; isSkipped?: true }> {
+  const { clock, log } = context;
+  const start = await definition.loadRehearsal?.();
+  if (start === undefined) throw cannotRehearseError(definition);
+  const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-rehearsal-'));
+  const { openTempFile, close } = createTempFileSet(join(options.state, 'scratch'));
+  try {
+    context.progress({ phase: 'Reading the backup' });
+    // The listing of a repository has no checksums to compare the restored files with.
+    const whole = await selfContainedSource(stored, { decryption, compresses: false }, context);
+    const reader = new ContentsReader(
+      { walker: () => NO_OBJECTS, ...(await formatOfSource(stored)) },
+      openTempFile(),
+      createPlainBytesReader(
+        whole ?? stored,
+        whole ? STREAMED : source,
+        decryption,
+        openTempFile,
+        context,
+      ),
+    );
+    const reading = whole ? { ...context, progress: () => undefined } : context;
+    const { error } = await readToEnd(whole ?? stored, decryption, reader, reading);
+    if (error !== undefined) throw fromErrorInfo(error);
+    const report = await reader.partial();
+    const { notUnderstood } = report;
+    const backup = notUnderstood === undefined ? await reader.contents() : reader.readablePart();
+    context.progress({ phase: 'Starting a temporary system' });
+    const open = async () =>
+      (
+        await openPlain(
+          whole ?? stored,
+          await loadEncryptor(),
+          decryption,
+          { ...context, progress: () => undefined },
+          'Reading',
+        )
+      ).stream;
+    const version = stored.backup?.manifest.system.version;
+    const on = rehearsalHostOf(cluster);
+    let system;
+    try {
+      const { env } = options;
+      const needs = { folder, env, report, contents: backup, open, openTempFile, version, on };
+      system = await start(needs, context);
+    } catch (error) {
+      throwIfCancelled(context.signal);
+      const hasDatabases = report.databases !== undefined && cluster !== undefined;
+      if (!hasDatabases || !isClusterBackupError(error) || isBackupFault(error)) throw error;
+      // A host that is refused is the wrong one for databases, too.
+      if (on !== undefined && error.category === 'refused') throw error;
+      const notes = [`Only the databases were rehearsed. ${error.message}`];
+      return { report, isSkipped: true, notes, restored: {} };
+    }
+    try {
+      log.info(`Rehearsing the restore of ${stored.name} into ${system.title}.`);
+      if ('restoreAndCompare' in system) return { report, ...(await system.restoreAndCompare()) };
+      const temporary = {
+        connected: system.connected,
+        backupFolder: join(folder, 'backupFolder'),
+        encryption: { kind: 'none' },
+        decryption,
+      } as const;
+      const trial = { stored, backup, notUnderstood, system, openTempFile };
+      // This machine's environment variables are left out, so that they can't redirect the connection.
+      const isolated = { ...options, env: system.env ?? {} };
+      const result = await withClusterDependencies(temporary, isolated, log, (deps) =>
+        restoreAndCompare(
+          { ...trial, deps, restoreDeps: threaded({ ...deps, decryption }) },
+          context,
+        ),
+      );
+      return { report, ...result };
+    } finally {
+      await system.stop();
+    }
+  } finally {
+    close();
+    await rm(folder, { recursive: true, force: true });
+    log.debug(`The temporary system ended at ${clock.now().toISOString()}.`);
+  }
+}
+
+/** Returns the configured host for rehearsals, with the cluster's connection but without its secrets. */
+function rehearsalHostOf(config: RehearsedCluster | undefined): RehearsalHost | undefined {
+  const host = config?.policy?.drill?.host;
+  if (config === undefined || host === undefined) return undefined;
+  const { name, system, connection } = config;
+  return { host, cluster: { name, system, connection, secrets: {} } };
+}
+
+/** An empty backup proves nothing about a restore, and is not damaged either. */
+function nothingRestoredError({ name }: StoredSource, notes: readonly string[]) {
+  return coreErrors.unsupported({
+    message: [`Nothing was rehearsed: ${name} has no data for a temporary system.`, ...notes].join(
+      ' ',
+    ),
+    next: advise`Rehearse a backup that has data. ${commandPart('open', 'ls')} shows what is in a backup.`,
+  });
+}
+
+export function cannotRehearseError({ title, noRehearsalAdvice }: SystemDefinition) {
+  return coreErrors.unsupported({
+    message: `Restores of ${title} can't be rehearsed here: no temporary system can be started.`,
+    next: `Verify the backup. ${noRehearsalAdvice ?? 'From time to time, restore it into your own test system.'}`,
+  });
+}

@@ -1,0 +1,159 @@
+import { PassThrough } from 'node:stream';
+import type { DatabaseSource, RunContext } from '../../../core/ports';
+import { asError } from '../../../core/util/catchErrors';
+import { databasesField, serverSettingsOf } from '../../shared/databases/field';
+import type { DatabaseSite, SavedDatabase } from '../../shared/databases/site';
+import { temporaryDatabases } from '../../shared/databases/temporaryDatabases';
+import { valueAt } from '../../shared/jsonValues';
+import { databaseDumpsOf, type DatabaseDump } from '../archive/layout';
+import type { RestoreSource, SourceContent } from '../changes/model';
+import { assertContentUnchanged, buildRestoreSource } from '../changes/source';
+import { ClusterEngines, type NodeEngine } from '../cluster/engines';
+import { resumeRuns } from '../cluster/resume';
+import { swarmConnectionSchema } from '../config/schema';
+import {
+  ensureDatabaseImage,
+  findDatabaseImage,
+  withDatabaseContainer,
+} from '../data/databases/databaseContainer';
+import { databaseKeysOf } from '../data/databases/findDatabases';
+import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
+import { runInTerminal } from '../engine/terminal';
+import { untilWritable } from '../engine/untilWritable';
+import { RunHelpers } from '../helperContainers/helperContainers';
+import { TARGET } from '../helperContainers/helperMounts';
+import { loadImage } from '../images/loadImage';
+import { isStoredAs } from '../restore/databases/databaseRun';
+import { TarRequest, type SendTar } from '../restore/volumes/tarRequest';
+import { FLUSH_TIMEOUT_SECONDS } from '../restore/volumes/tarUpload';
+import { sshVariablesOf } from './configuredEngine';
+
+type Saved = SavedDatabase & { readFiles(): AsyncIterable<Buffer> };
+
+/** Starts databases on the engine in `drill.host`, or else on the cluster's own engines. */
+export const dockerDatabases = temporaryDatabases(openSite);
+
+async function openSite(from: DatabaseSource, context: RunContext): Promise<DatabaseSite<Saved>> {
+  const { report, open, data, cluster } = from;
+  const { signal, log } = context;
+  const reading = { ...context, progress: () => undefined };
+  const backup = await openSavedBackup({ open, content: report, data }, reading);
+  const source = buildRestoreSource(backup.head, report);
+  const engines = enginesOf(from);
+  const helpers = new RunHelpers(engines.journals, 'plan', log);
+  return {
+    databases: databaseDumpsOf(source.manifest).map((dump) =>
+      savedDatabase(dump, source, backup, cluster.connection),
+    ),
+    async withContainer(saved, _bytes, work) {
+      // No backup cleans up on that engine.
+      if (cluster.host !== undefined) await resumeRuns(engines, context);
+      const { all, main } = await engines.reach(signal, log, { anyMain: true });
+      const own = all.find(({ node }) => node === saved.server.place.split('/')[1]) ?? main;
+      const { engine, image } = await provideImage(saved, [own, ...all], backup, context);
+      const host = { engine, image, helpers: await helpers.on(engine) };
+      const mounts = [{ temporary: 'volume', target: TARGET } as const];
+      return withDatabaseContainer(host, { mounts }, signal, (container) =>
+        work({
+          ...container,
+          volume: TARGET,
+          terminal: (request) => runInTerminal(engine, container.id, request),
+          restoreFiles: (until) =>
+            sendFiles(saved, (body, failed) =>
+              host.helpers.write(container.id, body, {
+                timeout: FLUSH_TIMEOUT_SECONDS,
+                signal: AbortSignal.any([until, failed]),
+              }),
+            ),
+        }),
+      );
+    },
+    close: () => helpers.close().finally(() => engines.close()),
+  };
+}
+
+function enginesOf({ cluster: { host, ...cluster }, env, state }: DatabaseSource): ClusterEngines {
+  if (host === undefined) return new ClusterEngines({ ...cluster, secrets: {} }, env, state);
+  const connection = swarmConnectionSchema.parse({ host });
+  const name = `${cluster.name}.rehearsal`;
+  const other = { name, system: cluster.system, connection, secrets: {} };
+  return new ClusterEngines(other, sshVariablesOf(env), state);
+}
+
+function savedDatabase(
+  { id, service, database }: DatabaseDump,
+  source: RestoreSource,
+  backup: SavedBackup,
+  connection: unknown,
+): Saved {
+  const owner = source.definitions.find(
+    ({ kind, name }) => name === service && (kind === 'service' || kind === 'container'),
+  );
+  const field = databasesField.parse(valueAt(connection, 'databases'));
+  const dump = source.dumps.get(id);
+  const place = source.contents.get(database.place);
+  const isLoaded = !database.hasFiles || place?.loads?.some((one) => one.id === id);
+  return {
+    id,
+    name: service,
+    server: database,
+    settings: serverSettingsOf(field, owner ? databaseKeysOf(owner) : [service]),
+    dumpBytes: dump?.bytes ?? 0,
+    fileBytes: isLoaded || place?.refused ? undefined : place?.bytes,
+    readDump: () => readContent(backup, id, dump),
+    readFiles: () => readContent(backup, database.place, place),
+  };
+}
+
+/** It ends only if the content is the verified one. */
+async function* readContent(backup: SavedBackup, id: string, content: SourceContent | undefined) {
+  const bytes = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
+  const write = async (chunk: Buffer) => {
+    if (bytes.destroyed) throw new Error(`${id} is no longer read.`);
+    if (!bytes.write(Buffer.from(chunk))) await untilWritable(bytes);
+  };
+  backup
+    .walk({
+      content: (folder) =>
+        folder === content?.folder
+          ? { write, end: (summary) => assertContentUnchanged(id, summary, content) }
+          : undefined,
+    })
+    .then(
+      () => bytes.end(),
+      (error: unknown) => bytes.destroy(asError(error)),
+    );
+  yield* bytes as AsyncIterable<Buffer>;
+}
+
+async function sendFiles(saved: Saved, send: SendTar): Promise<void> {
+  const request = new TarRequest(`The content of ${saved.server.place}`, send);
+  try {
+    for await (const chunk of saved.readFiles()) await request.write(chunk);
+  } catch (error) {
+    throw await request.abort(asError(error));
+  }
+  await request.end();
+}
+
+/** Finds an engine that has the image. Otherwise the first one gets it from the backup or a registry. */
+async function provideImage(
+  { server }: Saved,
+  candidates: readonly [NodeEngine, ...NodeEngine[]],
+  backup: SavedBackup,
+  context: RunContext,
+) {
+  for (const { engine } of new Set(candidates)) {
+    const image = await findDatabaseImage(engine, server.image, context.signal);
+    if (image !== undefined) return { engine, image };
+  }
+  const [on] = candidates;
+  const stored = backup.head.manifest.images?.find((one) => isStoredAs(server.image, one));
+  if (stored !== undefined) {
+    await backup.walk({
+      content: (folder) =>
+        folder === stored.folder ? loadImage(stored.name, [on], context) : undefined,
+    });
+  }
+  return { engine: on.engine, image: await ensureDatabaseImage(on.engine, server.image, context) };
+}

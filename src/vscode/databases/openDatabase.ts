@@ -1,0 +1,69 @@
+import type { DecryptionSecrets, ProgressUpdate } from '../../core/ports';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { serverNameOf } from '../../sheets/databases';
+import { chooseBackup, type ClusterArgument } from '../commands/choose';
+import { filterOf } from '../commands/filters';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import { backupName } from '../tree/backupItem';
+import { hasDatabases } from '../tree/menus';
+import { withProgress } from '../ui/progress';
+import { progressText } from '../ui/progressText';
+import { ClientTerminal } from './clientTerminal';
+
+/** Until the terminal reports its own. */
+const FIRST_SIZE = { columns: 80, rows: 24 };
+
+/**
+ * *Open Database…*: starts a temporary database from a backup, and shows its client in a terminal until that ends.
+ *
+ * @param known the secrets with which the backup's page has opened it
+ */
+export async function openDatabase(
+  services: Services,
+  argument?: ClusterArgument,
+  known: DecryptionSecrets = {},
+): Promise<void> {
+  const filter = filterOf(hasDatabases, { text: 'No backup has the dump of a database.' });
+  const chosen = await chooseBackup(services, argument, 'Select a backup', filter);
+  if (chosen === undefined) return;
+  const { entry, backup } = chosen;
+  const [{ manifest, path }] = backup.files;
+  const dumps = (manifest.databases ?? []).map((id) => ({
+    icon: 'database',
+    label: serverNameOf(id),
+    description: id,
+  }));
+  const picked =
+    dumps.length > 1 ? await services.ui.pick(dumps, { placeHolder: 'Select a dump' }) : dumps[0];
+  if (picked === undefined && dumps.length > 1) return;
+  const name = `${picked?.label ?? entry.config.name} (${backupName(backup)})`;
+  const request = {
+    source: backupSourceOf(entry, manifest.id),
+    cluster: entry.config,
+    dump: picked?.description,
+    size: FIRST_SIZE,
+  };
+
+  const run = async (decryption: DecryptionSecrets) => {
+    let onShown = (): void => undefined;
+    const shown = new Promise<void>((resolve) => (onShown = resolve));
+    const greeting = 'This is a temporary database. It is deleted when you close this terminal.';
+    const terminal = new ClientTerminal(name, greeting, onShown);
+    const { read, write } = terminal;
+    try {
+      const { running } = await withProgress(`Open ${name}`, async ({ signal, report }) => {
+        const progress = (update: ProgressUpdate) => report(progressText(update, undefined));
+        const params = { ...request, decryption, read, write };
+        const call = services.client.call('openDatabase', params, { own: true, signal, progress });
+        await Promise.race([call, shown]);
+        return { running: call };
+      });
+      await running;
+    } finally {
+      terminal.dispose();
+    }
+  };
+  const configured = await configuredDecryption(services, entry);
+  await withDecryption(services, path, { ...configured, ...known }, run);
+}

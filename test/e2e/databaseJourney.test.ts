@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import type { DatabaseMachine } from '../integration/databases/support/databaseMachine';
+import { objectsOn, startShopDatabase } from '../integration/databases/support/shop';
+import { WITHOUT_DOCKERD } from '../integration/databases/support/shop';
+import { waitFor } from '../programs/wait';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
+
+const VIEW = 'Clusters';
+
+describe('A person who has lost a table @repeatable', function () {
+  this.timeout(240_000);
+  let at: DatabaseMachine;
+  let workbench: Workbench;
+
+  before(async () => {
+    const shop = await startShopDatabase();
+    at = shop.at;
+    const encryption = { passphrase: { env: 'PASSPHRASE' } };
+    await at.configure({ encryption });
+    await at.cli.run(['rehearse', await at.backUp('--label', 'tuesday')], WITHOUT_DOCKERD);
+    await shop.sql('shop', 'DROP TABLE customers; DELETE FROM orders WHERE n > 10');
+    await at.backUp('--label', 'today');
+    const { host } = at.machine.engine;
+    const clusters = { shop: { system: 'docker', host, databases: true, encryption } };
+    const { backupFolder, env } = at.cli;
+    workbench = await openWorkbench({
+      files: { 'cluster-backup.jsonc': JSON.stringify({ backupFolder, clusters }) },
+      settings: { 'terminal.integrated.gpuAcceleration': 'off' },
+      env,
+    });
+    await workbench.openView('Cluster Backup');
+  });
+
+  after(async () => {
+    await workbench.close();
+    await at.remove();
+  });
+
+  const page = () => workbench.customEditorFrame();
+  const terminal = (text: string | RegExp) =>
+    workbench.page.locator('.xterm-rows:visible', { hasText: text });
+  const isRemoved = () =>
+    waitFor('the removal', async () => (await objectsOn(at)).length === 2 || undefined, {
+      timeoutMs: 60_000,
+      everyMs: 250,
+    });
+
+  it('sees in the overview and the verdict that the database has been started', async () => {
+    const started = () => page().getByText(/shop-db-1: started from a backup made .* 1,002 rows/);
+    await workbench.runCommand('Cluster Backup: Show Status Overview');
+    await started().waitFor();
+    await workbench.screenshotsInThemes('database-overview');
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.runCommand('Cluster Backup: Show What Is Protected');
+    await workbench.pick('shop');
+    await started().waitFor();
+  });
+
+  it('compares two backups, and is told which tables have lost rows', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    const today = workbench.quickPickItem('today');
+    await workbench.contextMenu(VIEW, 'tuesday', 'Compare Backups (Diff)…', today);
+    await workbench.pick('today');
+    const details = await workbench.notificationDetails('1 table has vanished');
+    await details.getByText(/public\.customers .* vanished with 2 rows/).waitFor();
+  });
+
+  it('finds the table on the page of the earlier backup, and queries it', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    await (await workbench.row(VIEW, 'tuesday')).click();
+    await page()
+      .getByRole('row', { name: /public\.customers/ })
+      .waitFor();
+    await page()
+      .getByText(/started from this backup/)
+      .waitFor();
+    await workbench.screenshotsInThemes('database-backup');
+    await page().getByRole('button', { name: 'Open Database…' }).click();
+    await terminal('shop=#').click();
+    await workbench.page.keyboard.type('TABLE customers;\n');
+    await terminal(/Ada\s*Grace/).waitFor();
+    await workbench.screenshot('database-terminal');
+    await workbench.page.keyboard.type('\\q\n');
+    await terminal('shop=#').waitFor({ state: 'hidden' });
+    await isRemoved();
+  });
+
+  it('opens the database from the menu, and closes its terminal', async () => {
+    assert.equal((await workbench.contextMenuEntries(VIEW, 'today')).length, 8);
+    await workbench.contextMenu(
+      VIEW,
+      'today',
+      'Open Database…',
+      workbench.page.getByText('Open shop-db-1').first(),
+    );
+    await terminal('shop=#').waitFor();
+    await workbench.runCommand('Terminal: Kill the Active Terminal Instance');
+    await isRemoved();
+    assert.deepEqual(await workbench.notifications(), []);
+  });
+});
