@@ -82,6 +82,7 @@ export async function measureCommand(
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>>,
+  expectedCode = 0,
 ): Promise<Measured & { out: string }> {
   const started = performance.now();
   const child = spawn(program, args, {
@@ -102,7 +103,8 @@ export async function measureCommand(
   const timer = setInterval(() => void sampleMemory(), 100);
   const [code] = (await once(child, 'close')) as [number | null];
   clearInterval(timer);
-  if (code !== 0) throw new Error(`${[program, ...args].join(' ')} ended with ${code}:\n${all}`);
+  if (code !== expectedCode)
+    throw new Error(`${[program, ...args].join(' ')} ended with ${code}:\n${all}`);
   return { ms: performance.now() - started, rss, out };
 }
 

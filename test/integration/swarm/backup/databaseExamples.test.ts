@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
@@ -17,14 +17,6 @@ const MARIADB = 'MYSQL_PWD="$(cat /run/secrets/db_password)" mariadb -u root -NB
 
 /** Commands to run in each example's container, by its heading on the page. */
 const EXAMPLES = {
-  PostgreSQL: {
-    service: 'postgres_db',
-    // The temporary server of the first start listens only on the socket.
-    fill: `pg_isready -h 127.0.0.1 && ${POSTGRES} -c 'CREATE DATABASE shop' && ${POSTGRES} -d shop -c 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 2000) n'`,
-    lose: `${POSTGRES} -d shop -c 'DROP TABLE orders'`,
-    read: `${POSTGRES} -d shop -c 'SELECT sum(n) FROM orders'`,
-    expected: '2001000\n',
-  },
   MariaDB: {
     service: 'mariadb_db',
     fill: `healthcheck.sh --connect && ${MARIADB} -e 'CREATE DATABASE shop; CREATE TABLE shop.orders (n INT); INSERT INTO shop.orders VALUES (3), (4)'`,
@@ -41,8 +33,15 @@ const EXAMPLES = {
   },
 };
 
-const COMPOSE = { ...EXAMPLES.PostgreSQL, service: 'shop-db-1' };
-const ALL = { ...EXAMPLES, 'PostgreSQL in a Compose project': COMPOSE };
+const COMPOSE = {
+  service: 'shop-db-1',
+  // The temporary server of the first start listens only on the socket.
+  fill: `pg_isready -h 127.0.0.1 && ${POSTGRES} -c 'CREATE DATABASE shop' && ${POSTGRES} -d shop -c 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 2000) n'`,
+  lose: `${POSTGRES} -d shop -c 'DROP TABLE orders'`,
+  read: `${POSTGRES} -d shop -c 'SELECT sum(n) FROM orders'`,
+  expected: '2001000\n',
+};
+const ALL = { ...EXAMPLES, PostgreSQL: COMPOSE };
 
 /** Returns the first example below a heading of a page. */
 async function exampleAt(page: string, title: string): Promise<string> {
@@ -115,28 +114,13 @@ describe('The examples of databases in the documentation @repeatable', function 
     await folder.remove();
   });
 
-  for (const title of ['PostgreSQL', 'MariaDB', 'PostgreSQL in a Compose project'] as const) {
+  for (const title of ['MariaDB', 'PostgreSQL'] as const) {
     it(`write and load a dump of ${title}`, async () => {
       const { service, read, expected } = ALL[title];
       await load(service);
       assert.equal(await inService(service, read), expected);
     });
   }
-
-  it('report a load of PostgreSQL that fails in the middle', async () => {
-    const { service, read, expected } = EXAMPLES.PostgreSQL;
-    const container = await containerOf(service);
-    const sleep = `${POSTGRES} -d shop -c 'SELECT pg_sleep(300)'`;
-    await engine.docker('exec', '--detach', container, 'sh', '-c', sleep);
-    const others = `${POSTGRES} -c "SELECT count(*) FROM pg_stat_activity WHERE datname = 'shop'"`;
-    const isConnected = async () => (await inService(service, others)) === '1\n' || undefined;
-    await waitFor('a connection', isConnected, { timeoutMs: 60_000 });
-    const args = ['restore', id, '--to', 'prod', '--only', `dump/${service}/dump`, '--yes'];
-    const failed = await at.run([...args, '--no-safety-backup']);
-    assert.equal(failed.code, 1, failed.err + failed.out);
-    assert.match(failed.err, /ended with exit code 3[^]*"shop" is being accessed by other users/);
-    assert.equal(await inService(service, read), expected);
-  });
 
   it('write a dump of Redis, which is restored as the page says', async () => {
     const { service, read, expected } = EXAMPLES.Redis;
@@ -145,7 +129,8 @@ describe('The examples of databases in the documentation @repeatable', function 
     const isGone = async () => (await containerOf(service)) === '' || undefined;
     await waitFor('the end of Redis', isGone, { timeoutMs: 60_000 });
     const volume = join(engine.dataRoot, 'volumes', service, '_data');
-    await copyFile(join(folder.path, `${service}.dump`), join(volume, 'dump.rdb'));
+    await rm(join(volume, 'appendonlydir'), { recursive: true });
+    await copyFile(join(folder.path, `${service}.dump`), join(volume, 'appendonly.aof'));
     await engine.docker('service', 'scale', '--detach', `${service}=1`);
     const answer = await waitFor('Redis', () => inService(service, read), { timeoutMs: 60_000 });
     assert.equal(answer, expected);

@@ -1,0 +1,117 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { CLI } from '../integration/cli/support/cliWorkspace';
+import { DatabaseMachine } from '../integration/databases/support/databaseMachine';
+import { run } from '../programs/processes';
+import { ensureRestic } from '../programs/storage/restic';
+import { measureCommand, type BenchRow } from './measure';
+
+/** With its indexes, the table has about 1 GB. */
+const ROWS = 4_500_000;
+const DB = 'shop-db-1';
+const SHOP = `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_PASSWORD: secret }
+    volumes: ['db:/var/lib/postgresql/data']
+volumes: { db: {} }
+`;
+const TABLE = `CREATE TABLE orders (id bigint, customer int, placed timestamptz, total numeric, token uuid, note text)`;
+const rows = (from: number, to: number) => `INSERT INTO orders SELECT n, n * 7919 % 100000,
+  to_timestamp(1600000000 + n * 20), n % 50000 / 100.0, md5(n::text)::uuid,
+  'Leave the parcel with a neighbour if nobody is at home, and call ' || n * 31 || ' beforehand. Reference ' || n
+  FROM generate_series(${from}::bigint, ${to}) n`;
+const INDEXES = 'ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX ON orders (customer)';
+
+const createdSchema = z.object({
+  backup: z.object({ added: z.number(), manifest: z.object({ id: z.string() }) }),
+});
+
+/** Compares backups and restores of a PostgreSQL with its own programs. */
+export async function bench(): Promise<BenchRow[]> {
+  await ensureRestic();
+  const at = await DatabaseMachine.make('postgres:17');
+  try {
+    return await measureAll(at);
+  } finally {
+    await at.remove();
+  }
+}
+
+async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
+  const { engine } = at.machine;
+  const env = { ...at.cli.env, HOME: at.cli.folder, CLUSTER_BACKUP_CONFIG: at.cli.config };
+  /** No command pays for the writes of the one before. */
+  const measure = async (program: string, ...args: string[]) => {
+    await run('sync', []);
+    return measureCommand(program, args, env);
+  };
+  const file = join(at.cli.folder, 'dump');
+  const byHand = (script: string) =>
+    measure('sh', '-c', `"$0" --host "$1" exec ${script}`, engine.cli, engine.host, file);
+  const cli = (...args: string[]) => measure(process.execPath, CLI, '--quiet', ...args);
+  const sql = (text: string) => engine.docker('exec', DB, 'psql', '-U', 'postgres', '-c', text);
+  const start = async () => {
+    await at.machine.up('shop', SHOP);
+    await at.until(DB, 'pg_isready -h 127.0.0.1');
+  };
+  // The stand-in image is in no registry, which a backup reports with its exit code.
+  const backUp = async () => {
+    await run('sync', []);
+    const args = [CLI, 'create', 'shop', '--json', '--no-part', 'images'];
+    const measured = await measureCommand(process.execPath, args, env, 4);
+    return { ...measured, ...createdSchema.parse(JSON.parse(measured.out)).backup };
+  };
+
+  await start();
+  for (const text of [TABLE, rows(1, ROWS), INDEXES, 'VACUUM FREEZE', 'CHECKPOINT'])
+    await sql(text);
+  const compressed = await byHand(`${DB} pg_dump -U postgres --format=custom >"$2"`);
+  const plain = await byHand(`${DB} pg_dump -U postgres >"$2"`);
+  const { size } = await stat(file);
+  await at.configure({ encryption: { passphrase: { env: 'PASSPHRASE' } } });
+  const inFile = await backUp();
+  await at.configureIncremental();
+  await backUp();
+  await sql(rows(ROWS + 1, ROWS * 1.01));
+  const later = await backUp();
+
+  await at.machine.lose();
+  const began = performance.now();
+  await start();
+  await byHand(`-i ${DB} psql -U postgres -q -v ON_ERROR_STOP=1 <"$2"`);
+  const load = { floor: 'psql in a new container', floorValue: performance.now() - began };
+  const restore = async (id: string) => {
+    await at.machine.lose();
+    return cli('restore', id, '--to', 'shop', '--yes');
+  };
+  const fromFile = await restore(inFile.manifest.id);
+  const fromRepository = await restore(later.manifest.id);
+
+  const dump = { floor: 'pg_dump', floorValue: plain.ms, unit: 'ms' } as const;
+  const of = 'a PostgreSQL of 1 GB';
+  return [
+    { what: `Back up ${of}`, ...dump, ours: inFile.ms, atMost: 1.3 },
+    { what: `A later incremental backup of ${of}`, ...dump, ours: later.ms, atMost: 1.3 },
+    { what: 'pg_dump with its own compression', ...dump, ours: compressed.ms },
+    {
+      what: 'Stored after 1% of new rows',
+      floor: 'the dump',
+      floorValue: size / 1e6,
+      ours: later.added / 1e6,
+      unit: 'MB',
+      atMost: 0.03,
+    },
+    { what: `Restore ${of}`, ...load, ours: fromFile.ms, unit: 'ms', atMost: 1.3 },
+    {
+      what: 'Restore it from an incremental backup',
+      ...load,
+      ours: fromRepository.ms,
+      unit: 'ms',
+      atMost: 1.3,
+    },
+    { what: 'Memory to back it up', ours: Math.max(inFile.rss, later.rss), unit: 'MB' },
+    { what: 'Memory to restore it', ours: Math.max(fromFile.rss, fromRepository.rss), unit: 'MB' },
+  ];
+}
