@@ -32,6 +32,7 @@ const longTrials = [
     'kubernetes/restore/application',
     'agent/year',
     'sandbox/clusters',
+    'databases/postgresRestores',
   ].map((name) => `integration/${name}`),
 ];
 

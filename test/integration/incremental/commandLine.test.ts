@@ -89,7 +89,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
     );
     await at.json([...create, '--dry-run', '--answer', 'pause=300']);
     assert.match((await at.run(['list'])).out, /size +added[^]* 21\d\S* MB +1\S* MB/i);
-    await site.inVolume('data', 'echo small > file');
+    await site.inVolume('data', 'truncate -s 22MB file');
   });
 
   it('is re-encrypted with its passwords, also where a backup is only a copy', async () => {
