@@ -13,8 +13,10 @@ export interface KubernetesConnections {
   env: Environment;
   /** The folder for the records of running work. */
   journals: string;
-  /** Opens the client on first use. The adapter closes it. */
+  /** Opens the client on first use. */
   client: () => Promise<KubernetesClient>;
+  /** Deletes the idle helpers, and closes the client. */
+  close: () => Promise<void>;
   records: NamespaceRecords;
   helpers: HelperPool;
   openTempFile: () => EncryptedTempFile;

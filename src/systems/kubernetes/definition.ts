@@ -25,6 +25,7 @@ export const kubernetes: SystemDefinition = {
     ];
   },
   loadRehearsal: async () => (await import('./rehearsal/rehearsal')).startRehearsalSystem,
+  loadDatabases: async () => (await import('./rehearsal/databases')).kubernetesDatabases,
   checkRehearsal: async (env) => (await import('./rehearsal/programs')).checkPrograms(env),
   rehearsalNeedsRoot: true,
   load: async () => (await import('./adapter')).createKubernetesAdapter,

@@ -2,6 +2,7 @@ import type { ManualRestore, ManualStep } from '../../core/ports';
 import { markdownCode, shellWord } from '../../text/escape';
 import { connectionSchema } from './connection/fields';
 import { CONFIRM_CLAIMS, dataStep } from './data/manualData';
+import { databaseStep } from './data/manualDatabases';
 
 /*
  * The files are compact JSON, in which the quotes inside of values are escaped. So a text such as `"phase":"Bound"`
@@ -73,6 +74,7 @@ export function manualRestoreSteps({
 }: ManualRestore): ManualStep[] {
   const { kubeconfig, context } = connectionSchema.parse(connection);
   const file = kubeconfig === undefined ? '' : ` --kubeconfig ${shellWord(kubeconfig)}`;
+  const kubectl = `kubectl${file} --context "$context"`;
   const setContext =
     context === undefined
       ? "read -rp 'Context of kubectl: ' context"
@@ -87,13 +89,13 @@ export function manualRestoreSteps({
       ],
       note: 'To restore into another cluster, use its context.',
     },
-    ...(hasRepositories ? [dataStep(plain)] : []),
+    ...(hasRepositories ? [dataStep(plain), databaseStep(plain, kubectl)] : []),
     {
       title: 'Create the objects that are missing',
       commands: [
         '(',
         'set +e -o pipefail; : "${context:?}" "${namespace:?}"',
-        `k() { kubectl${file} --context "$context" "$@"; }`,
+        `k() { ${kubectl} "$@"; }`,
         `work=$(mktemp -d "$PWD/unpacked.XXXXXX") && trap 'rm -rf "$work"' EXIT && tar -xzf ${plain} -C "$work" && cd "$work" || exit`,
         `[[ $namespace == '*' || -d namespace/$namespace ]] || { echo 'The backup has no such namespace.' >&2; exit 1; }`,
         CONFIRM_CLAIMS,

@@ -38,9 +38,8 @@ export class KubernetesChecker implements SnapshotChecker {
     const only = header?.selection.only?.flatMap((folder) => parseSelector(folder) ?? []);
     const gaps = header && summary?.gaps.length ? describeGaps(summary.gaps, header) : undefined;
     const halfRestored = summary?.halfRestored;
-    const loads = databaseDumpsOf(summary?.data).map(
-      (one) => `${one.database.place} ${dumpId(one)}`,
-    );
+    const dumps = databaseDumpsOf(summary?.data);
+    const loads = dumps.map((one) => `${one.database.place} ${dumpId(one)}`);
     return {
       format: 'kubernetes',
       identity: defined({
@@ -51,6 +50,9 @@ export class KubernetesChecker implements SnapshotChecker {
       leftOut: defined({ scope: only && { only }, gaps, halfRestored, incomplete: halfRestored }),
       ...(summary?.data && { incremental: summary.data.incremental, manifestVersion: 3 }),
       ...(header?.version === FORMAT_VERSION && { manifestVersion: 6 }),
+      ...(dumps.length > 0 && {
+        databases: Object.fromEntries(dumps.map((one) => [dumpId(one), one.contents])),
+      }),
       totalSize: this.#size,
       counts: Object.fromEntries(
         [...this.#counts].sort(([a, ofA], [b, ofB]) => rank(a) - rank(b) || ofB - ofA),

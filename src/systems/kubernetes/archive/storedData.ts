@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { incrementalDataSchema } from '../../../core/incremental/incrementalData';
+import type { DataContent } from '../../../core/incremental/incrementalData';
 import type { CoverageRule, WalkedData } from '../../../core/ports';
 import { dumpContentsSchema, storedDatabaseSchema } from '../../shared/databases/record';
+import { snapshotErrors } from '../../shared/snapshotErrors';
 import { serverPodSchema } from '../objects/containers';
 import { nameSchema } from '../objects/object';
 import { filesOfTar } from '../../shared/tar/filesOfTar';
@@ -50,6 +52,12 @@ export const dumpId = ({ namespace, workload, name }: StoredDump) =>
   `dump/${namespace}/${workload}/${name}`;
 
 export const claimOfPlace = (id: string) => id.slice(id.lastIndexOf('/') + 1);
+
+export function contentOf({ incremental }: StoredData, dump: StoredDump): DataContent {
+  const content = incremental.contents.find(({ id }) => id === dumpId(dump));
+  if (content !== undefined) return content;
+  throw snapshotErrors.badSummary({ message: `The backup names no snapshot of ${dumpId(dump)}.` });
+}
 
 /** @param place default: those of all claims */
 export function databaseDumpsOf(data: StoredData | undefined, place?: string): DatabaseDump[] {

@@ -205,7 +205,8 @@ async function readInto(
     halfRestored: wanted.halfRestored,
     notes: [...momentNotes(header), ...wanted.notes],
     gaps: describeGaps(gaps, header, connections.name, connections.settings),
-    inventory: () => Promise.resolve(inventory.finish(wanted.data, gaps, wanted.halfRestored)),
+    inventory: () =>
+      Promise.resolve(inventory.finish(wanted.data, gaps, wanted.halfRestored, wanted.databases)),
     coverage: [...dataCoverage(wanted.data), ...coverageOf(header.selection, gaps)],
     // A restore must not replace what its safety backup lacks.
     incomplete: unsaved

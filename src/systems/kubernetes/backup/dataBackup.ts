@@ -14,6 +14,7 @@ import { defined } from '../../../core/util/defined';
 import type { KubernetesObject } from '../objects/object';
 import { dataFilePatterns } from '../../shared/databases/dataFiles';
 import { scannedDump } from '../../shared/databases/dumpContents';
+import { NoticedDatabases } from '../../shared/databases/noticedDatabases';
 import type { DumpContents } from '../../shared/databases/record';
 import { databaseTypeOf } from '../../shared/databases/types';
 import { textAt } from '../../shared/jsonValues';
@@ -46,6 +47,7 @@ export class DataBackup {
   readonly gaps: Gap[] = [];
   /** The IDs of those that may work next time. */
   readonly failed: string[] = [];
+  readonly noticed = new NoticedDatabases();
   readonly #opened = new Map<string, Promise<NodeRepository>>();
 
   constructor(
@@ -144,10 +146,11 @@ export class DataBackup {
     const dumped = databaseDumpsOf(this.data, id).flatMap(({ database }) =>
       dataFilePatterns(database, MOUNT),
     );
-    await withHelper(this.run, reader, async ({ shell, isRoot }) => {
+    await withHelper(this.run, reader, async ({ shell, confirmedShell, isRoot }) => {
       const repository = await this.#repositoryOf(volume.namespace);
-      const saved = await repository.save(
-        shell,
+      const saved = await this.noticed.save(
+        { save: (_, ...rest) => repository.save(shell, ...rest) },
+        confirmedShell,
         {
           contents: [{ id, path: MOUNT }],
           exclude: [`${MOUNT}/lost+found`, ...dumped],

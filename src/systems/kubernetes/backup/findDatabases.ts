@@ -11,6 +11,7 @@ import type { DatabaseDump, StoredDump } from '../archive/storedData';
 import { isBeingDeleted, orRefusal, Refusal } from '../cluster/cluster';
 import type { DataRun } from '../data/dataRun';
 import { databaseKeysOf } from '../data/dumps';
+import type { DumpCommand } from '../data/dumps';
 import { shellIn } from '../data/helper/exec';
 import type { ClaimName } from '../data/site/claimUsers';
 import { containersOf, mountsOf, serverPodOf } from '../objects/containers';
@@ -18,16 +19,12 @@ import type { KubernetesObject } from '../objects/object';
 import { isHelper, isRunning, lastingNameOf, PODS } from '../objects/pods';
 
 /** A server that can be dumped, in the pod in which it was found. */
-export interface FoundDatabase {
+export interface FoundDatabase extends DumpCommand {
   dump: Omit<DatabaseDump, 'contents'>;
-  pod: string;
-  command: readonly string[];
 }
 
 /** A running server whose files are read instead of a dump. */
-export interface Undumped {
-  /** Its key in the field `databases`. */
-  name: string;
+interface Undumped {
   /** The IDs of the claims that may have its files. */
   places: string[];
   problem: string;
@@ -105,7 +102,7 @@ async function lookInto(
   const outcomeOf = (one: FoundServer): FoundDatabase | Undumped | [] => {
     const folder = 'problem' in one ? one.folder : one.server.folder;
     const { place, path, target = '' } = (folder && mountWith(mounts, folder)) || {};
-    const undumped = (problem: string) => ({ name, places: place ? [place] : places, problem });
+    const undumped = (problem: string) => ({ places: place ? [place] : places, problem });
     if ('problem' in one && folder === undefined) return undumped(one.problem);
     // The user has left its data out, or it is in no claim.
     if (place === undefined) return [];
@@ -118,9 +115,12 @@ async function lookInto(
     const image = imageOf(pod, spec);
     const database = { ...one.server, image, place, mount: { path, target }, hasFiles: false };
     const dump = { ...owner, name: one.type.id, database, pod: serverPodOf(pod, spec) };
-    return { dump, pod: podName, command: one.dumpCommand };
+    return { dump, pod: podName, command: one.dumpCommand, input: one.dumpInput };
   };
-  return (await findServers(shell, { name, settings }, cluster.signal)).flatMap(outcomeOf);
+  const command = [...listAt(spec, 'command'), ...listAt(spec, 'args')].filter(
+    (one) => typeof one === 'string',
+  );
+  return (await findServers(shell, { name, settings, command }, cluster.signal)).flatMap(outcomeOf);
 }
 
 /** An image that was imported into a node has a digest under a made-up name, which no registry knows. */

@@ -16,6 +16,7 @@ import type { Settings } from '../settings';
 import { patternId } from '../../../core/protection/selection';
 import { defined } from '../../../core/util/defined';
 import { claimMountsOf, type ClaimMount } from './claimMounts';
+import { DatabaseStates, type SeenDatabases } from './databaseStates';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 
@@ -34,6 +35,7 @@ export class InventoryCollector {
   /** The names of the claims' volumes, by the IDs of the claims. */
   readonly #volumes = new Map<string, string>();
   readonly #mounts: ClaimMount[] = [];
+  readonly #databases = new DatabaseStates();
 
   constructor(
     private readonly settings: Partial<Settings>,
@@ -56,11 +58,17 @@ export class InventoryCollector {
       if (volume) this.#volumes.set(volumeId({ namespace, claim: name }), volume);
       this.#claims.set(`${namespace}/${name}`, !!volume && !wantsData(this.settings, object));
     }
+    if (resource === PODS.id) this.#databases.note(object, this.settings.databases);
     if (resource === PODS.id ? isRunning(object) : WORKLOADS.includes(resource))
       this.#mounts.push(...claimMountsOf(object));
   }
 
-  finish(data: StoredData | undefined, gaps: readonly Gap[], halfRestored: readonly string[]) {
+  finish(
+    data: StoredData | undefined,
+    gaps: readonly Gap[],
+    halfRestored: readonly string[],
+    seen: SeenDatabases = { noticed: [], undumped: [] },
+  ) {
     const { settings, selection, surveyed } = this;
     const flawed = new Set([...gaps.map(({ resource }) => resource), ...halfRestored]);
     const contents = (data?.incremental.contents ?? []).filter(({ id }) => !flawed.has(id));
@@ -80,11 +88,13 @@ export class InventoryCollector {
       ),
       ...[...this.#claims].flatMap(([name, isLeftOut]) => (isLeftOut ? `volume/${name}` : [])),
     ];
+    const { databases, lacking } = this.#databases.finish(data, seen, settings.databases);
     return {
       stored,
+      databases,
       excluded,
       selection: selectionRulesOf(settings),
-      lacking: [...this.#hiddenData(stored), ...this.#unusedExclusions(gaps)],
+      lacking: [...lacking, ...this.#hiddenData(stored), ...this.#unusedExclusions(gaps)],
       // An annotation does not count, because others than the owner of the backups can set it.
       isExcluded(id) {
         const [kind, namespace = '', name = ''] = id.split('/');

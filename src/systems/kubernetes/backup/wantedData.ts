@@ -17,7 +17,7 @@ import { claimNameOf } from '../data/site/claimUsers';
 import { wantsData } from '../data/chosenClaims';
 import { DataBackup } from './dataBackup';
 import { findDatabases } from './findDatabases';
-import type { Undumped } from './findDatabases';
+import type { SeenDatabases } from './databaseStates';
 import { dumpsOf } from '../data/dumps';
 import type { Dump } from '../data/dumps';
 import { isHalfFilled } from '../objects/marks';
@@ -39,7 +39,7 @@ export class WantedData {
   data: StoredData | undefined;
   failed: string[] = [];
   halfRestored: string[] = [];
-  undumped: Undumped[] = [];
+  databases: SeenDatabases = { noticed: [], undumped: [] };
   readonly notes: string[] = [];
   readonly #claims: KubernetesObject[] = [];
   readonly #dumps = new Map<string, Dump>();
@@ -86,7 +86,6 @@ export class WantedData {
     const { found, undumped } = findsDatabases(connections.settings, request)
       ? await findDatabases(run, this.#claims.map(claimNameOf), annotated)
       : { found: [], undumped: [] };
-    this.undumped = undumped;
     assertContentCount(this.#claims.length + annotated.length + found.length, 'claims.exclude');
     const backup = new DataBackup(run, request.repositories, request.purpose !== undefined);
     const before = await this.#marked(context);
@@ -104,6 +103,10 @@ export class WantedData {
     const { data, gaps, failed } = backup;
     this.data = data.incremental.contents.length > 0 ? data : undefined;
     this.failed = failed;
+    const unsaved = found
+      .filter(({ dump }) => failed.includes(dumpId(dump)))
+      .map(({ dump }) => ({ places: [dump.database.place], problem: 'Its dump has failed.' }));
+    this.databases = { noticed: backup.noticed.all(), undumped: [...undumped, ...unsaved] };
     const live = data.volumes
       .filter(({ wasInUse }) => wasInUse)
       .map(volumeId)

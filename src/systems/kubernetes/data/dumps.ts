@@ -16,6 +16,14 @@ const STALL_MINUTES = 30;
 
 export type Dump = StoredDump & { command: string };
 
+export interface DumpCommand {
+  dump: StoredDump;
+  pod: string;
+  command: readonly string[];
+  /** For its standard input. It may contain a password. */
+  input?: string | undefined;
+}
+
 /** The dumps that a pod's annotations name. */
 export function dumpsOf(pod: KubernetesObject): Dump[] {
   const annotations = objectAt(pod.metadata, 'annotations');
@@ -74,11 +82,11 @@ export async function* annotatedOutput(run: DataRun, dump: Dump): AsyncGenerator
 /** Ends only if the command has succeeded, and all of its output has arrived. */
 export async function* dumpOutput(
   run: DataRun,
-  { dump, pod, command }: { dump: StoredDump; pod: string; command: readonly string[] },
+  { dump, pod, command, input }: DumpCommand,
 ): AsyncGenerator<Buffer> {
   const { signal, progress } = run.context;
   const shell = shellIn(run.cluster.client, { ...dump, pod }, 'confirmed');
-  const running = await shell({ command, input: Readable.from([]), signal });
+  const running = await shell({ command, input: Readable.from(input ?? []), signal });
   const stall = setTimeout(
     () =>
       running.output.destroy(failure(`Its command printed nothing for ${STALL_MINUTES} minutes.`)),

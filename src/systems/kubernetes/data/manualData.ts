@@ -17,7 +17,7 @@ done 3<<<"$list"
 [[ $(ls "$to") ]] || echo 'No volume or dump was written.'
 exit $failed
 )`,
-    note: "If a claim's disk is lost, create a claim with the same name now, and copy the files to its disk with their owners. The next step keeps that claim. Load a dump when its database runs, with the command in the pod's annotation `cluster-backup.load`. Then delete the folder, which is not encrypted.",
+    note: "If a claim's disk is lost, create a claim with the same name now, and copy the files to its disk with their owners. The later steps keep that claim. Load a dump of your own command when its database runs, with the command in the pod's annotation `cluster-backup.load`. Then delete the folder, which is not encrypted.",
   };
 }
 

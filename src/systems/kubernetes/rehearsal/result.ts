@@ -34,7 +34,7 @@ export function lacksApi({ code }: Step): boolean {
 export function resultOf(
   steps: readonly Step[],
   unconverted: readonly SourceObject[],
-  { gaps, data }: Pick<Summary, 'gaps' | 'data'>,
+  { gaps }: Pick<Summary, 'gaps'>,
 ): RehearsalResult {
   const back = steps.filter(isOpen);
   const counts = new Map<string, number>();
@@ -51,10 +51,6 @@ export function resultOf(
     restored: Object.fromEntries(counts),
     notes: [
       'Not proved: that pods run, volumes bind, tokens are issued and webhooks accept the objects.',
-      ...line(
-        'Data that was not restored',
-        data?.incremental.contents.map(({ id }) => id).sort() ?? [],
-      ),
       ...byResource(steps.filter(lacksApi), 'not rehearsed, because the CRD or API is missing'),
       ...byResource(unconverted, 'not rehearsed, because a conversion webhook must run first'),
       ...byResource(

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
-import { useQuickResticKeys } from '../../../programs/storage/restic';
+import { ensureKubectl } from '../../../programs/kubernetes/programs';
+import { ensureRestic, useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { addDisk, importRestic, untilReady } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
+import { followSheet } from '../../../support/machines/followSheet';
+import { addDisk, importRestic, inFolder, untilReady } from '../support/disks';
+import { ENCRYPTED, KubernetesSite, onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
 import { importDatabase, postgresIn, postgresVariables, sqlIn } from '../support/postgres';
 
 const DUMP = 'dump/bank/db-0/postgres';
@@ -22,6 +24,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
   let backup = '';
+  let disk = '';
   const cli = async (...args: string[]) => {
     const { out, err, code } = await site.cli.run(args, { PATH: process.env['PATH'] ?? '' });
     return `${out}${err}\nexit ${code}`;
@@ -36,7 +39,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
   before(async () => {
     cluster = await sharedKubernetes();
     await Promise.all([importRestic(cluster), importDatabase(cluster, 'postgres:17')]);
-    await addDisk(cluster, 'bank');
+    disk = await addDisk(cluster, 'bank');
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     const data = { PGDATA: '/var/lib/postgresql/data/own' };
     const container = {
@@ -54,6 +57,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     site = await KubernetesSite.make(cluster, {
       ...ENCRYPTED,
       ...onlyNamespaces('bank'),
+      context: 'test',
       incremental: true,
       databases: true,
     });
@@ -80,7 +84,16 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
   });
 
   it('does not replace the claim without its dump', async () => {
-    const said = await restore('--only', VOLUME, '--except', DUMP, '--conflict', 'replace');
+    const said = await restore(
+      '--only',
+      VOLUME,
+      '--only',
+      'dump:bank',
+      '--except',
+      DUMP,
+      '--conflict',
+      'replace',
+    );
     assert.match(said, /Its database is only in\s+dump\/bank/);
     assert.equal(await sql(TABLES), 'accounts,later');
   });
@@ -91,6 +104,38 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.match(said, /exit 0$/);
     assert.equal(await sql('SELECT count(*) FROM accounts', 'shop', 'twin'), '1000');
     await cluster.kubectl(['delete', 'ns', 'twin', '--wait=false']);
+  });
+
+  it('is loaded by the recovery sheet', async () => {
+    await cluster.kubectl(['delete', '-n', 'bank', 'sts/db', '--cascade=foreground']);
+    await inFolder(disk, 'rm -r own');
+    const from = site.cli.backupFolder;
+    const files = [from, cluster.kubeconfig, cluster.caFile, cluster.certFile, cluster.keyFile];
+    const { out } = await followSheet((await site.cli.run(['sheet'])).out, {
+      folder: site.folder,
+      passphrase: PASSPHRASE,
+      from,
+      answers: ['bank', 'yes'],
+      programs: [await ensureKubectl(), await ensureRestic(), 'gzip', 'rm'],
+      ports: [Number(new URL(cluster.address).port)],
+      mounts: Object.fromEntries(files.map((file) => [file, file])),
+    });
+    assert.match(out, /^Loaded: /m);
+    assert.equal(await sql('SELECT count(*) FROM accounts'), '1000');
+  });
+
+  it('goes back after a load that fails', async () => {
+    // A dump sets an empty search path, in which the check does not find its function.
+    await sql(`CREATE FUNCTION one() RETURNS int LANGUAGE sql AS 'SELECT 1';
+      CREATE FUNCTION ok() RETURNS bool LANGUAGE sql AS 'SELECT one() = 1';
+      CREATE TABLE checked (n int CHECK (ok())); INSERT INTO checked VALUES (1)`);
+    const { id } = (await site.backUp()).manifest;
+    await sql('INSERT INTO checked VALUES (2)');
+    const said = await cli('restore', id, '--only', DUMP, '--yes');
+    assert.match(said, /did not load the dump.*--go-back/s);
+    assert.match(await cluster.kubectl(['get', '-n', 'bank', 'sts/db']), /0\/0/);
+    assert.match(await cli('resume', 'prod', '--go-back', '--yes'), /exit 0$/);
+    assert.equal(await sql('SELECT count(*) FROM checked'), '2');
   });
 
   it('replaces a running server with the image that its workload has by then', async () => {
@@ -107,7 +152,12 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     await sql('CREATE TABLE broken AS SELECT 1 AS n');
     const file = await sql("CHECKPOINT; SELECT pg_relation_filepath('broken')");
     await cluster.kubectl(['exec', '-n', 'bank', 'db-0', '--', 'sh', '-c', `rm $PGDATA/${file}`]);
-    assert.match(await cli('create', 'prod'), /lacks the data of\s+dump\/bank/);
-    assert.match(await cli('ls', 'prod', `${VOLUME}/own/`), /PG_VERSION/);
+    const { manifest } = await site.backUp();
+    assert.deepEqual(manifest.incomplete, [DUMP]);
+    assert.match(await cli('ls', manifest.id, `${VOLUME}/own/`), /PG_VERSION/);
+    assert.deepEqual(
+      manifest.inventory?.lacking?.map(({ id, cause, problem }) => [id, cause, problem]),
+      [[VOLUME, 'databaseNotDumped', 'Its dump has failed.']],
+    );
   });
 });

@@ -90,11 +90,8 @@ describe('What is shown and printed for a Kubernetes backup with data @repeatabl
     assert.equal(await filesIn(disk), saved);
   });
 
-  it('says that a rehearsal has restored no data', async () => {
-    assert.match(
-      await output('rehearse', later),
-      /Data that was not restored:\s+dump\/paper.*volume\/paper\/web/s,
-    );
+  it('restores the claim in a rehearsal, and names the dump that it has not loaded', async () => {
+    assert.match(await output('rehearse', later), /1 volume.*Not\s+loaded,.*dump\/paper/s);
   });
 
   it('gets the data out with the recovery sheet, which asks before workloads start', async () => {

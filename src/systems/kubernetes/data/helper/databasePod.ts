@@ -22,7 +22,7 @@ export async function withDatabasePod<T>(
 }
 
 /** A command can't choose its user in Kubernetes. */
-export function containerOf({ shell, isRoot }: Helper): TemporaryContainer {
+function containerOf({ confirmedShell: shell, isRoot }: Helper): TemporaryContainer {
   return {
     shellOf: (user) => (request) =>
       shell(isRoot ? { ...request, command: commandAs(user, request.command) } : request),

@@ -14,12 +14,12 @@ import { PODS } from '../../objects/pods';
 import { EndMark } from './endMark';
 
 const STDIN = 0;
-const STDOUT = 1;
+export const STDOUT = 1;
 const STDERR = 2;
-const STATUS = 3;
+export const STATUS = 3;
 const KEPT_ERROR_LENGTH = 1000;
 /** Load balancers close a connection on which nothing is sent. */
-const PING_MS = 20_000;
+export const PING_MS = 20_000;
 
 /**
  * Kubernetes drops the output that is still on its way when a process ends, and reports success. So the shell marks the
@@ -110,13 +110,14 @@ export function shellIn(
   };
 }
 
-async function connect(
+export async function connect(
   client: KubernetesClient,
   { namespace, pod, container }: Container,
   command: string[],
   signal: AbortSignal,
+  errorsTo: 'stderr' | 'tty' = 'stderr',
 ) {
-  const query = new URLSearchParams({ container, stdin: '1', stdout: '1', stderr: '1' });
+  const query = new URLSearchParams({ container, stdin: '1', stdout: '1', [errorsTo]: '1' });
   for (const word of command) query.append('command', word);
   const path = `${urlOf(PODS, { namespace, name: pod })}/exec?${query.toString()}`;
   const socket = await client.openSocket({ path, protocol: 'v4.channel.k8s.io', signal });
@@ -130,9 +131,11 @@ async function connect(
 }
 
 /** A closed connection is reported with its reason, so it is no error here. */
-async function sendAll(input: Readable, socket: WebSocket): Promise<void> {
-  for await (const chunk of input as AsyncIterable<Buffer>)
-    await new Promise((sent) => socket.send(Buffer.concat([Buffer.of(STDIN), chunk]), sent));
+export async function sendAll(input: Readable, socket: WebSocket): Promise<void> {
+  for await (const chunk of input as AsyncIterable<Buffer | string>) {
+    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+    await new Promise((sent) => socket.send(Buffer.concat([Buffer.of(STDIN), bytes]), sent));
+  }
 }
 
 /** Runs a script, and returns its exit code and the end of its error output. */

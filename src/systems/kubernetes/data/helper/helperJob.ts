@@ -61,15 +61,8 @@ export async function startHelper(run: DataRun, request: HelperRequest): Promise
     if (request.database) await isolate(cluster, created);
     const seconds = settings.claims?.startSeconds ?? START_SECONDS;
     const pod = await untilRunning(request, readPod, admit, seconds);
-    const shell = shellIn(
-      cluster.client,
-      {
-        namespace,
-        pod: pod.metadata.name,
-        container: containerNameOf(request),
-      },
-      request.database ? 'confirmed' : 'dialogue',
-    );
+    const container = { namespace, pod: pod.metadata.name, container: containerNameOf(request) };
+    const shell = shellIn(cluster.client, container);
     const whyEnded = async () => endedError(await readPod());
     if (!request.database)
       await checkRestic(shell, cluster.signal).catch(async (error: unknown) => {
@@ -77,8 +70,9 @@ export async function startHelper(run: DataRun, request: HelperRequest): Promise
       });
     return {
       job: name,
-      pod: pod.metadata.name,
+      container,
       shell,
+      confirmedShell: shellIn(cluster.client, container, 'confirmed'),
       isRoot,
       access,
       node: textAt(pod, 'spec', 'nodeName'),

@@ -88,7 +88,9 @@ export function refusedError(reason: string) {
     ? 'Raise the quota, or set "claims.resources" to fit it.'
     : reason.includes('cannot ')
       ? 'Grant the role in docs/kubernetes-volumes.md.'
-      : undefined;
+      : /^namespaces .* not found/.test(reason)
+        ? 'Create or restore the namespace first.'
+        : undefined;
   return kubernetesErrors.helperRefused({
     message: `The helper pod was refused: ${reason}.`,
     ...defined({ next }),

@@ -1,9 +1,12 @@
 import type { HelperShell } from '../../../../core/ports';
+import type { Container } from './exec';
 
 export interface Helper {
   job: string;
-  pod: string;
+  container: Container;
   shell: HelperShell;
+  /** For commands whose output has no end of its own. */
+  confirmedShell: HelperShell;
   node: string | undefined;
   isRoot: boolean;
   access: 'read' | 'write';

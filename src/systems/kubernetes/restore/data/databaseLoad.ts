@@ -21,7 +21,7 @@ export async function* dumpBytes(
 }
 
 /** Call it only while the claim is marked. @param node of the helper that had the claim last */
-export async function loadDatabases(
+export async function runLoads(
   { run, data, choices }: DataWriting,
   loads: readonly DatabaseLoad[],
   node?: string,

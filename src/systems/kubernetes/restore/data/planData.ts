@@ -4,7 +4,6 @@ import { applicableLines, info, warning } from '../../../../core/planLines';
 import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
 import type { Place, PlannedData } from '../../../../core/ports';
-import { snapshotErrors } from '../../../shared/snapshotErrors';
 import { pathOf } from '../../objects/paths';
 import { newNamespaces } from '../choices';
 import { CLAIMS } from '../../objects/known';
@@ -12,8 +11,8 @@ import { STORAGE_CLASS_ANSWER } from '../resources/volumes';
 import { isWritten } from '../step';
 import type { SourceObject, Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
-import { databaseDumpsOf, dumpId, volumeId } from '../../archive/storedData';
-import type { StoredData, StoredDump, StoredVolume } from '../../archive/storedData';
+import { contentOf, databaseDumpsOf, dumpId, volumeId } from '../../archive/storedData';
+import type { StoredData, StoredVolume } from '../../archive/storedData';
 import { distinctUsers } from '../../data/site/workloads';
 import { DataSelection } from './dataSelection';
 import { planLoad, isDumpOf, loadAnswerOf } from './loads';
@@ -57,13 +56,6 @@ export async function planData(
   const targetOf = (namespace: string) =>
     newNamespaces(planning.choices).get(namespace) ?? namespace;
   const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
-  const contentOf = (dump: StoredDump) => {
-    const content = contents.get(dumpId(dump));
-    if (content !== undefined) return content;
-    throw snapshotErrors.badSummary({
-      message: `The backup names no snapshot of ${dumpId(dump)}.`,
-    });
-  };
   const changeOf = (id: string): PlannedChange => {
     const [kind = '', group = '', ...rest] = id.split('/');
     const name = rest.join('/');
@@ -91,7 +83,7 @@ export async function planData(
     for (const one of databaseDumpsOf(stored, content.id)) {
       const dump = { ...one, namespace: targetOf(one.namespace) };
       const request = await serverOnTarget(planning.cluster, steps, dump, false);
-      databases.push({ dump, request, content: contentOf(one) });
+      databases.push({ dump, request, content: contentOf(stored, one) });
     }
     fills.push({
       databases,
@@ -121,11 +113,11 @@ export async function planData(
     if (dump.database && planning.choices.answers?.[loadAnswerOf(id)] === undefined) {
       const changes = selection.partsOf(id, dump.contents.databases).map(changeOf);
       if (changes.length === 0) continue;
-      const wanted = { dump, content: contentOf(one), changes };
+      const wanted = { dump, content: contentOf(stored, one), changes };
       reloads.push(await planReload(wanted, { fills, steps }, planning));
     } else if (selection.isNamed(id)) {
       const isStarted = started.some((path) => isDumpOf(path, dump));
-      const load = { change: changeOf(id), content: contentOf(one), dump, isStarted };
+      const load = { change: changeOf(id), content: contentOf(stored, one), dump, isStarted };
       if (load.change.chosen) await planLoad(load, planning);
       loads.push(load);
     }

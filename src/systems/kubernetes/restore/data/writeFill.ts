@@ -16,7 +16,7 @@ import { claimsOf, HELPER_LABEL, JOBS, PODS } from '../../objects/pods';
 import type { ClaimName } from '../../data/site/claimUsers';
 import { podsUsing } from '../../data/site/claimUsers';
 import { volumeId } from '../../archive/storedData';
-import { loadDatabases } from './databaseLoad';
+import { runLoads } from './databaseLoad';
 import { unpackRequest } from './fill';
 import type { DatabaseLoad, DataWriting, Fill } from './fill';
 import { assertFits, UNTIL_BOUND } from './space';
@@ -58,7 +58,7 @@ export async function writeFill(
       warning:
         'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
     };
-  const loaded = await loadDatabases(writing, fill.databases, node);
+  const loaded = await runLoads(writing, fill.databases, node);
   const { step, paths } = fill;
   const { cluster } = writing.run;
   const claim = paths === undefined ? await cluster.get(step) : undefined;
@@ -82,7 +82,7 @@ export async function writeReloads(
     look: () => Promise.resolve('hasData'),
     runningUsers: () => runningUsers(cluster, claim),
   });
-  const loaded = await loadDatabases(writing, reloads);
+  const loaded = await runLoads(writing, reloads);
   await write.complete();
   return { result: 'done', ...loaded };
 }

@@ -1,0 +1,53 @@
+import type { DatabaseState } from '../../../core/inventory';
+import { databaseInventory } from '../../shared/databases/databaseInventory';
+import { serverSettingsOf } from '../../shared/databases/field';
+import type { DatabasesField } from '../../shared/databases/field';
+import { SQLITE } from '../../shared/databases/noticedDatabases';
+import { databaseDumpsOf, volumeId } from '../archive/storedData';
+import type { StoredData } from '../archive/storedData';
+import { databaseKeysOf, dumpsOf } from '../data/dumps';
+import type { KubernetesObject } from '../objects/object';
+import { claimsOf, hasEnded, lastingNameOf } from '../objects/pods';
+import { claimMountsOf } from './claimMounts';
+
+/** What a backup has learned about the databases that it has not dumped. */
+export type SeenDatabases = Pick<Parameters<typeof databaseInventory>[0], 'noticed' | 'undumped'>;
+
+/** If several pods use a claim, the first of these counts. */
+const PRECEDENCE = ['ownDump', 'declined', 'live', 'quiet'] as const;
+
+const LIVE_SQLITE =
+  'On Kubernetes, SQLite is not copied safely. Give its pod the annotation cluster-backup.dump.';
+
+/** Tells how the database files in each claim were read, by the pods that use the claim. */
+export class DatabaseStates {
+  readonly #states = new Map<string, Set<DatabaseState>>();
+
+  note(pod: KubernetesObject, field: DatabasesField): void {
+    if (hasEnded(pod)) return;
+    const { namespace = '' } = pod.metadata;
+    const keys = databaseKeysOf({ namespace, workload: lastingNameOf(pod) });
+    const isDeclined = Boolean(field) && serverSettingsOf(field, keys) === undefined;
+    const ofWriter = isDeclined ? 'declined' : 'live';
+    const written = claimMountsOf(pod).map(({ id }) => id);
+    for (const id of claimsOf(pod).map((claim) => volumeId({ namespace, claim }))) {
+      const state = dumpsOf(pod).length > 0 ? 'ownDump' : written.includes(id) ? ofWriter : 'quiet';
+      this.#states.set(id, new Set(this.#states.get(id)).add(state));
+    }
+  }
+
+  finish(data: StoredData | undefined, seen: SeenDatabases, field: DatabasesField) {
+    const inUse = data?.volumes.filter(({ wasInUse }) => wasInUse).map(volumeId);
+    return databaseInventory({
+      ...seen,
+      dumps: databaseDumpsOf(data).map(({ database }) => database),
+      areDumpsOn: Boolean(field),
+      stateOf: ({ place, title }) => ({
+        state: inUse?.includes(place)
+          ? (PRECEDENCE.find((one) => this.#states.get(place)?.has(one)) ?? 'live')
+          : 'quiet',
+        problem: title === SQLITE ? LIVE_SQLITE : undefined,
+      }),
+    });
+  }
+}
