@@ -31,6 +31,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'choose the mounted folders that are backed up',
       load: async () => (await import('./commands/setup/folders')).foldersCommand,
     },
+    databases: {
+      summary: 'list the databases of a cluster, and turn dumps on',
+      load: async () => (await import('./commands/setup/databases')).databasesCommand,
+    },
     doctor: {
       summary: 'check the whole setup, and suggest fixes',
       load: async () => (await import('./commands/setup/doctor')).doctorCommand,

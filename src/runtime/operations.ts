@@ -52,6 +52,7 @@ import { createVerdictOperations } from './calls/verdictOperations';
 import { createSearchOperations } from './calls/searchOperations';
 import { createBackupFolderOperations } from './calls/backupFolderOperations';
 import { backupFolderOptions } from './storage/backupFolderOptions';
+import { createDatabaseSetupOperations } from './calls/databaseSetupOperations';
 import { createIncrementalSetupOperations } from './calls/incrementalSetupOperations';
 import { claimData, freeUnusedData, keepDataForTrash } from './storage/unusedData';
 import { warning } from '../core/planLines';
@@ -118,6 +119,7 @@ export function createOperations(options: OperationsOptions) {
     ...createPassphraseOperations(),
     ...createEncryptionOperations(),
     ...createIncrementalSetupOperations(runtime),
+    ...createDatabaseSetupOperations(runtime),
     ...createPolicyOperations(runtime),
     ...createUndoOperations(runtime),
     ...createVerdictOperations(runtime),

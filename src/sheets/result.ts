@@ -84,12 +84,7 @@ export function newBackupSheet(
       ...inventoryReasons(manifest, cluster)
         // The notes name the images that were left out on request.
         .filter(({ code }) => code !== 'imageNotSaved')
-        .map((one): Notice => ({
-          // A warning would change the exit code of a configuration that has asked for no dumps.
-          tone: one.code === 'liveDatabase' ? 'info' : 'warning',
-          title: one.text,
-          ...pickNextStep(one),
-        })),
+        .map((one): Notice => ({ tone: 'warning', title: one.text, ...pickNextStep(one) })),
       undecided && { tone: 'warning', ...undecided },
       notUnderstoodNotice(manifest.verification?.notUnderstood),
       ...notes.map(note),

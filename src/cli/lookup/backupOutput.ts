@@ -7,6 +7,7 @@ import type { BackupFile, Manifest } from '../../core/model';
 import type { BackupFolderProblem } from '../../core/ports';
 import { applicableEntries } from '../../core/sheet';
 import type { PolicyFacts } from '../../sheets/backup';
+import { inventoryReasons } from '../../core/protection/protection';
 import { newBackupSheet } from '../../sheets/result';
 import type { FoundBackup, ListedBackup } from './lookupTypes';
 import type { Cli } from '../cli';
@@ -102,9 +103,13 @@ export function printNewBackup(
 ): void {
   const { out } = cli;
   const sheet = newBackupSheet(title, backup);
+  // A configuration that has asked for no dumps keeps its exit code.
+  const advisory = inventoryReasons(backup.manifest, '').find(
+    ({ code }) => code === 'liveDatabase',
+  );
   for (const { tone, title: warning, next, advice } of applicableEntries(sheet.notices)) {
     if (tone !== 'warning') continue;
-    cli.outcome.exit = EXIT.incomplete;
+    if (warning !== advisory?.text) cli.outcome.exit = EXIT.incomplete;
     out.alert(
       next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
     );

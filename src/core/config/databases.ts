@@ -1,20 +1,6 @@
-import { coreErrors } from '../errors';
 import type { SystemDefinition } from '../ports';
 import { editConfig } from './edit';
 import type { ClusterConfig } from './parse';
-
-export function canDumpDatabases({ schema }: SystemDefinition): boolean {
-  return 'databases' in schema.shape;
-}
-
-/** @throws `core.unsupported` */
-export function assertHasDatabases(system: SystemDefinition): void {
-  if (canDumpDatabases(system)) return;
-  throw coreErrors.unsupported({
-    message: `Backups of ${system.title} contain no databases of applications.`,
-    next: 'Choose a cluster that runs containers.',
-  });
-}
 
 /** An object with settings turns dumps on too. */
 export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): boolean {
@@ -24,4 +10,24 @@ export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): b
 /** Returns the text of a configuration in which a cluster's databases are dumped. */
 export function withDumpsOn(text: string, config: Pick<ClusterConfig, 'name' | 'connection'>) {
   return areDumpsOn(config) ? text : editConfig(text, ['clusters', config.name, 'databases'], true);
+}
+
+/** The fields that turn dumps on in the entry of a new cluster. */
+export function newDatabaseFields({ capabilities }: SystemDefinition): { databases?: true } {
+  return capabilities.databases === undefined ? {} : { databases: true };
+}
+
+/** Returns the text of a configuration in which a cluster is rehearsed each week. */
+export function withWeeklyRehearsal(text: string, name: string): string {
+  return editConfig(text, ['clusters', name, 'drill'], { every: '1w' });
+}
+
+/** Returns what a cluster needs for its dumps besides the field `databases`, as a sentence. */
+export function dumpsObstacle(
+  { connection }: Pick<ClusterConfig, 'connection'>,
+  { capabilities }: SystemDefinition,
+): string | undefined {
+  if (capabilities.databases?.needsIncremental !== true || connection['incremental'])
+    return undefined;
+  return 'Dumps need incremental backups. Add "incremental": true to the cluster in the configuration.';
 }

@@ -65,6 +65,8 @@ export function sortEntry(entry: Fields, system: SystemDefinition, from: string)
     } else if (!isValid(field, value)) off.push({ path: [field], value });
     else if (field === 'incremental' && members !== undefined)
       takeMembers(field, members, () => false);
+    else if (field === 'databases')
+      settings[field] = members ? withoutQueries(members, off) : value;
     else if (field === 'incremental' || HARMLESS_FIELDS.includes(field)) settings[field] = value;
     else if (connecting.includes(field) || isName(field, value)) connection[field] = value;
     else off.push({ path: [field], value });
@@ -72,6 +74,16 @@ export function sortEntry(entry: Fields, system: SystemDefinition, from: string)
   for (const value of recipientsSchema.safeParse(entry['encryption']).data?.publicKeys ?? [])
     off.push({ path: ['encryption', 'publicKeys', 0], value });
   return sorted;
+}
+
+/** Dumps run only our own scripts. A query is the user's text, and a client can start programs from it. */
+function withoutQueries(servers: Fields, off: OffSetting[]): Fields {
+  const entries = Object.entries(servers).map(([name, server]): [string, Fields] => {
+    const { query, ...rest } = objectSchema.parse(server);
+    if (query !== undefined) off.push({ path: ['databases', name, 'query'], value: query });
+    return [name, rest];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** A single word names a part of the cluster, such as its region. Only an image is a program. */

@@ -39,6 +39,8 @@ const contentSchema = z.object({
   flushed: z.boolean().optional(),
   /** As `flushed`, without a pause: the times of its files show that nothing wrote to it, and so did its parent's. */
   quiet: z.boolean().optional(),
+  /** It was read once more, for its SQLite files. So it shares no snapshot, and no parent. */
+  alone: z.boolean().optional(),
 });
 export type DataContent = z.infer<typeof contentSchema>;
 

@@ -5,7 +5,15 @@ import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';
 import type { Undoer } from './undo';
 import type { Recovery } from './quorumRecovery';
-import type { SelectionRule } from '../inventory';
+import type { DatabaseEntry, SelectionRule } from '../inventory';
+
+/** A database, and how it is backed up. The `id` of a user's own dump is that of the dump. */
+export interface ListedDatabase extends DatabaseEntry {
+  /** Its container, service or workload. */
+  owner?: string;
+  /** Why it can't be dumped. */
+  problem?: string;
+}
 
 /** A way in which a system can be backed up. */
 export interface BackupModeInfo {
@@ -68,6 +76,17 @@ export interface Capabilities {
   selection?: (connection: unknown) => SelectionRule[];
   /** Backups contain the folders that the cluster mounts. */
   folders?: MountedFolders;
+  /** Its clusters have the field `databases`. */
+  databases?: {
+    /** Without incremental backups, nothing is dumped. */
+    needsIncremental?: true;
+    /** Finds the running servers as a backup would, and changes nothing. */
+    survey(
+      connections: unknown,
+      knownFolders: BackupRequest['knownFolders'],
+      context: RunContext,
+    ): Promise<ListedDatabase[]>;
+  };
   /** The cluster's objects are shown in the tree. */
   contents?: ClusterContents;
   /**

@@ -155,6 +155,8 @@ export interface SaveRequest {
   /** Patterns of restic. */
   exclude: readonly string[];
   parent: string | undefined;
+  /** The `recent` of the parent. These files are read even if they look unchanged. */
+  reread?: readonly string[] | undefined;
   /** For the progress. */
   phase: string;
   /**
@@ -176,6 +178,8 @@ export interface SavedSnapshot {
   problems: Map<string, string>;
   /** The paths in each of these contents that could not be read. An empty path stands for any others. */
   unread: Map<string, Set<string>>;
+  /** Patterns for the files that changed while it was made, and so may hide a write. */
+  recent?: string[];
   added: number;
 }
 

@@ -10,6 +10,9 @@ export const SERVER_FILES: ReadonlyMap<string, string> = new Map([
   ['appendonly.aof', 'Redis or Valkey'],
 ]);
 
+/** The title of a database that is a file of SQLite. */
+export const SQLITE = 'SQLite';
+
 /** The usual endings of a database in one file. They prove nothing about its format. */
 const DATABASE_ENDING = /\.(rdb|aof|db3?|sqlite3?)$/;
 

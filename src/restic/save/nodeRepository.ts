@@ -34,8 +34,12 @@ export class ResticNodeRepository implements NodeRepository {
 
   async save(shell: HelperShell, request: SaveRequest, context: RunContext) {
     if (request.stop !== undefined) return this.saveAtStop(shell, request, request.stop, context);
-    const output = await this.read(shell, request, context);
-    const { saved } = await this.list(output, request, context);
+    const { reread = [] } = request;
+    const parent = await this.without(shell, request.parent, reread, context.signal);
+    const output = await this.read(shell, { ...request, parent }, context);
+    if (parent !== undefined && parent !== request.parent)
+      await this.discard(parent, context.signal);
+    const saved = await this.list(output, request, context);
     const inParent = this.earlier.filter(({ snapshot }) => snapshot === request.parent);
     // A parent can contain more than its backup names, and nothing is known about that.
     const isParentExact = (id: string) =>
@@ -61,7 +65,7 @@ export class ResticNodeRepository implements NodeRepository {
     const saved =
       ahead?.saved.problems.size === 0 && parent === ahead.saved.snapshot && equalsParent(output)
         ? ahead.saved
-        : (await this.list(output, request, context)).saved;
+        : await this.list(output, request, context);
     const made = [ahead?.saved.snapshot, ahead?.parent, summary?.snapshot_id];
     for (const one of new Set(made))
       if (one !== undefined && one !== saved.snapshot) await this.discard(one, signal);
@@ -71,14 +75,24 @@ export class ResticNodeRepository implements NodeRepository {
   /** Reads while programs run. The parent for the last pass lacks the files that may hide a write. */
   private async readAhead(shell: HelperShell, request: SaveRequest, context: RunContext) {
     const output = await this.read(shell, request, context);
-    const { saved, recent } = await this.list(output, request, context);
-    if (recent.patterns.size === 0) return { saved, parent: saved.snapshot };
+    const saved = await this.list(output, request, context);
+    const parent = await this.without(shell, saved.snapshot, saved.recent ?? [], context.signal);
+    return { saved, parent };
+  }
+
+  /** Returns a snapshot that lacks some files of another. Undefined if there is none. */
+  private async without(
+    shell: HelperShell,
+    snapshot: string | undefined,
+    patterns: readonly string[],
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    if (snapshot === undefined || patterns.length === 0) return snapshot;
     const { repository } = this;
-    const { signal } = context;
-    const copy = await copyWithout({ repository, shell }, saved.snapshot, recent.patterns, signal);
+    const copy = await copyWithout({ repository, shell }, snapshot, patterns, signal);
     const all = [...(await listSnapshots(repository.place, signal))];
-    const [parent, other] = all.filter((id) => copy !== undefined && id.startsWith(copy));
-    return { saved, parent: other === undefined ? parent : undefined };
+    const [found, other] = all.filter((id) => copy !== undefined && id.startsWith(copy));
+    return other === undefined ? found : undefined;
   }
 
   /** Returns a snapshot that hides no write to any of the contents. */
@@ -109,7 +123,7 @@ export class ResticNodeRepository implements NodeRepository {
     };
     const saved = await this.readBack(output, DATA_ROOT, { ...request, onEntry }, context.signal);
     for (const one of saved.contents) if (!recent.contents.has(one.id)) one.quiet = true;
-    return { saved, recent };
+    return { ...saved, recent: [...recent.patterns] };
   }
 
   async saveStream(id: string, bytes: AsyncIterable<Buffer>, signal: AbortSignal) {

@@ -102,6 +102,9 @@ export const dockerCapabilities = {
     patternFor,
     edits: folderEdits,
   },
+  databases: {
+    survey: lazy(async () => (await import('./backup/surveyDatabases')).surveyDatabases),
+  },
   backupPlan: {
     modes: ['consistent'],
     plan: lazy(async () => (await import('./backup/planNotices')).planBackupNotices),

@@ -15,6 +15,10 @@ export const kubernetesCapabilities: Capabilities = {
     },
   ],
   selection: selectionRulesOf,
+  databases: {
+    needsIncremental: true,
+    survey: lazy(async () => (await import('./backup/surveyDatabases')).surveyDatabases),
+  },
   otherFormats: ['etcd'],
   contents: kubernetesContents,
   answers: {

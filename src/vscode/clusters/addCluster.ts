@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import { dirname } from 'node:path';
 import { findNewClusters } from '../../runtime/setup/findNewClusters';
 import { readKeyFile, resolveCluster } from '../../runtime/cluster/resolvedCluster';
+import { newDatabaseFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -25,6 +26,7 @@ import { resolveDraft, writeClusterEntry } from './draftCluster';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 import { messageFrom } from '../ui/messages/message';
 import { editorAdvice } from '../ui/messages/errorMessage';
+import { nameDatabases } from './nameDatabases';
 import { proposeIncremental } from './proposeIncremental';
 
 const CHANGE = 'Change Settings';
@@ -59,7 +61,10 @@ export async function addCluster(services: Services): Promise<void> {
   for (const { need, value } of secretsToStore(cluster, await parseInFile(services, cluster))) {
     if ('secret' in need.reference) await services.secrets.store(need, value);
   }
-  await writeClusterEntry(cluster);
+  await writeClusterEntry({
+    ...cluster,
+    entry: { ...cluster.entry, ...newDatabaseFields(cluster.system) },
+  });
   await store.reload();
   void finishWalkthroughStep('add');
   const { name, file } = cluster;
@@ -68,7 +73,10 @@ export async function addCluster(services: Services): Promise<void> {
   // The cluster stays added if the user skips this step. Its verdict then names the folders.
   const title = `${WIZARD_TITLE}: Folders`;
   const decided = added && isReached ? await chooseUndecidedFolders(services, added, title) : added;
-  const entry = decided && isReached ? await proposeIncremental(services, decided) : added;
+  const entry =
+    decided && isReached
+      ? await nameDatabases(services, await proposeIncremental(services, decided))
+      : added;
   const backUp = 'Back Up Now…';
   const open = 'Open Configuration';
   void ui.info(`Added ${name}: ${summary}.`, backUp, open).then((answer) => {

@@ -1,4 +1,4 @@
-import { areDumpsOn, withDumpsOn } from '../../core/config/databases';
+import { areDumpsOn, dumpsObstacle, withDumpsOn } from '../../core/config/databases';
 import type { ClusterArgument } from '../commands/choose';
 import { chooseCluster } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
@@ -34,6 +34,8 @@ export async function dumpDatabases(services: Services, argument?: ClusterArgume
     await store.reload();
   }
   const entry = currentEntry(services, chosen);
+  const next = dumpsObstacle(entry.config, entry.definition);
+  if (next !== undefined) return void ui.warn({ text: `${config.name} has no dumps yet.`, next });
   const text = `New backups of ${config.name} have dumps of its databases.`;
   notify(ui.info, text, [BACK_UP.button, BACK_UP.command, { entry }]);
 }

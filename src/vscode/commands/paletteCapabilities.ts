@@ -1,5 +1,4 @@
 import { lostFilesOf } from '../../core/backups/lostBackups';
-import { canDumpDatabases } from '../../core/config/databases';
 import { copyTargets } from '../store/copyLocations';
 import { canPrune } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -37,7 +36,7 @@ export const PALETTE_CAPABILITIES = {
   download: ({ definition }) => definition.capabilities.hosted?.download !== undefined,
   backupFolder: ({ definition }) => backupFolderLabels(definition) !== undefined,
   mounts: ({ definition }) => definition.capabilities.folders !== undefined,
-  dumps: ({ definition }) => canDumpDatabases(definition),
+  dumps: ({ definition }) => definition.capabilities.databases !== undefined,
   vanished: (entry) => lostFilesOf(entry).length > 0,
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 

@@ -1,5 +1,6 @@
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
+import { newDatabaseFields } from '../../../core/config/databases';
 import { addCluster } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
@@ -18,6 +19,7 @@ import { queryClusterStatuses } from '../../lookup/clusterStatuses';
 import { resolveClusterSecrets } from '../../secrets';
 import { chooseCluster } from '../../init/chooseCluster';
 import type { ChosenCluster, ClusterOptions } from '../../init/chooseCluster';
+import { initDatabases } from '../../init/initDatabases';
 import { initFolders } from '../../init/initFolders';
 import {
   askSetupQuestions,
@@ -74,8 +76,9 @@ export async function runInit(
   noteUnencrypted(cli, config, chosen.system);
   const folders = await initFolders(cli, config, chosen.system);
   await initIncremental(cli, config, chosen.system);
+  const databases = await initDatabases(cli, config, chosen.system);
   const { system, backupFolder: vault } = config;
-  cli.out.document({ file, cluster: name, system, vault, folders });
+  cli.out.document({ file, cluster: name, system, vault, folders, databases });
 
   if (cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`))) {
     const made = await backUpCluster(cli, name, {});
@@ -171,7 +174,11 @@ async function withEncryption(
  * @throws `config.invalid`, `config.nameTaken`, `config.unreadable`
  */
 async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
-  const entry = { system: system.id, ...withSecretReferences(name, fields) };
+  const entry = {
+    system: system.id,
+    ...withSecretReferences(name, fields),
+    ...newDatabaseFields(system),
+  };
   const before = (await readConfigText(file))?.text ?? '';
   const text = addCluster(before, name, entry);
   const [systems, folders] = await Promise.all([cli.services.systems(), cli.services.folders()]);

@@ -24,12 +24,13 @@ import { swarmErrors } from '../errors';
 import { stoppedServiceWarnings } from '../cluster/stoppedServices';
 import { ensureHelperImage } from '../data/incremental/backup/helperImage';
 import { leftOutNotes } from './leftOut';
-import { engineLookupOf, planContents, type ContentsPlan } from './planContents';
+import { engineLookupOf, planContents, readPauseRules, type ContentsPlan } from './planContents';
 import { isAutolocked, manifestHead, buildStackFiles } from './manifest';
 import { AUTOLOCK_NOTE, raftNote } from '../swarm/raftState';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
 import { planProjectFiles } from '../compose/files/planFiles';
 import type { ContentSizes } from '../data/pause/pauseLimit';
+import type { PauseRules } from '../data/pause/pauseRules';
 import { parseServices, type EngineOf } from '../inventory/volumes';
 import { resolveBackupScope, requestedParts, type BackupPart } from '../inventory/scope';
 import { planServiceParts, type ServiceParts } from './serviceParts';
@@ -59,6 +60,8 @@ export interface BackupPlan extends Pick<
   marked: string[];
   /** Set if the volumes, folders and dumps go to repositories. */
   incremental: IncrementalPlan | undefined;
+  /** Set if containers may be paused for SQLite files, also in a live backup. */
+  pauseRules: PauseRules | undefined;
   engineOf: EngineOf;
   /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
@@ -187,6 +190,10 @@ export async function planBackup(
     marked: [...markedPlaces(cluster.records)],
     folders: chosen.only === undefined ? folders.known : undefined,
     incremental: isIncremental ? incremental : undefined,
+    pauseRules:
+      connections.connection.databases && !request.purpose
+        ? (rules ?? (await readPauseRules(from)))
+        : undefined,
     engineOf: engineLookupOf(from),
     engines,
     recentEngines: new Map(

@@ -10,13 +10,24 @@ import { JoinedTar } from '../../shared/tar/joinedTar';
 import type { DockerEngine } from '../engine/engine';
 import { swarmErrors } from '../errors';
 import { HelperContainers, type HelperMount } from '../helperContainers/helperContainers';
-import type { ContentSpool } from '../data/pause/contentSpool';
+import { ContentSpool } from '../data/pause/contentSpool';
+import type { SqlitePause } from '../data/pause/sqlitePause';
+import type { DockerConnections } from '../cluster/connections';
+import { SqliteFilter } from './sqliteFilter';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
 import type { EngineOf } from '../inventory/volumes';
 import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/dumpedFiles';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;
+
+interface PausedRead {
+  /** Called when the last byte has arrived from the engine. */
+  done?: () => Promise<void>;
+  /** Stores the contents until then. */
+  buffer?: ContentSpool | undefined;
+  isPaused?: boolean;
+}
 
 /** A content that is being copied. */
 interface ContentCopy {
@@ -28,7 +39,9 @@ interface ContentCopy {
   isBuffered: boolean;
   tar: JoinedTar;
   /** For a mounted folder, and for the volume of a dumped database. */
-  filter?: FolderFilter;
+  filter?: FolderFilter | undefined;
+  /** Comes after `filter`. */
+  sqlite?: SqliteFilter | undefined;
 }
 
 /**
@@ -45,33 +58,25 @@ export class ContentCopier {
   readonly #prepared = new Map<string, string>();
   readonly #removals = new Set<Promise<void>>();
 
-  /**
-   * @param retryDelaysMs the delays between attempts
-   * @param note adds a note to the backup
-   */
+  /** @param note adds a note to the backup */
   constructor(
     private readonly archive: SwarmArchiveWriter,
     private readonly run: string,
-    private readonly retryDelaysMs: readonly number[],
+    private readonly connections: Pick<DockerConnections, 'retryDelaysMs' | 'openTempFile'>,
     private readonly context: RunContext,
     private readonly note: (text: string) => void,
+    private readonly sqlite?: SqlitePause,
   ) {}
 
-  /**
-   * Copies volumes and mounted folders, one at a time.
-   *
-   * @param done called when the last byte has arrived from the engine
-   * @param buffer stores the contents until then
-   */
+  /** Copies volumes and mounted folders, one at a time. */
   async copyVolumes(
     volumes: readonly Definition[],
     engineOf: EngineOf,
-    done?: () => Promise<void>,
-    buffer?: ContentSpool,
+    { done, buffer, isPaused = false }: PausedRead = {},
   ): Promise<void> {
     const ends: Promise<void>[] = [];
     for (const volume of volumes) {
-      const reading = this.#begin(volume, buffer);
+      const reading = this.#begin(volume, isPaused, buffer);
       const end = await this.#read(engineOf(volume), mountOf(volume), reading);
       if (volume === volumes.at(-1)) await done?.();
       const ended = end();
@@ -117,12 +122,13 @@ export class ContentCopier {
     return closed.every(({ status }) => status === 'fulfilled');
   }
 
-  #begin(volume: Definition, buffer?: ContentSpool): ContentCopy {
+  #begin(volume: Definition, isPaused: boolean, buffer?: ContentSpool): ContentCopy {
     const copy = this.#open(volume.id, contentsText([volume]), contentFolderOf(volume), buffer);
     const isDumped = dumpedPathTest(volume);
-    if (!isPlannedFolder(volume) && isDumped === undefined) return copy;
     const folder = isPlannedFolder(volume) ? volume.source.folder : undefined;
-    return { ...copy, filter: new FolderFilter(folder, isDumped) };
+    const filter = (folder ?? isDumped) && new FolderFilter(folder, isDumped);
+    const sqlite = this.sqlite && new SqliteFilter(volume, this.sqlite, isPaused);
+    return { ...copy, filter, sqlite };
   }
 
   #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
@@ -159,7 +165,7 @@ export class ContentCopier {
     const policy: RetryPolicy = (error, failures) => {
       if (!canContinue(error) || isPermanentFailure(error) || failures === MAX_ATTEMPTS)
         return undefined;
-      const delayMs = this.retryDelaysMs[retries++];
+      const delayMs = this.connections.retryDelaysMs[retries++];
       if (delayMs === undefined) return undefined;
       log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
       progress({ phase: `Waiting to read ${subject} again` });
@@ -168,6 +174,7 @@ export class ContentCopier {
     try {
       await retry(read, policy, signal);
       await this.#completeFolder(engine, mount, reading);
+      await this.#completeSqlite(engine, mount, reading);
     } catch (error) {
       if (!canContinue(error)) throw error;
       const reason = error.code === 'snapshot.truncated' ? fileShrankError(subject, error) : error;
@@ -217,28 +224,44 @@ export class ContentCopier {
   }
 
   /** Adds the files that a folder's filter has held back, and ends the tar. */
-  async #completeFolder(
-    engine: DockerEngine,
-    mount: HelperMount,
-    { content, filter }: ContentCopy,
-  ) {
+  async #completeFolder(engine: DockerEngine, mount: HelperMount, reading: ContentCopy) {
+    const { filter } = reading;
     if (filter === undefined) return;
     const { signal } = this.context;
     const helpers = this.helpersOn(engine);
     if (filter.hasOrphans) {
       await helpers.use(mount, signal, async (container) => {
         const read = (name: string) => helpers.readEntry(container, name, signal);
-        for await (const bytes of filter.orphans(read)) await content.write(bytes);
+        for await (const bytes of filter.orphans(read)) await store(reading, bytes);
       });
     }
-    await content.write(filter.end());
+    await store(reading, filter.end());
     this.keyFiles.push(...filter.keyFiles);
   }
 
+  async #completeSqlite(engine: DockerEngine, mount: HelperMount, reading: ContentCopy) {
+    const { content, sqlite } = reading;
+    if (sqlite === undefined) return;
+    const { signal, log } = this.context;
+    for (const bytes of sqlite.flush()) await content.write(bytes);
+    const helpers = this.helpersOn(engine);
+    if (sqlite.hasTaken) {
+      await helpers.use(mount, signal, (container) => {
+        const { openTempFile } = this.connections;
+        const spool = ContentSpool.open({ content: () => content }, openTempFile, log);
+        return sqlite.addTaken(content, spool, (name) =>
+          helpers.readEntry(container, name, signal),
+        );
+      });
+    }
+    for (const bytes of sqlite.end()) await content.write(bytes);
+  }
+
   async #giveUp(
-    { id, subject, content, tar }: ContentCopy,
+    { id, subject, content, tar, sqlite }: ContentCopy,
     reason: ClusterBackupError,
   ): Promise<void> {
+    for (const bytes of sqlite?.flush() ?? []) await content.write(bytes);
     await content.write(await tar.giveUp());
     this.failed.set(id, reason);
     this.context.log.warn(`Left out: ${subject}. ${reason.message}`);
@@ -260,8 +283,12 @@ function mountOf(volume: Definition): HelperMount {
   };
 }
 
-async function write({ content, filter }: ContentCopy, bytes: Buffer): Promise<void> {
-  await content.write(filter?.push(bytes) ?? bytes);
+function write(copy: ContentCopy, bytes: Buffer): Promise<void> {
+  return store(copy, copy.filter?.push(bytes) ?? bytes);
+}
+
+async function store({ content, sqlite }: ContentCopy, bytes: Buffer): Promise<void> {
+  for (const part of sqlite?.push(bytes) ?? [bytes]) await content.write(part);
 }
 
 /** The engine cuts off the tar without an error if a file shrinks while it is read. */

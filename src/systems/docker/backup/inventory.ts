@@ -20,6 +20,7 @@ export async function inventoryOf(
   plan: BackupPlan,
   { amounts = {} }: SnapshotReport,
   context: RunContext,
+  { databases = [], lacking = [] }: Pick<FoundInventory, 'databases' | 'lacking'> = {},
 ): Promise<FoundInventory> {
   const { connection } = connections;
   const { manifest } = plan;
@@ -47,7 +48,9 @@ export async function inventoryOf(
     stored,
     selection: selectionRulesOf(connection),
     excluded: data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),
+    databases,
     lacking: [
+      ...lacking,
       ...data
         .filter(({ reason }) => reason === 'notReached')
         .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),

@@ -10,6 +10,7 @@ import { isDataInUse } from './stoppedData';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
+import type { SqlitePause } from '../data/pause/sqlitePause';
 import { imageId, sharesImages } from '../archive/layout';
 import { imageTar } from './serviceParts';
 
@@ -18,6 +19,7 @@ interface DataBackup {
   incremental: IncrementalPlan;
   helpers: (engine: DockerEngine) => HelperContainers;
   pausing: Pausing | undefined;
+  sqlite: SqlitePause | undefined;
   /** Stops the programs for a safety backup. */
   stopPrograms: (() => Promise<void>) | undefined;
 }
@@ -59,7 +61,7 @@ export async function saveData(
 
 /** All nodes work at once. An error that concerns the whole backup stops the others. */
 async function saveNodes(
-  { plan, incremental: { image, bucket }, helpers, pausing, stopPrograms }: DataBackup,
+  { plan, incremental: { image, bucket }, helpers, pausing, sqlite, stopPrograms }: DataBackup,
   repositoryOf: RepositoryOf,
   data: SavedData,
   context: RunContext,
@@ -84,7 +86,7 @@ async function saveNodes(
       needsNetwork: bucket !== undefined,
     };
     const own = { ...context, signal, progress: progressOf(node) };
-    const backup = new NodeBackup(host, await repositoryOf(node), data, own);
+    const backup = new NodeBackup(host, await repositoryOf(node), data, own, sqlite);
     await (jointStop ? backup.runWithStop(groups, jointStop) : backup.run(groups, pausing));
   };
   await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));

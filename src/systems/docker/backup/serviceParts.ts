@@ -34,6 +34,8 @@ export interface ServiceParts {
   /** Values of secrets, by the secret's ID. */
   secrets: ReadonlyMap<string, Buffer>;
   dumps: readonly DumpCommand[];
+  /** Whether the part `dumps` was requested. */
+  wantsDumps: boolean;
   images: readonly LocalImage[];
   /** The names of the images that are neither in the backup nor known to be in a registry. */
   unsavedImages: readonly string[];
@@ -94,6 +96,7 @@ export async function planServiceParts(
   return {
     secrets: values,
     dumps,
+    wantsDumps: parts.includes('dumps'),
     images,
     unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
     tasks,

@@ -16,6 +16,7 @@ import { requestedParts } from '../inventory/scope';
 import type { DockerConnections } from '../cluster/connections';
 import { writeContents } from './writeContents';
 import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
+import { DatabaseWatch } from './databaseWatch';
 import { inventoryOf } from './inventory';
 
 /**
@@ -96,6 +97,7 @@ function streamBackup(
   const needsStop =
     incomplete.length === 0 && (plan.groups.length > 0 || plan.definitions.some(isMountedFile));
   const readLive: string[] = [];
+  const databases = purpose ? undefined : new DatabaseWatch(plan, connections.connection.databases);
   const { stream, report, done, uncompressedBytes } = streamArchive(
     context,
     async (archive, run) => {
@@ -116,7 +118,7 @@ function streamBackup(
           archive,
           run,
           (text) => notes.push(text),
-          stop,
+          { stop, databases },
         );
         if (encryption?.kind === 'none' && keyFiles.length > 0) notes.push(keyFilesNote(keyFiles));
         readLive.push(...live);
@@ -152,7 +154,10 @@ function streamBackup(
     incomplete,
     halfRestored: halfRestoredIn(plan),
     readLive,
-    inventory: (read) => inventoryOf(connections, plan, read, context),
+    async inventory(read) {
+      const found = await databases?.inventory(readLive, incomplete, context);
+      return inventoryOf(connections, plan, read, context, found);
+    },
   };
 }
 

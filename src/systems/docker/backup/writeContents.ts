@@ -10,6 +10,8 @@ import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan
 import { saveData } from './saveIncremental';
 import { ContentSpool } from '../data/pause/contentSpool';
 import { PausingReader } from '../data/pause/pausingReader';
+import type { SqlitePause } from '../data/pause/sqlitePause';
+import type { DatabaseWatch } from './databaseWatch';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from '../data/contents';
@@ -30,6 +32,8 @@ interface Writing {
   reader: ContentCopier;
   /** Undefined for a live backup. */
   quiet: PausingReader | undefined;
+  /** Undefined for a safety backup and a comparison. */
+  sqlite: SqlitePause | undefined;
   note: (text: string) => void;
   /** Records that contents of a consistent backup may have been written to. */
   markLive: (volumes: readonly Definition[], reason: string) => void;
@@ -42,7 +46,7 @@ export async function writeContents(
   archive: SwarmArchiveWriter,
   context: RunContext,
   note: (text: string) => void,
-  stop?: SafetyStop,
+  { stop, databases }: { stop: SafetyStop | undefined; databases: DatabaseWatch | undefined },
 ): Promise<{
   /** The errors of the contents that could not be read, by ID. */
   failed: ReadonlyMap<string, Error>;
@@ -51,18 +55,21 @@ export async function writeContents(
   /** The files in folders that look like keys. */
   keyFiles: readonly string[];
 }> {
-  const { engineOf, rules, sizes, raft, incremental, serviceParts } = plan;
+  const { engineOf, rules, pauseRules, sizes, raft, incremental, serviceParts } = plan;
   const limitSeconds = incremental?.pauseSeconds ?? connections.connection.timeouts.pause;
   const journal = await beginRunJournal(connections.journals, 'backup', context.log);
-  const reader = new ContentCopier(archive, journal.run, connections.retryDelaysMs, context, note);
   const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
-  const quiet =
-    rules === undefined
-      ? undefined
-      : new PausingReader(
-          { connections, rules, engineOf, helpers, sizes, limitSeconds, note },
-          context,
-        );
+  const pausing = { connections, engineOf, helpers, limitSeconds, note };
+  const quiet = rules && new PausingReader({ ...pausing, rules, sizes }, context);
+  // It reads single files, so the sizes of the places do not count.
+  const forSqlite =
+    pauseRules &&
+    new PausingReader(
+      { ...pausing, rules: pauseRules, sizes: Promise.resolve(new Map()) },
+      context,
+    );
+  const sqlite = databases?.sqlitePause(forSqlite && { reader: forSqlite, limit: limitSeconds });
+  const reader = new ContentCopier(archive, journal.run, connections, context, note, sqlite);
   const live: string[] = [];
   const markLive: Writing['markLive'] = (all, reason) => {
     const volumes = all.filter(({ id }) => !reader.failed.has(id));
@@ -71,8 +78,9 @@ export async function writeContents(
     for (const volume of volumes) archive.readLive(contentFolderOf(volume), reason);
     note(`Read live: ${contentsText(volumes)}. ${reason}`);
   };
-  const writing = { connections, plan, archive, reader, quiet, note, markLive, stop };
+  const writing = { connections, plan, archive, reader, quiet, sqlite, note, markLive, stop };
   try {
+    await databases?.listContainers(context);
     const writeParts = async (parts: Partial<Pick<ServiceParts, 'dumps' | 'images'>>) => {
       const some = { ...serviceParts, dumps: [], images: [], ...parts };
       for (const [id, reason] of await writeServiceParts(some, plan.engines, archive, context)) {
@@ -90,9 +98,9 @@ export async function writeContents(
     if (incremental === undefined) await writeParts({ dumps });
     if (at >= 0 && !areImagesFirst) await writeParts({ images });
     if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
-    await quiet?.waitUntilHealthy();
+    await Promise.all([quiet?.waitUntilHealthy(), forSqlite?.waitUntilHealthy()]);
   } finally {
-    await quiet?.close();
+    await Promise.all([quiet?.close(), forSqlite?.close()]);
     const clean = await reader.close();
     if (clean) await journal.clear();
     else journal.leaveForCleanup();
@@ -123,7 +131,8 @@ async function copyToArchive(
       .read(group, (done, isPaused) => {
         // Without room in the spool, contents reach the archive during the pause.
         archive.skipCompressionWhile(isPaused);
-        return reader.copyVolumes(group.volumes, engineOf, done, buffered?.whilePaused(isPaused));
+        const buffer = buffered?.whilePaused(isPaused);
+        return reader.copyVolumes(group.volumes, engineOf, { done, buffer, isPaused: isPaused() });
       })
       .finally(() => buffered?.close());
     if (liveReason !== undefined) markLive(group.volumes, liveReason);
@@ -131,14 +140,14 @@ async function copyToArchive(
 }
 
 async function saveToRepositories(
-  { connections, plan, archive, reader, quiet, note, markLive, stop }: Writing,
+  { connections, plan, archive, reader, quiet, sqlite, note, markLive, stop }: Writing,
   incremental: IncrementalPlan,
   context: RunContext,
 ): Promise<void> {
   const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
   const { name: cluster } = connections.cluster;
   const pausing = quiet && { reader: quiet, limitSeconds: incremental.pauseSeconds, cluster, note };
-  const backup = { plan, incremental, helpers, pausing, stopPrograms: stop?.begin };
+  const backup = { plan, incremental, helpers, pausing, sqlite, stopPrograms: stop?.begin };
   const { stored, failed, live } = await saveData(backup, context);
   await stop?.begin();
   await stop?.writeHead();

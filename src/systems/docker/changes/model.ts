@@ -36,6 +36,8 @@ export interface SourceContent {
   lostTimes?: number;
   /** Not known for a content in a repository. */
   sparse?: SparseFiles;
+  /** Its programs were not paused. */
+  isReadLive?: boolean;
   /** The dumps that are loaded after the content is written, because it has no files of theirs from a pause. */
   loads?: readonly DatabaseDump[];
 }

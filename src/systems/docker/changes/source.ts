@@ -52,6 +52,8 @@ export function buildRestoreSource(
   );
   const dumps = new Map(manifest.dumps?.map(contentOf));
   const readLive = factLines(facts['readLive']);
+  for (const content of contents.values())
+    if (manifest.mode === 'live' || readLive.includes(content.folder)) content.isReadLive = true;
   // A rehearsal starts its databases elsewhere.
   for (const dump of answeredYes(choices, WITHOUT_CONTAINERS) ? [] : databaseDumpsOf(manifest)) {
     const { place, hasFiles } = dump.database;

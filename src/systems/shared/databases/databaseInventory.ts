@@ -55,22 +55,16 @@ export function databaseInventory(
       ? { id, cause: 'databaseNotDumped' as const, detail, problem }
       : { id, cause: 'liveDatabase' as const, detail };
   });
-  const entries = [
-    ...dumps.map((dump) => ({
-      id: dump.place,
-      title: databaseTypeOf(dump).title,
-      path: pathInPlace(dump),
-      state: 'dumped',
-    })),
-    ...files,
-  ];
-  const databases = entries.map(({ id, title, path, state }): DatabaseEntry => ({
-    id,
-    title,
-    ...defined({ path: path || undefined }),
-    state,
-  }));
-  return { databases, lacking };
+  const databases = files.map(({ id, title, path, state }) => entryOf(id, title, path, state));
+  return { databases: [...dumps.map(dumpedEntry), ...databases], lacking };
+}
+
+export function dumpedEntry(dump: StoredDatabase): DatabaseEntry {
+  return entryOf(dump.place, databaseTypeOf(dump).title, pathInPlace(dump), 'dumped');
+}
+
+function entryOf(id: string, title: string, path: string, state: DatabaseState): DatabaseEntry {
+  return { id, title, ...defined({ path: path || undefined }), state };
 }
 
 /** Other files in the data folder are the user's, and may be another database. */

@@ -3,12 +3,12 @@ import { Readable } from 'node:stream';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import { mainFileOf } from '../../../core/operations/replace/relatedFiles';
 import type { NodeRepository, RunContext, SavedSnapshot, SaveRequest } from '../../../core/ports';
-import { hasDatabaseName, SERVER_FILES } from '../../../core/protection/databaseFiles';
+import { hasDatabaseName, SERVER_FILES, SQLITE } from '../../../core/protection/databaseFiles';
 import type { TarListener } from '../tar/tarReader';
 import { rowsOf, runCommand, type Shell } from './scripts';
 
-export const SQLITE = 'SQLite';
-/** Such a file begins with this text, and consists of pages of at least 512 bytes (sqlite.org/fileformat.html). */
+export { SQLITE };
+/** An SQLite file begins with this text, and consists of pages of at least 512 bytes (sqlite.org/fileformat.html). */
 export const SQLITE_HEADER = 'SQLite format 3';
 const MIN_PAGE_BYTES = 512;
 
@@ -142,7 +142,7 @@ export function plainPath(name: string): string {
 }
 
 /** @param folder in the same place; empty for its top */
-export function isInFolder(path: string, folder: string): boolean {
+function isInFolder(path: string, folder: string): boolean {
   return folder === '' || `${path}/`.startsWith(`${folder}/`);
 }
 

@@ -122,6 +122,18 @@ describe('A configuration from a location', () => {
       assert.equal(read(decided).config.off, undefined);
   });
 
+  it('keeps dumps on, but not the query of a rehearsal', () => {
+    assert.deepEqual(sortEntry({ databases: true }, system, FROM).settings, { databases: true });
+    const databases = { 'shop/db': { user: 'boss', query: 'SELECT 1' } };
+    const { settings, off } = sortEntry({ databases }, system, FROM);
+    const text = addRecoveredCluster('{}', 'prod', { system: system.id, ...settings }, off);
+    const { config } = read(text);
+    assert.deepEqual(config.connection['databases'], { 'shop/db': { user: 'boss' } });
+    assert.deepEqual(config.off?.map(settingName), ['databases.shop/db.query']);
+    const turnedOn = read(text.replace(/^( *)\/\/ /gm, '$1')).config;
+    assert.deepEqual(turnedOn.connection['databases'], databases);
+  });
+
   it('counts the name of a site as part of the connection, but not that of an image', () => {
     for (const [prod, expected] of [
       [{ system: 'consul', datacenter: 'east' }, { datacenter: 'east' }],

@@ -40,6 +40,7 @@ interface Search {
 /** A running server whose files are read instead of a dump. */
 export interface Undumped {
   service: string;
+  title: string;
   /** The IDs of the places that may have its files. */
   places: string[];
   problem: string;
@@ -135,7 +136,14 @@ async function lookInto(
     // The user has left its data out, or it is in no volume, which the inventory reports.
     if (folder !== undefined && place === undefined) return [];
     if ('problem' in one)
-      return [{ service, places: place ? [place.content.id] : places, problem: one.problem }];
+      return [
+        {
+          service,
+          title: one.type.title,
+          places: place ? [place.content.id] : places,
+          problem: one.problem,
+        },
+      ];
     if (mount === undefined || place === undefined) return [];
     const { name, id, digests } = recordedImage(owner.kind === 'service' ? inspected : owner.value);
     const database = {

@@ -128,7 +128,10 @@ function joinGroups(groups: readonly VolumeGroup[]): VolumeGroup {
 const LOCAL_MOUNT_TYPES = /^(?:|none|bind|tmpfs|ext[234]|xfs|btrfs|zfs|f2fs|overlay)$/;
 
 /** Returns a key for storage that several nodes can write to, or undefined for local storage. */
-function sharedStorageKey({ name, value }: Pick<Definition, 'name' | 'value'>): string | undefined {
+export function sharedStorageKey({
+  name,
+  value,
+}: Pick<Definition, 'name' | 'value'>): string | undefined {
   const { Driver, Options } = volumeSchema.parse(value);
   if (Driver !== 'local') return `${Driver} ${name}`;
   const type = Options?.['type'] ?? '';

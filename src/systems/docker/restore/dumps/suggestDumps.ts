@@ -7,11 +7,13 @@ import { containerVolumes } from '../../objects/containers/references';
 import type { RestoreSource } from '../../changes/model';
 import { unnamedVolumesByService } from '../../changes/unnamed';
 import { mountedVolumes, mountMatchesVolume } from '../../inventory/volumes';
+import { dataMountsOf } from '../../data/databases/dataMounts';
+import { isWithin } from '../../objects/folders/folder';
 import { isInMemoryVolume, externalStorageOf } from '../../objects/volumeStorage';
 
 /**
  * Suggests the dumps of services that get no data from this restore, because one of their volumes is not in the backup
- * or can't be restored. A database needs a moment before it accepts a dump, so dumps are loaded by a separate restore.
+ * or can't be restored, or that get files which were read live. A database needs a moment before it accepts a dump, so dumps are loaded by a separate restore.
  */
 export function suggestDumps(
   source: RestoreSource,
@@ -32,15 +34,19 @@ export function suggestDumps(
     )
       return [];
     const lost = volumesWithoutData(workload, source, changes);
-    return lost === undefined ? [] : [{ dump, lost, isActive: isActiveChange(change) }];
+    const live = livePlacesOf(workload, source, changes);
+    if (lost === undefined && live.length === 0) return [];
+    return [{ dump, lost, live, isActive: live.length > 0 || isActiveChange(change) }];
   });
   if (found.length === 0) return [];
   const noun = found.length === 1 ? 'dump' : 'dumps';
   const services = [...new Set(found.map(({ dump }) => dump.service))];
-  const reasons = found.map(({ dump: { id, service }, lost }) =>
-    lost.length === 0
-      ? `The backup contains no volume of ${service}, but ${id}.`
-      : `The data of ${lost.length === 1 ? 'volume' : 'volumes'} ${listText(lost)} can't be restored, but the backup contains ${id}.`,
+  const reasons = found.map(({ dump: { id, service }, lost, live }) =>
+    lost === undefined
+      ? `The files in ${listText(live)} were read while ${service} ran, so a database in them may be damaged without any error. The backup also contains ${id}.`
+      : lost.length === 0
+        ? `The backup contains no volume of ${service}, but ${id}.`
+        : `The data of ${lost.length === 1 ? 'volume' : 'volumes'} ${listText(lost)} can't be restored, but the backup contains ${id}.`,
   );
   return [
     {
@@ -56,6 +62,26 @@ export function suggestDumps(
       },
     },
   ];
+}
+
+/** Returns the IDs of the restored volumes and folders that a service could write to while they were read. */
+function livePlacesOf(
+  workload: Definition,
+  source: RestoreSource,
+  changes: readonly PlannedChange[],
+): string[] {
+  const mounts = dataMountsOf(workload.value);
+  const isMounted = ({ kind, name }: Definition) =>
+    mounts.some((mount) =>
+      'volume' in mount
+        ? kind === 'volume' && mountMatchesVolume(mount.volume, name)
+        : kind === 'folder' && isWithin(mount.folder, `/${name}`),
+    );
+  return source.definitions
+    .filter((one) => (workload.kind === 'service' || one.node === workload.node) && isMounted(one))
+    .map(({ id }) => id)
+    .filter((id) => source.contents.get(id)?.isReadLive)
+    .filter((id) => changes.some((change) => change.id === id && isActiveChange(change)));
 }
 
 /** Returns the volumes of a service that are restored without their data, or undefined if no data is missing. */

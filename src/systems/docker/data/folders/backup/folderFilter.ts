@@ -71,7 +71,7 @@ export class FolderFilter {
 }
 
 /** Yields a whole entry even if the transfer fails, so that the tar stays valid. */
-async function* renamedFile(body: Readable, path: string): AsyncGenerator<Buffer> {
+export async function* renamedFile(body: Readable, path: string): AsyncGenerator<Buffer> {
   const what = `The tar of ${decodeRawName(path)}`;
   const tar = new JoinedTar(what);
   const isFile = (entry: TarEntry) => entry.type === 'file' || entry.type === 'symlink';

@@ -15,7 +15,9 @@ import type { Definition } from '../../../archive/layout';
 import { contentsText } from '../../contents';
 import { isVolumeFailure } from '../../../cluster/volumeRetries';
 import type { PausingReader } from '../../pause/pausingReader';
-import type { VolumeGroup } from '../../pause/volumeGroups';
+import type { SqlitePause } from '../../pause/sqlitePause';
+import { unpausedGroups, type VolumeGroup } from '../../pause/volumeGroups';
+import { SQLITE } from '../../../../shared/databases/noticedDatabases';
 import { dataPathOf, exclusionsOf } from './dataPaths';
 import { longerPauseHint, pauseSecondsFor } from './pauseEstimate';
 import { ensureHelperImage } from './helperImage';
@@ -51,12 +53,15 @@ interface LivePass {
 export class NodeBackup {
   /** A snapshot that was read live may hide a write to a memory-mapped file, so no pause builds on it. */
   private readonly flushed: DataContent[];
+  /** The snapshot of each content, by ID. */
+  private readonly kept = new Map<string, SavedSnapshot>();
 
   constructor(
     private readonly host: HelperHost,
     private readonly repository: NodeRepository,
     private readonly data: SavedData,
     private readonly context: RunContext,
+    private readonly sqlite?: SqlitePause,
   ) {
     this.flushed = repository.earlier.filter(({ flushed }) => flushed === true);
   }
@@ -65,7 +70,7 @@ export class NodeBackup {
     const all = groups.flatMap(({ volumes }) => volumes);
     await this.orRecordFailure(all, async () => {
       await ensureHelperImage(this.host, this.context);
-      for (const group of pausing === undefined ? [{ volumes: all }] : groups) {
+      for (const group of pausing === undefined ? this.liveGroups(all) : groups) {
         await this.orRecordFailure(group.volumes, () => this.saveWhatMounts(group, pausing));
       }
     });
@@ -79,6 +84,13 @@ export class NodeBackup {
     });
   }
 
+  private liveGroups(all: Definition[]): VolumeGroup[] {
+    const { earlier } = this.repository;
+    const alone = all.filter(({ id }) => earlier.find((one) => one.id === id)?.alone);
+    const rest = { volumes: all.filter((one) => !alone.includes(one)) };
+    return [rest, ...unpausedGroups(alone)].filter(({ volumes }) => volumes.length > 0);
+  }
+
   /** One volume or folder that can't be mounted stops the whole container, so each is then tried on its own. */
   private async saveWhatMounts(group: VolumeGroup, pausing: Pausing | undefined): Promise<void> {
     const { signal } = this.context;
@@ -86,6 +98,7 @@ export class NodeBackup {
       await withResticHelper(this.host, group.volumes, signal, async (shell) => {
         if (pausing !== undefined) await this.saveConsistent(shell, group, pausing);
         else this.keep(group, await this.save(shell, group, this.repository.earlier));
+        for (const place of group.volumes) await this.saveSqlite(shell, place);
       });
     } catch (error) {
       const isRefused = error instanceof EngineStatusError || hasCode(error, 'swarm.volumeLost');
@@ -169,11 +182,37 @@ export class NodeBackup {
     this.keep(group, saved, result.liveReason);
   }
 
+  /** Reads a place once more in a pause, for its SQLite files. Of its other files, restic reads only the changed ones. */
+  private async saveSqlite(shell: HelperShell, place: Definition): Promise<void> {
+    const { sqlite, data } = this;
+    const content = data.contents.get(place.id);
+    const live = this.kept.get(place.id);
+    if (!sqlite || !live || !content || content.flushed) return;
+    const all = sqlite.noticed.in(place.id).filter(({ title }) => title === SQLITE);
+    const bytes = all.reduce((sum, one) => sum + one.bytes, 0);
+    const seconds = pauseSecondsFor({ files: content.files, bytes });
+    const files = all.filter((one) => sqlite.accepts(place, one, seconds));
+    if (files.length === 0) return;
+    const group = { volumes: [place] };
+    const result: { liveReason?: string | undefined } = {};
+    const saved = await this.save(shell, group, [content], {
+      reread: live.recent,
+      around: async (read) => {
+        result.liveReason = await sqlite.read(place, read);
+      },
+    });
+    for (const one of saved.contents) one.alone = true;
+    this.keep(group, saved);
+    sqlite.record(files, result.liveReason);
+    if (![...data.contents.values()].some(({ snapshot }) => snapshot === live.snapshot))
+      await this.repository.discard(live.snapshot, this.context.signal);
+  }
+
   private async save(
     shell: HelperShell,
     { volumes }: VolumeGroup,
     earlier: readonly DataContent[],
-    options: Pick<SaveRequest, 'around' | 'onEntry' | 'stop'> = {},
+    options: Pick<SaveRequest, 'around' | 'onEntry' | 'stop' | 'reread'> = {},
   ): Promise<SavedSnapshot> {
     const subject = volumes.length > 2 ? `the data on ${this.host.node}` : contentsText(volumes);
     const ids = volumes.map(({ id }) => id);
@@ -184,7 +223,9 @@ export class NodeBackup {
       parent: parentOf(ids, earlier),
       phase: `Reading ${subject}`,
     };
-    const saved = await this.repository.save(shell, request, this.context);
+    const { repository, context } = this;
+    const saved = await (this.sqlite?.noticed.save(repository, shell, request, context) ??
+      repository.save(shell, request, context));
     this.data.added += saved.added;
     return saved;
   }
@@ -193,6 +234,7 @@ export class NodeBackup {
     for (const { id } of volumes) {
       const content = saved.contents.find((one) => one.id === id);
       const problem = saved.problems.get(id);
+      this.kept.set(id, saved);
       if (content !== undefined) this.data.contents.set(id, content);
       if (problem !== undefined) this.data.failed.set(id, new Error(problem));
     }

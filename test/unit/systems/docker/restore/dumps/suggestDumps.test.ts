@@ -36,6 +36,15 @@ describe('A restore of a backup with dumps', () => {
     assert.deepEqual(offered(backup([])), []);
   });
 
+  it('offers the dump if the restored files were read live', () => {
+    const live = [...backup([]).contents].map(
+      ([id, one]) => [id, { ...one, isReadLive: true }] as const,
+    );
+    const [item] = offered(backup([], { contents: new Map(live) }));
+    assert.equal(item?.severity, 'warning');
+    assert.match(item.detail ?? '', /volume\/node1\/rows .*were read while db ran.*dump\/db\/dump/);
+  });
+
   it('offers the dump if a volume is not in the backup, and says that it is not loaded now', () => {
     const [item, ...others] = offered(backup(['volume/node1/rows']));
     assert.deepEqual(others, []);

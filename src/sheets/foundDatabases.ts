@@ -1,0 +1,42 @@
+import type { DatabaseState } from '../core/inventory';
+import type { ListedDatabase } from '../core/ports';
+import type { Table, Tone } from '../core/sheet';
+import { truncatedListText } from '../text/figures';
+
+const STATES: Readonly<Record<string, { text: string; tone: Tone }>> = {
+  dumped: { text: 'dump', tone: 'good' },
+  ownDump: { text: 'your dump command', tone: 'good' },
+  quiet: { text: 'files, while nothing wrote', tone: 'good' },
+  live: { text: 'files, read live', tone: 'warning' },
+  declined: { text: 'files, as you have set', tone: 'info' },
+} satisfies Record<DatabaseState, { text: string; tone: Tone }>;
+
+export function foundDatabasesTable(databases: readonly ListedDatabase[]): Table {
+  return {
+    id: 'databases',
+    title: '',
+    noun: ['database', 'databases'],
+    columns: [
+      { title: 'Database' },
+      { title: 'Backed up as' },
+      { title: 'Container', dropOrder: 1 },
+      { title: 'Place' },
+    ],
+    rows: databases.map(({ id, title, path, owner = '-', state }) => ({
+      cells: [title, STATES[state] ?? state, owner, path === undefined ? id : `${id}/${path}`],
+    })),
+  };
+}
+
+/** `PostgreSQL in shop-db-1 and Redis in shop-cache-1`. */
+export function foundDatabasesText(databases: readonly ListedDatabase[]): string {
+  return truncatedListText(databases.map(({ title, owner, id }) => `${title} in ${owner ?? id}`));
+}
+
+/** Returns a sentence for each database that can't be dumped. */
+export function databaseProblems(databases: readonly ListedDatabase[]): string[] {
+  const texts = databases.flatMap(({ owner, id, problem }) =>
+    problem === undefined ? [] : `The database in ${owner ?? id} can't be dumped. ${problem}`,
+  );
+  return [...new Set(texts)];
+}

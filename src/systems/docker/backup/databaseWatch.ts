@@ -1,0 +1,179 @@
+import { posix } from 'node:path';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import type { DatabaseState } from '../../../core/inventory';
+import type { RunContext } from '../../../core/ports';
+import { counted, listText } from '../../../text/figures';
+import { databaseInventory } from '../../shared/databases/databaseInventory';
+import { serverSettingsOf, type DatabasesField } from '../../shared/databases/field';
+import { NoticedDatabases, type NoticedDatabase } from '../../shared/databases/noticedDatabases';
+import type { Definition } from '../archive/layout';
+import { databaseKeysOf } from '../data/databases/findDatabases';
+import { ownerId } from '../data/dumps/dumpOwners';
+import { isPlannedFolder } from '../data/folders/backup/planFolders';
+import { listRunningContainers, type RunningContainer } from '../data/pause/containers';
+import { pauseLimitHint } from '../data/pause/pauseLimit';
+import { findPauseExclusion } from '../data/pause/pauseRules';
+import type { PausingReader } from '../data/pause/pausingReader';
+import type { SqlitePause } from '../data/pause/sqlitePause';
+import { sharedStorageKey } from '../data/pause/volumeGroups';
+import { writersOf } from '../data/pause/volumeWatch';
+import type { DockerEngine } from '../engine/engine';
+import { isWithin } from '../objects/folders/folder';
+import type { BackupPlan } from './backupPlan';
+
+/** Finds out which databases a backup has read while a program could write to them. */
+export class DatabaseWatch {
+  readonly noticed = new NoticedDatabases();
+  /** The containers that ran before or after the reading. An engine is missing if it did not list them. */
+  readonly #containers = new Map<DockerEngine, RunningContainer[]>();
+  /** For SQLite files: why no pause has protected them, or undefined if one has. */
+  readonly #pauses = new Map<string, string | undefined>();
+  readonly #places: ReadonlyMap<string, Definition>;
+
+  constructor(
+    private readonly plan: BackupPlan,
+    private readonly field: DatabasesField,
+  ) {
+    const places = plan.groups.flatMap(({ volumes }) => volumes);
+    this.#places = new Map(places.map((one) => [one.id, one]));
+  }
+
+  /** Call it before the places are read. */
+  async listContainers({ signal, log }: RunContext): Promise<void> {
+    const engines = new Set([...this.#places.values()].map(this.plan.engineOf));
+    const list = async (engine: DockerEngine) => {
+      try {
+        const now = await listRunningContainers(engine, signal);
+        const gone = this.#containers.get(engine)?.filter(({ id }) => !now.some(hasId(id)));
+        this.#containers.set(engine, [...now, ...(gone ?? [])]);
+      } catch (error) {
+        throwIfCancelled(signal);
+        log.info(`It is not known who writes on ${engine.where}: ${messageOf(error)}`);
+      }
+    };
+    await Promise.all([...engines].map(list));
+  }
+
+  /** @param pausing undefined if `databases` is off, so that nothing is paused */
+  sqlitePause(pausing: { reader: PausingReader; limit: number } | undefined): SqlitePause {
+    return {
+      noticed: this.noticed,
+      appliesTo: (place) => pausing !== undefined && this.#writersOf(place)?.length !== 0,
+      accepts: (place, file, seconds) => {
+        if (pausing === undefined || this.#stateOf(file) !== 'live') return false;
+        const obstacle = this.#obstacleOf(place, file, seconds, pausing.limit);
+        if (obstacle !== undefined) this.#pauses.set(keyOf(file), obstacle);
+        return obstacle === undefined;
+      },
+      read: async (place, read) => pausing?.reader.read({ volumes: [place] }, read),
+      record: (files, liveReason) => {
+        for (const file of files) this.#pauses.set(keyOf(file), liveReason);
+      },
+    };
+  }
+
+  /**
+   * @param readLive the places of a consistent backup that were not read in a pause
+   * @param incomplete the verdict reports these anyway
+   */
+  async inventory(readLive: readonly string[], incomplete: readonly string[], context: RunContext) {
+    const { manifest, serviceParts } = this.plan;
+    const noticed = this.noticed.all().filter(({ place }) => !incomplete.includes(place));
+    if (noticed.length > 0) await this.listContainers(context);
+    return databaseInventory({
+      noticed,
+      dumps: serviceParts.dumps.flatMap(({ found }) => found?.database ?? []),
+      undumped: serviceParts.undumped,
+      areDumpsOn: Boolean(this.field),
+      stateOf: (one) => {
+        const problem = this.#pauses.get(keyOf(one));
+        const isPaused =
+          (manifest.mode === 'consistent' && !readLive.includes(one.place)) ||
+          (this.#pauses.has(keyOf(one)) && problem === undefined);
+        const state = this.#stateOf(one);
+        return {
+          state: isPaused && state !== 'ownDump' ? 'quiet' : state,
+          problem: problem ?? this.#scopeProblemOf(one),
+        };
+      },
+    });
+  }
+
+  /** Without regard to pauses. */
+  #stateOf(database: NoticedDatabase): DatabaseState {
+    const writers = this.#writersOfDatabase(database);
+    if (writers === undefined) return 'live';
+    if (writers.length === 0) return 'quiet';
+    const { dumps, tasks } = this.plan.serviceParts;
+    const dumping = dumps
+      .filter(({ found }) => found === undefined)
+      .map(({ serviceId }) => tasks.find((task) => task.service === serviceId && task.engine));
+    if (writers.some(({ id }) => dumping.some((task) => task?.container === id))) return 'ownDump';
+    const isDeclined = (one: RunningContainer) => {
+      const owner = this.#ownerOf(one);
+      const keys = owner ? databaseKeysOf(owner) : [one.service ?? one.name];
+      return serverSettingsOf(this.field, keys) === undefined;
+    };
+    return this.field && writers.some(isDeclined) ? 'declined' : 'live';
+  }
+
+  #scopeProblemOf(database: NoticedDatabase): string | undefined {
+    if (!this.plan.serviceParts.wantsDumps) return 'The backup was made without the part "dumps".';
+    const isInBackup = this.#writersOfDatabase(database)?.some((one) => this.#ownerOf(one));
+    return isInBackup === false ? 'The backup was made without its container.' : undefined;
+  }
+
+  #obstacleOf(place: Definition, file: NoticedDatabase, seconds: number, limit: number) {
+    const { pauseRules, manifest } = this.plan;
+    const writers = this.#writersOf(place) ?? [];
+    const paths = machinePathsOf(place, file.path);
+    const alone = writers.find(({ writesPaths }) => writesPaths.some((one) => paths.includes(one)));
+    if (alone !== undefined)
+      return `Container ${alone.name} mounts only the file, so its logs are not backed up. Mount its folder instead.`;
+    if (place.kind === 'volume' && (manifest.swarm?.nodes ?? 1) > 1 && sharedStorageKey(place))
+      return 'It is on a share, so other nodes may write to it.';
+    const [exclusion] = writers.flatMap(
+      (one) => (pauseRules && findPauseExclusion(one, pauseRules)) ?? [],
+    );
+    if (exclusion !== undefined || seconds <= limit) return exclusion;
+    const names = listText(writers.map(({ name }) => name));
+    return `A safe copy would pause ${names} for about ${counted(Math.ceil(seconds), 'second')}, and the limit is ${limit}. ${pauseLimitHint(Math.ceil(seconds))}`;
+  }
+
+  #ownerOf({ id, service }: RunningContainer): Definition | undefined {
+    return this.plan.definitions.find((one) =>
+      one.kind === 'service' ? one.name === service : ownerId(one) === id,
+    );
+  }
+
+  /** Returns undefined if they are not known. */
+  #writersOf(place: Definition): RunningContainer[] | undefined {
+    const containers = this.#containers.get(this.plan.engineOf(place));
+    return containers && writersOf(containers, [place]);
+  }
+
+  /** Containers often mount different parts of one folder. */
+  #writersOfDatabase({ place: id, path }: NoticedDatabase): RunningContainer[] | undefined {
+    const place = this.#places.get(id);
+    const writers = place && this.#writersOf(place);
+    if (place === undefined || !isPlannedFolder(place)) return writers;
+    const overlaps = (mounted: string) =>
+      machinePathsOf(place, path).some((own) => isWithin(own, mounted) || isWithin(mounted, own));
+    return writers?.filter(({ writesPaths }) => writesPaths.some(overlaps));
+  }
+}
+
+/** Returns the names under which containers can mount a path of a folder. */
+function machinePathsOf(place: Definition, path: string): string[] {
+  if (!isPlannedFolder(place)) return [];
+  const isFile = place.source.folder.Type === 'file';
+  return place.paths.map((top) => (isFile ? top : posix.join(top, path)));
+}
+
+function keyOf({ place, path }: NoticedDatabase): string {
+  return `${place}\0${path}`;
+}
+
+function hasId(id: string): (container: RunningContainer) => boolean {
+  return (container) => container.id === id;
+}

@@ -1,0 +1,19 @@
+import type { NoticedDatabase, NoticedDatabases } from '../../../shared/databases/noticedDatabases';
+import type { Definition } from '../../archive/layout';
+import type { PausingReader } from './pausingReader';
+
+/**
+ * How a backup reads SQLite files that programs write to. With its logs, a file from a pause is what SQLite would find
+ * after a crash, so it has each committed transaction.
+ */
+export interface SqlitePause {
+  noticed: NoticedDatabases;
+  /** Whether a pause may be needed for a place. */
+  appliesTo(place: Definition): boolean;
+  /** Whether a file needs a pause, and can get one. @param seconds the estimate for the whole pause */
+  accepts(place: Definition, file: NoticedDatabase, seconds: number): boolean;
+  /** Pauses the writers of a place. See `PausingReader.read`. */
+  read(place: Definition, read: Parameters<PausingReader['read']>[1]): Promise<string | undefined>;
+  /** Call it when the files are stored. @param liveReason the result of `read` */
+  record(files: readonly NoticedDatabase[], liveReason: string | undefined): void;
+}

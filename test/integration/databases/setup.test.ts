@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { DatabaseMachine } from './support/databaseMachine';
+import { sqlIn } from './support/postgres';
+import { reasonsOf } from './support/sqlite';
+
+const SHOP = `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    volumes: ['db:/var/lib/postgresql/data']
+volumes: { db: {} }
+`;
+
+describe('Setting up dumps', () => {
+  let at: DatabaseMachine;
+  const codes = async () => (await reasonsOf(at)).map(({ code }) => code);
+
+  before(async () => {
+    at = await DatabaseMachine.make('postgres:17');
+    await at.machine.up('shop', SHOP);
+    await sqlIn(at, 'shop-db-1')('shop', 'CREATE TABLE orders (n int)');
+  });
+  after(() => at.remove());
+
+  it('is done by init, which names the databases and sets a weekly rehearsal', async () => {
+    await at.cli.configure({});
+    const host = `host=${at.machine.engine.host}`;
+    const args = ['init', 'shop', '--no-encrypt', '--system', 'docker', '--set', host];
+    const { out, err } = await at.cli.run(args);
+    assert.match(out, /PostgreSQL +\S* ?dump +shop-db-1 +volume\/node1\/shop_db/, err);
+    const text = (await readFile(at.cli.config, 'utf8')).replace(/\s/g, '');
+    assert.match(text, /"databases":true,"drill":\{"every":"1w"\}/);
+  });
+
+  it('ends the risk of an existing configuration, and keeps its comments', async () => {
+    await at.configure({ databases: undefined });
+    await writeFile(at.cli.config, `// mine\n${await readFile(at.cli.config, 'utf8')}`);
+    await at.backUp();
+    assert.deepEqual(await codes(), ['liveDatabase']);
+    const { out } = await at.cli.run(['databases', 'shop']);
+    assert.deepEqual(out.match(/PostgreSQL.*read live/g)?.length, 1, out);
+    await at.cli.json(['databases', 'shop', '--dump']);
+    assert.match(await readFile(at.cli.config, 'utf8'), /^\/\/ mine/);
+    await at.backUp();
+    assert.deepEqual(await codes(), []);
+  });
+
+  it('says why a server was not dumped', async () => {
+    await at.configure();
+    await sqlIn(at, 'shop-db-1')('shop', 'CREATE DATABASE closed ALLOW_CONNECTIONS false');
+    await at.backUp();
+    const [reason] = await reasonsOf(at);
+    assert.equal(reason?.code, 'databaseNotDumped');
+    assert.match(reason.text, /shop_db \(PostgreSQL\)\. A database .* allows no connections/);
+    assert.match((await at.cli.run(['databases', 'shop'])).err, /allows no connections/);
+  });
+});

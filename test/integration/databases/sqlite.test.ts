@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { DatabaseMachine } from './support/databaseMachine';
+import { assertCommitted, committedIn, reasonsOf } from './support/sqlite';
+import { sqliteProject, startWriters } from './support/sqlite';
+
+describe('Busy SQLite databases', () => {
+  let at: DatabaseMachine;
+
+  before(async () => {
+    at = await DatabaseMachine.make('sqlite-app:1');
+    await at.machine.up('shop', sqliteProject());
+    await startWriters(at);
+  });
+  after(() => at.remove());
+
+  it('are at risk until dumps are on, and then come back with their transactions', async () => {
+    await at.configure({ databases: undefined });
+    const { code, err } = await at.cli.run(['create', 'shop', '--no-part', 'images']);
+    assert.equal(code, 0);
+    assert.match(err.replace(/\s+/g, ' '), /shop_data \(SQLite in app\.db, SQLite in state\)/);
+    const [reason] = await reasonsOf(at);
+    assert.equal(reason?.code, 'liveDatabase');
+    const [, command = ''] = /"cluster-backup (databases [^"]*)"/.exec(reason.next) ?? [];
+    assert.match((await at.cli.run(command.split(' '))).out, /SQLite.*app\.db/);
+    assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned dumps on/);
+
+    const committed = await committedIn(at);
+    const backup = await at.backUp();
+    assert.deepEqual(await reasonsOf(at), []);
+    await at.machine.lose();
+    await at.restore(backup);
+    await assertCommitted(at, committed);
+  });
+});
