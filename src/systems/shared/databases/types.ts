@@ -1,8 +1,19 @@
 import type { DatabaseType } from './databaseType';
 import { databaseErrors } from './errors';
+import { mariadb } from './mariadb';
+import { mongo } from './mongo';
+import { mysql } from './mysql';
 import { postgres } from './postgres';
+import { redis, valkey } from './redis';
 
-export const DATABASE_TYPES: readonly DatabaseType[] = [postgres];
+export const DATABASE_TYPES: readonly DatabaseType[] = [
+  postgres,
+  mysql,
+  mariadb,
+  mongo,
+  redis,
+  valkey,
+];
 
 /** @throws `database.unknownType` */
 export function databaseTypeOf({ type }: { type: string }): DatabaseType {

@@ -1,0 +1,74 @@
+import type { DumpScanner } from './databaseType';
+import { lineScanner } from './lines';
+import type { Table } from './record';
+
+export const LAST_LINE = '-- cluster-backup: the dump is complete';
+
+const DATABASE_LINE = /^-- Current Database: `(.*)`$/s;
+const ANNOUNCEMENT = '-- Dumping data for table ';
+const LOCK_LINE = /^LOCK TABLES `(.*)` WRITE;$/s;
+const [LINE_FEED, QUOTE, OPEN, CAPITAL_U, BACKSLASH, TICK] = Buffer.from("\n'(U\\`");
+
+/** Reads the output of mysqldump or mariadb-dump. The rows of a table are between LOCK TABLES and UNLOCK TABLES. */
+export function mysqlScanner(): DumpScanner {
+  const databases = new Set<string>();
+  const tables: Table[] = [];
+  let database = '';
+  let isAnnounced = false;
+  let isComplete = false;
+  let rows: ReturnType<typeof rowCounter> | undefined;
+  const nameOf = (quoted: string) => quoted.replaceAll('``', '`').replaceAll('\t', ' ');
+  const lines = lineScanner((bytes, start, end) => {
+    const line = bytes.toString('utf8', start, end);
+    isComplete = line === LAST_LINE;
+    isAnnounced ||= line.startsWith(ANNOUNCEMENT);
+    const [, current] = DATABASE_LINE.exec(line) ?? [];
+    if (current !== undefined) databases.add((database = nameOf(current)));
+    const [, name] = (isAnnounced && LOCK_LINE.exec(line)) || [];
+    if (name === undefined) return;
+    const table = { database, name: nameOf(name), rows: 0, bytes: 0 };
+    tables.push(table);
+    rows = rowCounter(table);
+    isAnnounced = false;
+  });
+  return {
+    push(chunk) {
+      for (let at = 0; at < chunk.length;) {
+        if (rows !== undefined) {
+          at = rows(chunk, at);
+          if (at < chunk.length) rows = undefined;
+          continue;
+        }
+        const end = chunk.indexOf(10, at) + 1 || chunk.length;
+        lines.push(chunk.subarray(at, end));
+        at = end;
+      }
+    },
+    finish: () =>
+      isComplete && lines.isAtLineStart ? { databases: [...databases], tables } : undefined,
+  };
+}
+
+/** A row begins with a parenthesis outside of quotes. So does a list of columns, but a quoted name follows that. */
+function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
+  const state = { quote: 0, previous: LINE_FEED };
+  return (chunk, start) => {
+    let { quote, previous } = state;
+    let at = start;
+    for (; at < chunk.length; at++) {
+      let byte = chunk[at];
+      if (quote !== 0) {
+        if (previous === BACKSLASH && quote === QUOTE) byte = 0;
+        else if (byte === quote) quote = 0;
+      } else {
+        if (byte === CAPITAL_U && previous === LINE_FEED) break;
+        if (previous === OPEN && byte !== TICK) table.rows++;
+        if (byte === QUOTE || byte === TICK) quote = byte ?? 0;
+      }
+      previous = byte;
+    }
+    Object.assign(state, { quote, previous });
+    table.bytes += at - start;
+    return at;
+  };
+}

@@ -1,0 +1,200 @@
+/* What every database server must pass. Each test file describes one server. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { swarmManifestSchema } from '../../../../src/systems/docker/archive/layout';
+import { runCommand, type Shell } from '../../../../src/systems/shared/databases/scripts';
+import { TemporaryServer } from '../../../../src/systems/shared/databases/temporaryServer';
+import { databaseTypeOf } from '../../../../src/systems/shared/databases/types';
+import type { DatabaseImage } from '../../../programs/databases/images';
+import { DatabaseMachine } from './databaseMachine';
+import { followSheetOn } from './sheet';
+
+export const DB = 'shop-db-1';
+
+export interface ServerUnderTest {
+  type: string;
+  image: DatabaseImage;
+  /** Further fields of its service, in YAML's flow style. */
+  service: string;
+  folder: string;
+  /** Returns a command that runs statements as a program does: over the network, with a password. */
+  client(database: string, statements: string): string;
+  /** The database with the moves, and another name for it. */
+  names: [string, string];
+  /** Succeeds when the server is ready. */
+  ready: string;
+  setUp(at: DatabaseMachine): Promise<unknown>;
+  /** A script that makes moves without end, over one connection. */
+  writer: string;
+  /** Prints the number of moves. */
+  moves: string;
+  /** Checks what `setUp` has created, and that each move is whole. */
+  assertComplete(at: DatabaseMachine): Promise<void>;
+  addTable: string;
+  /** Prints 1 if that table exists, and otherwise 0. */
+  hasTable: string;
+  /** Damages the files of a stopped server in `$folder`. */
+  damage: string;
+}
+
+export async function ask(
+  at: DatabaseMachine,
+  server: ServerUnderTest,
+  statements: string,
+  database = server.names[0],
+): Promise<string> {
+  return (await at.exec(DB, server.client(database, statements))).trim();
+}
+
+/** Starts the server alone, on an empty machine. */
+export async function startServer(at: DatabaseMachine, server: ServerUnderTest): Promise<void> {
+  const { image, folder, service } = server;
+  const db = `{ image: '${image}', volumes: ['db:${folder}'], ${service} }`;
+  await at.machine.lose();
+  await at.machine.up('shop', `services:\n  db: ${db}\nvolumes: { db: {} }\n`);
+  await at.until(DB, server.ready);
+}
+
+/** Returns what a backup says, which must have stored the server's files instead of a dump. */
+export async function problemOfBackup(at: DatabaseMachine): Promise<string> {
+  const { out, err } = await at.cli.run(['create', 'shop', '--no-part', 'images', '--json']);
+  assert.doesNotMatch(out, /dump\/shop-db-1/);
+  return out + err;
+}
+
+/** Adds the tests to the calling suite. @param isShort only the main path. @returns the machine */
+export function serverTrials(server: ServerUnderTest, isShort = false): () => DatabaseMachine {
+  const dump = `dump/${DB}/${server.type}`;
+  const [name, otherName] = server.names;
+  let at: DatabaseMachine;
+  let committed: number;
+  let backup: string;
+
+  const startWriter = () => at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', server.writer);
+  const moves = async (database?: string) => Number(await ask(at, server, server.moves, database));
+  const assertBack = async () => {
+    await at.until(DB, server.ready);
+    assert.ok((await moves()) >= committed);
+    await server.assertComplete(at);
+  };
+
+  before(async () => {
+    at = await DatabaseMachine.make(server.image);
+    await startServer(at, server);
+    await server.setUp(at);
+    await at.exec(DB, `cd ${server.folder} && mkdir notes && echo kept > notes/today.txt`);
+    await startWriter();
+    await at.until(DB, `[ "$(${server.client(name, server.moves)})" -gt 2 ]`);
+    committed = await moves();
+    backup = await at.backUp();
+  });
+  after(() => at.remove());
+
+  it('comes back on an empty machine, with all that was committed', async () => {
+    await at.machine.lose();
+    assert.match(await at.restore(backup), /Loaded from a dump before anything starts/);
+    await assertBack();
+    assert.equal(await at.exec(DB, `cat ${server.folder}/notes/today.txt`), 'kept\n');
+  });
+
+  it('comes back with the commands of the recovery sheet', async () => {
+    await at.machine.lose();
+    assert.match(await followSheetOn(at), /^Loaded: /m);
+    await assertBack();
+  });
+
+  if (isShort) return () => at;
+
+  it('loads into a temporary server, which counts, answers and finds damage', async () => {
+    const { engine } = at.machine;
+    const archive = `"$(ls ${at.cli.backupFolder}/shop/*.tar | head -n 1)"`;
+    const manifest = await at.machine.sh(`tar -xOf ${archive} manifest.json`);
+    const [{ database, folder } = {}] = swarmManifestSchema.parse(JSON.parse(manifest)).dumps ?? [];
+    assert.ok(database);
+    assert.doesNotMatch(JSON.stringify(database), /s3cret/);
+    await at.machine.sh(`tar -xOf ${archive} --wildcards '${folder}/*' | gzip -dc > dump`);
+    const bytes = await readFile(join(at.machine.srv, 'dump'));
+    const scan = (length: number) => {
+      const scanner = databaseTypeOf(database).scanner();
+      for (let start = 0; start < length; start += 4093)
+        scanner.push(bytes.subarray(start, Math.min(length, start + 4093)));
+      return scanner.finish();
+    };
+    for (const lacking of [1, 4, 9, 40, 100, bytes.length >> 1])
+      assert.equal(scan(bytes.length - lacking), undefined, `without ${lacking} bytes`);
+    const contents = scan(bytes.length);
+    assert.ok(contents?.databases.includes(name));
+
+    const container = ['--name', 'alone', '--network', 'none', '--entrypoint', 'sleep'];
+    await engine.docker('run', '-d', ...container, server.image, '1000');
+    const shellOf =
+      (user: string): Shell =>
+      ({ command, input }) => {
+        const args = ['--host', engine.host, 'exec', '-i', '-u', user, 'alone', ...command];
+        const child = spawn(engine.cli, args);
+        input.on('error', () => child.stdin.end()).pipe(child.stdin.on('error', () => undefined));
+        const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
+        const end = () => ended.then(([[code], errors]) => ({ code: Number(code), errors }));
+        return Promise.resolve({ output: child.stdout, end });
+      };
+    const { signal } = new AbortController();
+    const inFolder = (path: string) =>
+      TemporaryServer.in({ shellOf }, database, { within: '/tmp', folder: path }, signal);
+    const streamOf = (all: Buffer) => ({ chunks: Readable.from([all]), bytes: all.length });
+    await assert.rejects((await inFolder('/tmp/cut')).load(streamOf(bytes.subarray(0, -1))), {
+      code: 'database.dumpCut',
+    });
+    const alone = await inFolder('/tmp/whole');
+    await alone.load(streamOf(bytes));
+    await alone.check();
+    const linesOf = (tables: { database: string; name: string; rows: number }[] = []) =>
+      tables
+        .map((one) => `${one.database} ${one.name} ${contents?.isEstimate ? '' : one.rows}`)
+        .sort();
+    assert.deepEqual(linesOf(await alone.tables()), linesOf(contents?.tables));
+    assert.ok(Number(await alone.query(server.moves, name)) >= committed);
+    await assert.rejects(alone.query('no such thing', name), { code: 'database.failed' });
+    const typed = Readable.from(`${server.moves}\n`);
+    const client = await runCommand(shellOf(alone.user), alone.clientCommand(name), signal, typed);
+    assert.match(client.output, new RegExp(`\\b${await alone.query(server.moves, name)}\\b`));
+    await alone.stop();
+
+    await engine.docker('exec', 'alone', 'sh', '-ec', `folder=/tmp/whole; ${server.damage}`);
+    await assert.rejects(
+      alone.start().then(() => alone.check()),
+      { code: 'database.failed' },
+    );
+    await engine.docker('rm', '--force', '--volumes', 'alone');
+  });
+
+  it('comes back over the running server, without a table that was added later', async () => {
+    await ask(at, server, server.addTable);
+    await startWriter();
+    await at.restore(backup, '--conflict', 'replace');
+    await assertBack();
+    assert.equal(await ask(at, server, server.hasTable), '0');
+  });
+
+  it('gets one database back under another name, and keeps the others', async () => {
+    await ask(at, server, server.addTable);
+    const only = `${dump}/${name}`;
+    await at.restore(backup, '--only', only, '--rename', `${only}=${otherName}`);
+    await assertBack();
+    assert.ok((await moves(otherName)) >= committed);
+    assert.equal(await ask(at, server, server.hasTable), '1');
+    assert.equal(await ask(at, server, server.hasTable, otherName), '0');
+  });
+
+  return () => at;
+}
+
+/** Returns a script that overwrites the middle of each file. @param files a pattern of the shell */
+export function overwrite(files: string): string {
+  const garbage = `yes garbage | dd of="$file" bs=1 conv=notrunc`;
+  return `for file in ${files}; do size=$(stat -c %s "$file"); ${garbage} seek=$((size / 3)) count=$((size / 3)); done`;
+}
