@@ -157,11 +157,14 @@ async function restoreIntoSystem(
       system = await start(needs, context);
     } catch (error) {
       throwIfCancelled(context.signal);
-      const hasDatabases = report.databases !== undefined && cluster !== undefined;
-      if (!hasDatabases || !isClusterBackupError(error) || isBackupFault(error)) throw error;
+      // Data that is still in repositories was not meant for the temporary system.
+      const hasData =
+        (report.databases ?? report.incremental) !== undefined && cluster !== undefined;
+      if (!hasData || !isClusterBackupError(error) || isBackupFault(error)) throw error;
       // A host that is refused is the wrong one for databases, too.
       if (on !== undefined && error.category === 'refused') throw error;
-      const notes = [`Only the databases were rehearsed. ${error.message}`];
+      const what = report.incremental ? 'volumes and databases' : 'databases';
+      const notes = [`Only the ${what} were rehearsed. ${error.message}`];
       return { report, isSkipped: true, notes, restored: {} };
     }
     try {

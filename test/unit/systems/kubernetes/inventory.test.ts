@@ -24,7 +24,7 @@ const spec = {
   ],
 };
 
-function inventoryOf(settings: Partial<Settings>, objects: Record<string, object>) {
+function inventoryOf(settings: Partial<Settings>, objects: Record<string, object>, title?: string) {
   const surveyed = {
     discovery: { resources: [], unavailable: [], allVersions: [] },
     namespaces: ['shop', 'ci'],
@@ -35,13 +35,28 @@ function inventoryOf(settings: Partial<Settings>, objects: Record<string, object
     collector.note(ref, { metadata: ref, ...fields } as KubernetesObject);
   }
   const incremental = { repositories: [], contents: [content], added: 0 };
-  return collector.finish({ incremental, volumes: [], dumps: [] }, [], []);
+  const volumes = [{ namespace: 'shop', claim: 'data', wasInUse: true }];
+  const noticed = title === undefined ? [] : [{ place: ID, title, path: '', bytes: 0 }];
+  return collector.finish({ incremental, volumes, dumps: [] }, [], [], { noticed, undumped: [] });
 }
 
 const lacks = (...args: Parameters<typeof inventoryOf>) =>
   inventoryOf(...args).lacking.map(({ id, cause }) => `${id} ${cause}`);
 
 describe('The inventory of a Kubernetes backup', () => {
+  it('names a database that is only read live, unless its pod has a dump or needs none', () => {
+    const stateOf = (settings: Partial<Settings>, annotations = {}) => {
+      const metadata = { namespace: 'shop', name: 'db-0', annotations };
+      const pods = { kind: 'Pod', metadata, spec };
+      const { databases = [], lacking } = inventoryOf(settings, { pods }, 'PostgreSQL');
+      return [...databases.map(({ state }) => state), ...lacking.map(({ cause }) => cause)];
+    };
+    assert.deepEqual(stateOf({}), ['live', 'liveDatabase']);
+    assert.deepEqual(stateOf({ databases: true }), ['live', 'databaseNotDumped']);
+    assert.deepEqual(stateOf({ databases: { 'shop/db': { dump: false } } }), ['declined']);
+    assert.deepEqual(stateOf({}, { 'cluster-backup.dump': 'pg_dumpall' }), ['ownDump']);
+  });
+
   it('names a volume inside a claim, also while no pod runs', () => {
     const deployment = { kind: 'Deployment', spec: { replicas: 0, template: { spec } } };
     assert.deepEqual(lacks({}, { 'deployments.apps': deployment }), [

@@ -43,6 +43,12 @@ describe("A namespace's part of a restore's record", () => {
     for (const way of ways) assert.deepEqual(partIn('shop', recordWith(way)).finish, []);
   });
 
+  it('keeps the new name of its own database', () => {
+    const rename = { 'dump/shop/db/postgres/shop': 'shop' };
+    const choices = { rename: { ...rename, 'dump/bank/db/postgres/bank': 'old' } };
+    assert.deepEqual(partIn('shop', recordWith({ choices })).finish[0]?.choices.rename, rename);
+  });
+
   it("finishes a restore from a copy by the backup's ID, without the copy's address", () => {
     const { finish } = partIn('shop', recordWith({ path: 's3://copies/prod/monday' }));
     assert.deepEqual(finish, partIn('shop', recordWith({})).finish);
