@@ -113,7 +113,7 @@ describe('init, on a machine without an outside connection', function () {
     assert.match(text, /Backed up "docker"/);
     assert.doesNotMatch(text, /\P{ASCII}/u);
     assert.deepEqual(await clusters(), {
-      docker: { system: 'docker', host: 'unix:///var/run/docker.sock' },
+      docker: { system: 'docker', host: 'unix:///var/run/docker.sock', databases: true },
     });
     const listed = await run(['list'], {}, []);
     assert.match(listed.text, /^\w{6} +docker /m);
@@ -166,7 +166,7 @@ describe('init, on a machine without an outside connection', function () {
     assert.match(await readFile(file, 'utf8'), /^\/\/ Mine\./);
     assert.deepEqual(await clusters(), {
       old: { system: 'unknown' },
-      docker: { system: 'swarm', host: engine.host },
+      docker: { system: 'swarm', host: engine.host, databases: true },
       prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
     });
   });

@@ -31,7 +31,7 @@ export const dockerSchema = z.object({
     .max(1000)
     .optional()
     .describe(
-      'Containers or services that a backup in mode "consistent" never pauses, by name; `*` stands for any text. Their ' +
+      'Containers or services that a backup never pauses, in mode "consistent" or for SQLite, by name; `*` stands for any text. Their ' +
         'volumes are read while they run.',
     ),
   databases: databasesField,

@@ -17,7 +17,7 @@ export type SeenDatabases = Pick<Parameters<typeof databaseInventory>[0], 'notic
 const PRECEDENCE = ['ownDump', 'declined', 'live', 'quiet'] as const;
 
 const LIVE_SQLITE =
-  'On Kubernetes, SQLite is not copied safely. Give its pod the annotation cluster-backup.dump.';
+  'SQLite is copied safely only if its container has sqlite3 or Python, and a program has the file open. Of each container, only the files in one folder are copied.';
 
 /** Tells how the database files in each claim were read, by the pods that use the claim. */
 export class DatabaseStates {

@@ -120,7 +120,10 @@ async function lookInto(
   const command = [...listAt(spec, 'command'), ...listAt(spec, 'args')].filter(
     (one) => typeof one === 'string',
   );
-  return (await findServers(shell, { name, settings, command }, cluster.signal)).flatMap(outcomeOf);
+  const folders = mounts.flatMap(({ place, target }) => (place === undefined ? [] : target));
+  return (await findServers(shell, { name, settings, command, folders }, cluster.signal)).flatMap(
+    outcomeOf,
+  );
 }
 
 /** An image that was imported into a node has a digest under a made-up name, which no registry knows. */

@@ -7,10 +7,7 @@ import type { StoredDatabase } from './record';
 import { databaseTypeOf } from './types';
 
 const MAX_PROBLEM_CHARS = 600;
-const NOT_FOUND = {
-  server: 'No server was found that uses these files, or its container has no shell.',
-  sqlite: 'No safe way to copy SQLite was found.',
-};
+const NOT_FOUND = 'No server was found that uses these files, or its container has no shell.';
 
 interface Databases {
   noticed: readonly NoticedDatabase[];
@@ -31,21 +28,20 @@ export function databaseInventory(
   const { noticed, dumps, undumped, areDumpsOn } = from;
   const isDumped = ({ place, path }: NoticedDatabase) =>
     dumps.some((dump) => dump.place === place && isDumpOf(dump, path));
-  const servers = noticed.filter(({ title }) => title !== SQLITE);
-  const unnoticed = undumped
-    .filter(({ places }) => !servers.some(({ place }) => places.includes(place)))
-    .flatMap(({ places }) => places.slice(0, 1))
-    .map((place) => ({ place, title: 'Database', path: '', bytes: 0 }));
-  const files = [...noticed.filter((one) => !isDumped(one)), ...unnoticed].map((one) => {
+  const judge = (one: NoticedDatabase) => {
     const { state, problem } = from.stateOf(one);
-    const why =
-      one.title === SQLITE
-        ? (problem ?? NOT_FOUND.sqlite)
-        : (undumped.find(({ places }) => places.includes(one.place))?.problem ??
-          problem ??
-          NOT_FOUND.server);
+    const refused = undumped.find(({ places }) => places.includes(one.place));
+    const why = [refused?.problem, problem].filter(Boolean).join(' ') || NOT_FOUND;
     return { id: one.place, title: one.title, path: one.path, state, why };
-  });
+  };
+  const seen = noticed.filter((one) => !isDumped(one)).map(judge);
+  const explained = seen.filter(({ title, state }) => title !== SQLITE || state === 'live');
+  // Not every server has a marker.
+  const unseen = undumped
+    .filter(({ places }) => !explained.some(({ id }) => places.includes(id)))
+    .flatMap(({ places }) => places.slice(0, 1))
+    .map((place) => judge({ place, title: 'Database', path: '', bytes: 0 }));
+  const files = [...seen, ...unseen];
   const live = files.filter(({ state }) => state === 'live');
   const lacking = [...new Set(live.map(({ id }) => id))].map((id) => {
     const own = live.filter((one) => one.id === id);
@@ -70,7 +66,9 @@ function entryOf(id: string, title: string, path: string, state: DatabaseState):
 /** Other files in the data folder are the user's, and may be another database. */
 function isDumpOf(dump: StoredDatabase, path: string): boolean {
   const folder = pathInPlace(dump);
-  return path === folder || isDataPath(dump, folder, path);
+  return (
+    (path === folder && databaseTypeOf(dump).title !== SQLITE) || isDataPath(dump, folder, path)
+  );
 }
 
 function databaseText({ title, path }: { title: string; path: string }): string {

@@ -40,5 +40,17 @@ export interface DatabaseType {
   script: string;
   /** Finds logins in the container's command. `login` gets them in `$hints`, separated by tabs, never as arguments. */
   hintsIn?(command: readonly string[]): string[];
+  /**
+   * For a database without a server, instead of `processes`: looks for its files among those that processes have open.
+   *
+   * @param run returns the output of a command
+   * @param folders where such files count
+   * @returns `pid`, and other variables for `login`, `describe` and `dump`
+   */
+  findByFiles?(
+    run: (command: string[]) => Promise<string>,
+    pids: readonly string[],
+    folders: readonly string[],
+  ): Promise<Record<string, string | number> | undefined>;
   scanner(): DumpScanner;
 }

@@ -46,15 +46,20 @@ say uid "$uid"; say gid "$gid"; say setting.programs "$programs"; describe || ex
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\\t%s\\n" "$f"; done' "$data"
 while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo`;
 
-/**
- * Finds the database servers in a running container by their processes, and logs in. It changes nothing.
- *
- * @param name the container's key in the field `databases`
- * @param command the container's program and arguments. A caller that passes them must also pass on `dumpInput`
- */
+interface Search {
+  /** The container's key in the field `databases`. */
+  name: string;
+  settings: ServerSettings;
+  /** The container's program and arguments. A caller that passes them must also pass on `dumpInput`. */
+  command?: string[];
+  /** Where open SQLite files count too. A cluster type that can pause a container needs no dump of them. */
+  folders?: string[];
+}
+
+/** Finds the database servers in a running container by their processes, and logs in. It changes nothing. */
 export async function findServers(
   shell: Shell,
-  { name, settings, command = [] }: { name: string; settings: ServerSettings; command?: string[] },
+  { name, settings, command = [], folders = [] }: Search,
   signal: AbortSignal,
 ): Promise<FoundServer[]> {
   const run = (script: string[], input?: string) => {
@@ -62,19 +67,18 @@ export async function findServers(
     return runCommand(shell, script, limited, Readable.from(input ?? []));
   };
   const processes = rowsOf((await run(['sh', '-c', LIST_PROCESSES])).output);
+  const pids = processes.map(([id = '']) => id);
   const found: FoundServer[] = [];
   for (const type of DATABASE_TYPES) {
-    const own = processes.filter(([, , program = '']) => type.processes.includes(program));
-    // The oldest comes first. A further server of the same type is read as files, which the verdict reports.
-    const [pid] = own
-      .filter(([, parent]) => !own.some(([id]) => id === parent))
-      .map(([id]) => Number(id))
-      .sort((a, b) => a - b);
-    if (pid === undefined) continue;
+    const located =
+      folders.length > 0 && type.findByFiles
+        ? await type.findByFiles(async (script) => (await run(script)).output, pids, folders)
+        : mainProcessOf(type, processes);
+    if (located === undefined) continue;
     const hints = type.hintsIn?.(command).filter((hint) => !/[\t\n]/.test(hint)) ?? [];
     const dumpInput = hints.length === 0 ? undefined : `${hints.join('\t')}\n`;
     const variables = {
-      pid,
+      ...located,
       has_hints: dumpInput && 'yes',
       login_user: settings.user,
       login_variable: settings.passwordVariable,
@@ -92,6 +96,16 @@ export async function findServers(
     found.push({ type, ...described, dumpCommand, dumpInput });
   }
   return found;
+}
+
+function mainProcessOf(type: DatabaseType, processes: readonly string[][]) {
+  const own = processes.filter(([, , program = '']) => type.processes.includes(program));
+  // The oldest comes first. A further server of the same type is read as files, which the verdict reports.
+  const [pid] = own
+    .filter(([, parent]) => !own.some(([id]) => id === parent))
+    .map(([id]) => Number(id))
+    .sort((a, b) => a - b);
+  return pid === undefined ? undefined : { pid };
 }
 
 const DUMP = `${READ_HINTS}; find_user; login || fail 'No login works any more.'; dump`;

@@ -5,6 +5,7 @@ import { mongo } from './mongo';
 import { mysql } from './mysql';
 import { postgres } from './postgres';
 import { redis, valkey } from './redis';
+import { sqlite } from './sqlite';
 
 export const DATABASE_TYPES: readonly DatabaseType[] = [
   postgres,
@@ -13,6 +14,7 @@ export const DATABASE_TYPES: readonly DatabaseType[] = [
   mongo,
   redis,
   valkey,
+  sqlite,
 ];
 
 /** @throws `database.unknownType` */
