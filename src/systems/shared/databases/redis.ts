@@ -117,18 +117,25 @@ tables() { enter; cli info keyspace | sed -n 's/^db\([0-9]*\):keys=\([0-9]*\).*/
 check() {
   [ ! -e "$data/$setting_rdb" ] || $flavor-check-rdb "$data/$setting_rdb" >"$run/checked" 2>&1 || fail_with_log "$run/checked"
 }
-query() { enter; printf '%s\n' "$text" | cli -e -n "${$}{database:-0}"; }
+# Only the format for people tells an error from a text.
+query() {
+  enter
+  output=$(printf '%s\n' "select ${$}{database:-0}" "$text" | cli --no-raw) || return
+  printf '%s\n' "$output" | grep '^(error) ' >&2 && return 1
+  printf '%s\n' "$output" | sed -e 1d -e 's/^(integer) //' -e 's/^(nil)$//' -e 's/^(empty .*)$//' -e 's/^"\(.*\)"$/\1/'
+}
 client() { exec $flavor-cli -s "$run/socket" -n "${$}{database:-0}"; }
 copy() {
   enter
   [ "$(cli select "$target")" = OK ] || fail "The name of a database is a number below $setting_databases."
-  cli -e -n "$target" flushdb >/dev/null || return
+  [ "$(cli -n "$target" flushdb)" = OK ] || fail "The database $target can't be emptied."
   address=$source_run/socket
-  cli -e -n "$database" eval "local at = '0' repeat
+  answer=$(cli -n "$database" eval "local at = '0' repeat
     local found = redis.call('scan', at, 'count', 100)
     at = found[1]
     for _, key in ipairs(found[2]) do redis.call('migrate', '127.0.0.1', ARGV[1], key, ARGV[2], 600000, 'copy', 'replace') end
-  until at == '0'" 0 "$(cat "$run/port")" "$target" >/dev/null
+  until at == '0' return 'copied'" 0 "$(cat "$run/port")" "$target")
+  [ "$answer" = copied ] || fail "$answer"
 }
 # A server with the append-only log ignores the RDB file, and starts empty without a log. So it gets both.
 stop() {

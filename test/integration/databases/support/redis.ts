@@ -26,10 +26,10 @@ export function redisServer(type: 'redis' | 'valkey'): ServerUnderTest {
     image: type === 'redis' ? 'redis:8' : 'valkey/valkey:9',
     service: `command: [--appendonly, 'yes', --requirepass, a s3cret]`,
     folder: '/data',
-    client: (database, text) => `printf '%s\\n' ${shellWord(text)} | ${cli} -e -n ${database}`,
+    client: (database, text) => `printf '%s\\n' ${shellWord(text)} | ${cli} -n ${database}`,
     names: ['0', '5'],
     ready: `${cli} ping | grep PONG`,
-    setUp: (at) => ask(at, server, ALL_TYPES),
+    setUp: async (at) => assert.doesNotMatch(await ask(at, server, ALL_TYPES), /ERR/),
     writer: `while echo '${MOVE}'; do sleep 0.02; done | ${cli}`,
     moves: 'llen moves',
     async assertComplete(at) {
