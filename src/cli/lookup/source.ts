@@ -119,12 +119,14 @@ function unreadableFileError(text: string) {
  * Gets the secrets that open a source: from `--passphrase-env`, else from the configuration of its cluster, else from a
  * prompt.
  *
+ * @param knownCluster for a file outside of the backup folders
  * @throws `config.secretMissing`, `cli.variableMissing`, `config.unreadable`
  */
 export async function resolveSourceDecryption(
   cli: Cli,
   source: ResolvedSource,
   options: DecryptionOptions,
+  knownCluster?: ClusterConfig,
 ): Promise<DecryptionSecrets> {
   const givenPassphrase =
     options.passphraseEnv === undefined
@@ -148,7 +150,7 @@ export async function resolveSourceDecryption(
   }
   if (kind === 'passphrase' && givenPassphrase !== undefined)
     return { passphrase: givenPassphrase };
-  const cluster = await findClusterOfSource(cli, source);
+  const cluster = (await findClusterOfSource(cli, source)) ?? knownCluster;
   const configured = cluster === undefined ? {} : await resolveDecryptionSecrets(cli, cluster);
   if (kind === 'openpgp') {
     if (configured.privateKeys === undefined && givenPassphrase === undefined)

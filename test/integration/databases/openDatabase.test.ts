@@ -31,7 +31,7 @@ describe('An earlier state of a database', () => {
 
   it('has its tables listed, and no name of a table in its manifest', async () => {
     const { out } = await at.cli.run(['show', tuesday]);
-    assert.match(out, /public\.orders +shop in shop-db-1 +1,000 +3\.89 kB\n.*public\.customers/);
+    assert.match(out, /public\.orders +shop in shop-db-1 +1000 +3\.89 kB\n.*public\.customers/);
     const { backup } = (await at.cli.json(['show', tuesday])) as { backup: object };
     assert.doesNotMatch(JSON.stringify(backup), /orders/);
   });
@@ -54,7 +54,9 @@ describe('An earlier state of a database', () => {
     const line = `stty cols 123 rows 45; ${resize} cluster-backup open-database ${tuesday}; stty -a`;
     const { text } = await onTerminal(at.cli, line, [
       [/shop=#/, '\\! until stty size | grep 99; do sleep 0.1; done'],
-      [/45 99[^]*shop=#/, 'half a statement\x03SELECT count(*) + 1 FROM orders;'],
+      [/45 99[^]*shop=#/, '\\! echo asleep$((1 + 1)); sleep 1000'],
+      [/asleep2/, '\x03'],
+      [/shop=#/, 'SELECT count(*) + 1 FROM orders;'],
       [/1001[^]*shop=#/, '\\q'],
     ]);
     assert.match(text, /temporary database[^]*45 99[^]*1001[^]* icanon/);
@@ -66,7 +68,7 @@ describe('An earlier state of a database', () => {
     assert.notEqual(failed.code, 0);
     assert.match(failed.err, /"customers" does not exist/);
     assert.match((await filter(at, '', today, 'blog')).err, /dump\/shop-db-1\/postgres/);
-    assert.match((await filter(at, '', today, '--database', 'blog')).err, /postgres and shop/);
+    assert.match((await filter(at, '', today, '--database', 'blog')).err, /postgres, shop/);
   });
 
   it('is in no backup while it is open, and is removed after a kill', async () => {

@@ -47,7 +47,7 @@ describe('A rehearsal of a database', () => {
   }
 
   it('is run by an agent that is not root', async () => {
-    await at.configure({ policy: { drill: { every: '1w' } } });
+    await at.configure({ drill: { every: '1w' } });
     const id = await at.backUp();
     // It still reaches the engine's socket and the folders of this test.
     const rights = ['--reuid=65534', '--inh-caps=+dac_override', '--ambient-caps=+dac_override'];
@@ -78,7 +78,7 @@ describe('A rehearsal of a database', () => {
   it('uses the engine in drill.host, which gets the image from the backup', async () => {
     const other = await startEngine({ hostname: 'spare' });
     try {
-      await at.configure({ policy: { drill: { every: '1w', host: other.host } } });
+      await at.configure({ drill: { every: '1w', host: other.host } });
       const { code, text, recorded } = await rehearse(await at.backUpWithImages());
       assert.equal(code, 0, text);
       assert.equal(recorded?.databases?.[0]?.rows, 1002);
@@ -116,7 +116,7 @@ describe('A rehearsal of a database', () => {
     };
     assert.match(await messageFor('SELECT * FROM invoices'), /the query has failed\.$/);
     assert.match(await messageFor('SELECT max(n) > 1000 FROM orders'), /nothing, 0 or false\.$/);
-    assert.match((await at.cli.run(['status'])).out, /At risk.*rehearsal of .* failed/s);
+    assert.match((await at.cli.run(['status'])).out, /rehearsal of .* failed.*At risk/s);
     assert.match(await messageFor('SELECT max(n) = 1000 FROM orders'), /^Only the databases/);
   });
 

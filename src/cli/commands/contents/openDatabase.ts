@@ -39,7 +39,7 @@ export function openDatabaseCommand(program: Command, withCli: WithCli): void {
       }
       const source = await resolveSource(cli, text);
       const cluster = await clusterFor(cli, source, options);
-      const decryption = await resolveSourceDecryption(cli, source, options);
+      const decryption = await resolveSourceDecryption(cli, source, options, cluster);
       const operations = await cli.operations();
       const { detach, ...user } = attachTerminal(cli.terminal, (isTerminal) => {
         cli.out.clearProgress();
