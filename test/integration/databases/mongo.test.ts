@@ -17,9 +17,12 @@ const CHECKS = `db.getSiblingDB('admin').logout(); db.auth('clerk', 's3cret');
 [db.sessions.getIndexes().length, db.recent.findOne().bytes.toString('hex'), db.weather.countDocuments(),
   db.moves.countDocuments() - db.total.findOne().n].join()`;
 
+const addressOf = (database: string) =>
+  `mongodb://127.0.0.1/${database}?directConnection=true&serverSelectionTimeoutMS=20000`;
+
 function mongoServer(login: string, own: Partial<ServerUnderTest>): ServerUnderTest {
   const client = (database: string, text: string) =>
-    `HOME=/tmp mongosh --quiet ${login} ${database} --eval ${shellWord(text)}`;
+    `HOME=/tmp mongosh --quiet ${login} '${addressOf(database)}' --eval ${shellWord(text)}`;
   const server: ServerUnderTest = {
     type: 'mongodb',
     image: 'mongo:8',
@@ -58,7 +61,7 @@ describe('A busy replica set of one MongoDB, without a login', () => {
     service:
       'hostname: db, command: [--replSet, one, --directoryperdb, --setParameter, shutdownTimeoutMillisForSignaledShutdown=0]',
     setUp: (at) => ask(at, server, `${initiate}; ${primary} ${OBJECTS}`),
-    writer: `HOME=/tmp mongosh --quiet --eval ${shellWord(move)}`,
+    writer: `HOME=/tmp mongosh --quiet '${addressOf('shop')}' --eval ${shellWord(move)}`,
     async assertComplete(at) {
       const checks = `${primary} db.written.insertOne({}); print(db.hello().me); ${CHECKS}`;
       assert.match(await ask(at, server, checks), /^db:27017$[^]*^2,00ff,1,0$/m);

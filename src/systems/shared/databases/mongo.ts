@@ -66,8 +66,14 @@ const VALIDATE = String.raw`eachCollection(function (database, name) {
 
 const script = String.raw`${SERVER_FUNCTIONS}
 shell() { if have mongosh; then echo mongosh; else echo mongo; fi; }
+# On a busy machine, mongosh would give up after two seconds.
+address() {
+  name=$(printf %s "${$}{1:-test}" | sed -e 's/%/%25/g' -e 's/?/%3F/g' -e 's/#/%23/g' -e 's/@/%40/g')
+  if have mongosh; then echo "mongodb://127.0.0.1:$port/$name?directConnection=true&serverSelectionTimeoutMS=20000"
+  else echo "127.0.0.1:$port/${$}{1:-test}"; fi
+}
 # The home of the official image is its data folder, where the shell would leave its logs.
-js() { HOME=${$}{run:-/dev/null} $(shell) --quiet --norc --host 127.0.0.1 --port $port --eval '${COMMON}'"$1; undefined" </dev/null; }
+js() { HOME=${$}{run:-/dev/null} $(shell) --quiet --norc "$(address)" --eval '${COMMON}'"$1; undefined" </dev/null; }
 js_or_fail() { output=$(js "$1" 2>&1) || fail "$output"; }
 
 connects() {
@@ -134,10 +140,10 @@ tables() { enter; js_or_fail '${COUNT}'; printf '%s\n' "$output"; }
 check() { enter; js_or_fail '${VALIDATE}'; }
 query() {
   enter
-  output=$($(shell) --quiet --norc --host 127.0.0.1 --port $port --eval "$text" "${$}{database:-test}" </dev/null 2>&1) || fail "$output"
+  output=$($(shell) --quiet --norc "$(address "$database")" --eval "$text" </dev/null 2>&1) || fail "$output"
   printf '%s\n' "$output"
 }
-client() { enter; exec $(shell) --quiet --norc --host 127.0.0.1 --port $port "${$}{database:-test}"; }
+client() { enter; exec $(shell) --quiet --norc "$(address "$database")"; }
 copy() {
   enter
   case $target in admin | local | config) fail "$target belongs to the server." ;; esac

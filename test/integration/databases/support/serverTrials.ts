@@ -63,6 +63,7 @@ export async function startServer(at: DatabaseMachine, server: ServerUnderTest):
 /** Returns what a backup says, which must have stored the server's files instead of a dump. */
 export async function problemOfBackup(at: DatabaseMachine): Promise<string> {
   const { out, err } = await at.cli.run(['create', 'shop', '--no-part', 'images', '--json']);
+  assert.match(out, /"manifest"/, err);
   assert.doesNotMatch(out, /dump\/shop-db-1/);
   return out + err;
 }
