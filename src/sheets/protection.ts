@@ -67,6 +67,8 @@ function detailsOf(one: Protection, entries: number): string {
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';
   if (/^(dump|image)\//.test(id)) return bytesText(amount.bytes);
+  // Its tables are counted as files.
+  if (amount.isDumped) return `${bytesText(amount.bytes)}, with the rows in its dump`;
   if (!/^(volume|folder)\//.test(id)) return counted(amount.files, 'object');
   return amount.files === 0
     ? 'empty'

@@ -46,7 +46,10 @@ describe('A person who has lost a table @repeatable', function () {
     });
 
   it('sees in the overview and the verdict that the database has been started', async () => {
-    const started = () => page().getByText(/shop-db-1: started from a backup made .* 1,002 rows/);
+    const started = () =>
+      page()
+        .getByText(/shop-db-1: started from a backup made .* 1,002 rows/)
+        .first();
     await workbench.runCommand('Cluster Backup: Show Status Overview');
     await started().waitFor();
     await workbench.screenshotsInThemes('database-overview');
@@ -62,7 +65,10 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.contextMenu(VIEW, 'tuesday', 'Compare Backups (Diff)…', today);
     await workbench.pick('today');
     const details = await workbench.notificationDetails('1 table has vanished');
-    await details.getByText(/public\.customers .* vanished with 2 rows/).waitFor();
+    await details
+      .getByText(/public\.customers .* vanished with 2 rows/)
+      .first()
+      .waitFor();
   });
 
   it('finds the table on the page of the earlier backup, and queries it', async () => {
@@ -76,7 +82,7 @@ describe('A person who has lost a table @repeatable', function () {
       .waitFor();
     await workbench.screenshotsInThemes('database-backup');
     await page().getByRole('button', { name: 'Open Database…' }).click();
-    await terminal('shop=#').click();
+    await terminal('shop=#').waitFor();
     await workbench.page.keyboard.type('TABLE customers;\n');
     await terminal(/Ada\s*Grace/).waitFor();
     await workbench.screenshot('database-terminal');

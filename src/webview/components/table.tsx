@@ -5,7 +5,7 @@ import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { percentText } from './format';
-import { Icon, IconButton, CollapsibleLines, Link, Region, SearchField } from './controls';
+import { Button, Icon, IconButton, CollapsibleLines, Link, Region, SearchField } from './controls';
 import { announceToScreenReader, useSavedState } from './page';
 
 /** Further rows can be found with the filter. */
@@ -63,9 +63,10 @@ export function TableView({
       {share >= 0 && <ShareCell part={Number(cells[share]) || 0} whole={Number(totals[share])} />}
       {hasActions && (
         <td class="row-actions">
-          {applicableEntries(actions).map((action) => (
-            <IconButton {...action} onClick={() => onAction?.(action)} />
-          ))}
+          {applicableEntries(actions).map((action) => {
+            const View = action.icon === undefined ? Button : IconButton;
+            return <View {...action} onClick={() => onAction?.(action)} />;
+          })}
         </td>
       )}
     </tr>
