@@ -33,6 +33,11 @@ const longTrials = [
     'agent/year',
     'sandbox/clusters',
     'databases/postgresRestores',
+    'databases/redisRestores',
+    'databases/mysql',
+    'databases/mariadb',
+    'databases/mongo',
+    'databases/recoverySheet',
   ].map((name) => `integration/${name}`),
 ];
 

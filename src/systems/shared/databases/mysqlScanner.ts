@@ -1,12 +1,15 @@
 import type { DumpScanner } from './databaseType';
 import { lineScanner } from './lines';
 import type { Table } from './record';
+import { databaseErrors } from './errors';
 
 export const LAST_LINE = '-- cluster-backup: the dump is complete';
 
 const DATABASE_LINE = /^-- Current Database: `(.*)`$/s;
 const ANNOUNCEMENT = '-- Dumping data for table ';
 const LOCK_LINE = /^LOCK TABLES `(.*)` WRITE;$/s;
+/** No server accepts a longer statement. Binary data takes twice its size. */
+const MAX_STATEMENT_BYTES = 2 ** 30;
 const [LINE_FEED, QUOTE, OPEN, CAPITAL_U, BACKSLASH, TICK] = Buffer.from("\n'(U\\`");
 
 /** Reads the output of mysqldump or mariadb-dump. The rows of a table are between LOCK TABLES and UNLOCK TABLES. */
@@ -51,7 +54,7 @@ export function mysqlScanner(): DumpScanner {
 
 /** A row begins with a parenthesis outside of quotes. So does a list of columns, but a quoted name follows that. */
 function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
-  const state = { quote: 0, previous: LINE_FEED };
+  const state = { quote: 0, previous: LINE_FEED, lineAt: 0 };
   return (chunk, start) => {
     let { quote, previous } = state;
     let at = start;
@@ -62,6 +65,7 @@ function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
         else if (byte === quote) quote = 0;
       } else {
         if (byte === CAPITAL_U && previous === LINE_FEED) break;
+        if (byte === LINE_FEED) state.lineAt = table.bytes + at - start;
         if (previous === OPEN && byte !== TICK) table.rows++;
         if (byte === QUOTE || byte === TICK) quote = byte ?? 0;
       }
@@ -69,6 +73,12 @@ function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
     }
     Object.assign(state, { quote, previous });
     table.bytes += at - start;
+    if (table.bytes - state.lineAt > MAX_STATEMENT_BYTES) {
+      throw databaseErrors.failed({
+        message: 'A row has over 1 GiB in the dump, so no server could load it.',
+        next: 'Set "dump" to false for this server, and back up with --mode consistent.',
+      });
+    }
     return at;
   };
 }

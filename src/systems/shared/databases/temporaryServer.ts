@@ -7,6 +7,7 @@ import { databaseErrors } from './errors';
 import type { Server, Table } from './record';
 import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
 import { databaseTypeOf } from './types';
+import { asError } from '../../../core/util/catchErrors';
 
 /** A container with the server's image and no network, in which nothing else runs. */
 export interface TemporaryContainer {
@@ -101,9 +102,8 @@ export class TemporaryServer {
    */
   async load({ chunks, bytes }: DumpStream, isLenient = false): Promise<string> {
     await this.#run('did not start', 'delete_data_files && create');
-    let failure: unknown;
-    let isComplete = false;
-    const scanned = scannedDump(this.type, chunks, () => (isComplete = true));
+    const read: { isComplete?: true; failure?: Error } = {};
+    const scanned = scannedDump(this.type, chunks, () => (read.isComplete = true));
     // The last chunk waits for the verdict, so that a cut dump never ends like a whole one.
     async function* checked() {
       let held: Buffer | undefined;
@@ -113,7 +113,8 @@ export class TemporaryServer {
           held = chunk;
         }
       } catch (error) {
-        throw (failure = error);
+        read.failure = asError(error);
+        throw error;
       }
       if (held !== undefined) yield held;
     }
@@ -122,10 +123,11 @@ export class TemporaryServer {
     const calls = `head -c ${bytes} | load`;
     const { errors } = await this.#run(NOT_LOADED, calls, variables, input).catch(
       (error: unknown) => {
-        throw failure ?? error;
+        throw read.failure ?? error;
       },
     );
-    if (!isComplete) throw failure ?? this.#failure('did not read all of the dump', errors);
+    if (!read.isComplete)
+      throw read.failure ?? this.#failure('did not read all of the dump', errors);
     return isLenient ? errors : '';
   }
 
