@@ -51,7 +51,7 @@ export function createDatabaseOperations({ options }: Runtime) {
           if (databases === undefined || report?.format !== definition?.format?.id || !report) {
             throw coreErrors.unsupported({
               message: `The cluster "${cluster.name}" can't start a database from ${stored.name}.`,
-              next: 'Select a backup of Docker, Docker Swarm or Kubernetes, and a cluster of that type.',
+              next: 'Select a backup that has the dump of a database, and a cluster of the same type.',
             });
           }
           const from = await databaseSourceOf(stored, report, params, options, context);

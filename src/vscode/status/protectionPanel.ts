@@ -78,7 +78,7 @@ function pageSheet(cluster: string, { verdict, problem }: State): Sheet {
 /** Elsewhere, the editor refers to this page for acknowledging. */
 function stepOnPage(step: NextStep): string {
   const advice = adviceOf(step).map((part) =>
-    part.action === 'acknowledge' ? { text: '"Acknowledge…" in its row below' } : part,
+    part.action === 'acknowledge' ? { text: '"Acknowledge" in its row below' } : part,
   );
   return editorAdvice({ next: adviceText(advice), advice });
 }
