@@ -22,13 +22,9 @@ const READ_DATA = [
   { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create', 'patch', 'delete'] },
   { apiGroups: [''], resources: ['pods'], verbs: ['list', 'create'] },
   { apiGroups: [''], resources: ['pods/exec'], verbs: ['get', 'create'] },
+  // For the temporary pods of databases, which also run without it.
+  { apiGroups: ['networking.k8s.io'], resources: ['networkpolicies'], verbs: ['create'] },
 ];
-/** For the temporary pods of a rehearsal, which also run without it. */
-const ISOLATE = {
-  apiGroups: ['networking.k8s.io'],
-  resources: ['networkpolicies'],
-  verbs: ['create'],
-};
 
 export function serviceNeeds(connection: unknown): ServiceNeeds {
   const settings = settingsSchema.parse(connection);
@@ -52,8 +48,6 @@ function backupRoles(settings: Settings): PodRole[] {
     ...(named === undefined || selection.clusterObjects
       ? [{ namespace: undefined, rules: READ_CLUSTER }]
       : whereSelected(READ_NAMESPACE)),
-    ...(settings.incremental
-      ? whereSelected([...READ_DATA, ...(settings.databases ? [ISOLATE] : [])])
-      : []),
+    ...(settings.incremental ? whereSelected(READ_DATA) : []),
   ];
 }

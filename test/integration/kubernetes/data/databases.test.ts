@@ -69,6 +69,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
   });
 
   it('stores a dump instead of the files of the server, and keeps its configuration', async () => {
+    assert.match(await cli('show', backup, '--json'), /"version": 6/);
     const files = await cli('ls', backup, `${VOLUME}/own/`);
     assert.match(files, /pg_hba\.conf/);
     assert.doesNotMatch(files, /pg_wal|PG_VERSION/);
@@ -96,6 +97,11 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     );
     assert.match(said, /Its database is only in\s+dump\/bank/);
     assert.equal(await sql(TABLES), 'accounts,later');
+  });
+
+  it('names the dump for a file of the server', async () => {
+    const said = await restore('--only', `${VOLUME}/own/base`, '--conflict', 'replace');
+    assert.match(said, /file of a\s+database.*dump\/bank/s);
   });
 
   it('loads a copy of the namespace', async () => {

@@ -3,7 +3,7 @@ import type { PlannedChange } from '../../../../core/plan';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
-import { pathInPlace } from '../../../shared/databases/dataFiles';
+import { isDataPath, pathInPlace } from '../../../shared/databases/dataFiles';
 import { Refusal, uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound, isExclusive } from '../../data/chosenClaims';
@@ -98,6 +98,10 @@ async function checkChange(
     );
   if (live && isHalfFilled(live) && !isWhole)
     throw new StepError('Its claim is half restored. Restore the whole volume.');
+  const path = Buffer.from(pathIn(fill.content, change), 'latin1').toString();
+  for (const { dump, content } of fill.databases)
+    if (isDataPath(dump.database, pathInPlace(dump.database), path))
+      throw new StepError(`It is a file of a database. Restore ${content.id} instead.`);
   const bytes = await bytesOf(fill, change, planning);
   const isKept =
     live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
