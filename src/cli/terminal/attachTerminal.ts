@@ -26,7 +26,9 @@ export function attachTerminal(
     const stdin = terminal.stdin();
     const keyboard = screen && stdin instanceof ReadStream ? stdin : undefined;
     const queue = new PassThrough({ objectMode: true });
-    const resize = () => void (screen && queue.writable && queue.write(sizeOf(screen)));
+    const resize = () => {
+      if (screen && queue.writable) queue.write(sizeOf(screen));
+    };
     // The window may have changed while the program started.
     resize();
     screen?.on('resize', resize);
