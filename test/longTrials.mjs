@@ -14,6 +14,7 @@ const longTrials = [
     (name) => `e2e/${name}Journey`,
   ),
   'e2e/newMachine',
+  'e2e/databaseJourney',
   ...[
     'compose/podman',
     'compose/proof/random',
@@ -38,6 +39,12 @@ const longTrials = [
     'databases/mariadb',
     'databases/mongo',
     'databases/recoverySheet',
+    'databases/sqliteCases',
+    'databases/setup',
+    'databases/rehearseFaults',
+    'databases/openDatabase',
+    'kubernetes/data/sqlite',
+    'kubernetes/data/temporaryDatabases',
   ].map((name) => `integration/${name}`),
 ];
 

@@ -3,7 +3,7 @@
  * download the same program at once, and each would read the package lists of Debian and conda-forge again.
  */
 import { ensureConsul } from './consul/binary';
-import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
+import { databaseImageFile } from './databases/images';
 import { ensureEnginePrograms } from './docker/binaries';
 import { ensureCompose } from './docker/compose';
 import { downloadDatabases } from './docker/databaseImage';
@@ -54,7 +54,10 @@ const fromCondaForge: Install[] = [
   resticImageFiles,
 ];
 
-const databases: Install[] = DATABASE_IMAGES.map((name) => () => databaseImageFile(name));
+/** Only long trials need the other images. */
+const databases: Install[] = (['postgres:17', 'redis:8', 'sqlite-app:1'] as const).map(
+  (name) => () => databaseImageFile(name),
+);
 
 /** A failure is only printed: the test that needs the program tries again, and reports it. */
 async function installInTurn(installs: readonly Install[]): Promise<void> {

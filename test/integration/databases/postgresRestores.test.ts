@@ -73,7 +73,10 @@ describe('Restores of PostgreSQL', () => {
     const committed = await start(IN_VOLUME);
     const identity = 'SELECT system_identifier FROM pg_control_system()';
     const before = await sql('shop', identity);
+    await at.backUp();
     const backup = await at.backUp('--mode', 'consistent');
+    await at.backUp();
+    assert.doesNotMatch((await at.cli.run(['status'])).out, /Emptied/);
     await at.machine.lose();
     await at.restore(backup);
     await assertTransfers(sql, committed);

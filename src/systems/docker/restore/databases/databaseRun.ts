@@ -55,9 +55,10 @@ export class DatabaseRun {
       from,
       (outcome) => {
         throwIfCancelled(context.signal);
-        if (typeof outcome !== 'string') return this.run.fail(place, outcome);
-        loaded.add(dump.id);
-        results.appendMessage(place, `Loaded ${dump.id}.${loadedText(outcome)}`);
+        if (typeof outcome === 'string') {
+          loaded.add(dump.id);
+          results.appendMessage(place, `Loaded ${dump.id}.${loadedText(outcome)}`);
+        } else this.run.fail(place, outcome);
       },
     );
   }
