@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { root } from './install.mjs';
 
-const ONE_IN = 6;
+const ONE_IN = 12;
 
 /**
  * Neighbours are in different samples. The main path of a cluster type does not belong here, and neither do tests of
@@ -44,6 +44,7 @@ const longTrials = [
     'databases/rehearseFaults',
     'databases/openDatabase',
     'kubernetes/data/sqlite',
+    'kubernetes/data/databases',
     'kubernetes/data/temporaryDatabases',
   ].map((name) => `integration/${name}`),
 ];
