@@ -92,6 +92,8 @@ export type DatabaseState = 'dumped' | 'ownDump' | 'quiet' | 'live' | 'declined'
 export type LackCause =
   | 'liveDatabase'
   | 'databaseNotDumped'
+  | 'databaseCrashed'
+  | 'dumpInexact'
   | 'notReached'
   | 'writtenOutside'
   | 'mountedOver'

@@ -179,8 +179,9 @@ describe('A person with a policy @repeatable', function () {
 
   it('finds each feature in the palette by its word', async () => {
     await key('F1');
-    // Consul has no mounted folders, so the palette hides their command.
-    for (const word of Object.keys(PALETTE_WORDS).filter((one) => one !== 'folders')) {
+    // Consul has no mounted folders and no databases, so the palette hides their commands.
+    const hidden = ['folders', 'database'];
+    for (const word of Object.keys(PALETTE_WORDS).filter((one) => !hidden.includes(one))) {
       await workbench.typeIntoPick(`>${word}`);
       await workbench.quickPickItem(new RegExp(`Cluster Backup: .*${word}`, 'i')).waitFor();
     }

@@ -59,6 +59,16 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     text: 'These databases were not dumped, and their files were read while they could change',
     fix: 'Fix that, or give them a dump command of your own, and back up again.',
   },
+  databaseCrashed: {
+    label: 'database has crashed',
+    text: 'The servers of these databases have failed, so they were not dumped, and their files may be damaged',
+    fix: 'Start the servers, or restore an earlier backup, and back up again.',
+  },
+  dumpInexact: {
+    label: 'dump not exact',
+    text: 'The dumps of these databases do not keep all values exactly',
+    fix: 'Change the type of such columns to DOUBLE, or use the mode "consistent", and back up again.',
+  },
   notReached: {
     label: 'node not reached',
     text: 'Data on nodes without a configured engine is not backed up',

@@ -37,6 +37,7 @@ import { createTempFileSet } from '../state/encryptedTempFile';
 import { STDIN } from '../storage/stdinSource';
 import { databaseSourceOf, verifiedReport, type RehearsedCluster } from './databaseSource';
 import { restoreAndCompare } from './restoreAndCompare';
+import { truncatedListText } from '../../text/figures';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
@@ -76,7 +77,7 @@ export async function rehearseBackup(
   const { report, isSkipped, ...system } = await restoreIntoSystem(stored, request, context);
   const started = await startDatabases(stored, report, request, context);
   const { databases } = started;
-  const notes = [...system.notes, ...started.notes];
+  const notes = [...system.notes, ...started.notes, ...undumpedNotes(stored)];
   const restored = { ...system.restored, ...started.restored };
   const isProved = system.partial ?? report.notUnderstood !== undefined;
   if (!isProved && Object.keys(restored).length + databases.length === 0)
@@ -86,6 +87,14 @@ export async function rehearseBackup(
     ...(databases.length === 0 ? [DATABASE_FAULT] : []),
   ];
   return { ...system, notes, restored, databases, untested };
+}
+
+function undumpedNotes({ backup }: StoredSource): string[] {
+  const names = (backup?.manifest.inventory?.databases ?? [])
+    .filter(({ state }) => state !== 'dumped')
+    .map(({ title, id }) => `${title} in ${id}`);
+  if (names.length === 0) return [];
+  return [`These databases were not started: ${truncatedListText([...new Set(names)])}.`];
 }
 
 /** @param read the report of the backup as one file */

@@ -48,6 +48,8 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   unmounted: SHOW_WHY,
   liveDatabase: remedy(commands.dumpDatabases, 'Turn On Dumps…', 'turn on'),
   databaseNotDumped: SHOW_WHY,
+  databaseCrashed: SHOW_WHY,
+  dumpInexact: SHOW_WHY,
   notReached: SHOW_WHY,
   writtenOutside: SHOW_WHY,
   mountedOver: SHOW_WHY,

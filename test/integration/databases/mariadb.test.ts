@@ -8,15 +8,29 @@ describe('A busy MariaDB with history, a sequence and a binary log', () => {
     'environment: { MARIADB_ROOT_PASSWORD: s3cret, MARIADB_DATABASE: shop }, command: [--log-bin=own]',
     {
       setUp: `CREATE TABLE prices (n INT) WITH SYSTEM VERSIONING; INSERT INTO prices VALUES (1); UPDATE prices SET n = 2;
-        CREATE SEQUENCE tickets; DO NEXTVAL(tickets); CREATE TABLE aria ENGINE = Aria AS SELECT 4 n`,
+        CREATE SEQUENCE tickets; CREATE TABLE seats (n INT DEFAULT NEXTVAL(tickets)); INSERT INTO seats VALUES ();
+        CREATE TRIGGER named BEFORE INSERT ON shop.seats FOR EACH ROW DO 1; CREATE TABLE aria ENGINE = Aria AS SELECT 4 n`,
       check: `SELECT (SELECT sum(n) FROM prices FOR SYSTEM_TIME ALL) = 3 AND (SELECT sum(n) FROM prices) = 2
-        AND NEXTVAL(tickets) > 1 AND (SELECT n FROM aria) = 4`,
+        AND NEXTVAL(tickets) > 1 AND (SELECT n FROM seats) = 1 AND (SELECT n FROM aria) = 4`,
     },
   );
   const machine = serverTrials(server);
 
   it('still passes the health check of its image', async () => {
     assert.equal(await machine().exec(DB, 'healthcheck.sh && echo healthy'), 'healthy\n');
+  });
+
+  it('is at risk once a FLOAT has more digits than its dump', async () => {
+    const statusAfter = async (statements: string) => {
+      await ask(machine(), server, statements);
+      await machine().backUp();
+      return (await machine().cli.run(['status'])).out;
+    };
+    assert.doesNotMatch(
+      await statusAfter('CREATE TABLE places (f FLOAT); INSERT INTO places VALUES (0.1), (NULL)'),
+      /six\s+digits/,
+    );
+    assert.match(await statusAfter('INSERT INTO places VALUES (1234567)'), /six\s+digits/);
   });
 
   it('is read as files if no dump could stand for them', async () => {

@@ -91,7 +91,13 @@ describe('Restores of PostgreSQL', () => {
        CREATE FUNCTION valid(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN helper() = 1; END';
        CREATE TABLE picky (n int CHECK (valid(n))); INSERT INTO picky VALUES (7)`,
     );
+    await at.restore(await at.backUp(), '--conflict', 'replace');
+    // The search path of a load is empty, unless all functions are a superuser's.
+    await sql('shop', 'CREATE ROLE clerk; ALTER FUNCTION helper OWNER TO clerk');
     const backup = await at.backUp();
+    const single = await at.tryRestore(backup, '--only', `${DUMP}/postgres`);
+    assert.match(single.err, /helper\(\) does not exist/);
+    assert.doesNotMatch(single.err, /Half restored/i);
     await sql('shop', 'INSERT INTO picky VALUES (8)');
     const failed = await at.tryRestore(backup, '--conflict', 'replace');
     assert.notEqual(failed.code, 0);
@@ -103,6 +109,35 @@ describe('Restores of PostgreSQL', () => {
 
     await at.restore(backup, '--conflict', 'replace', '--answer', 'ignoreLoadErrors=yes');
     assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '7');
+  });
+
+  it('find a server below a folder that another container mounts, with odd names and a tablespace', async () => {
+    await at.machine.write({ 'shop/data/base/photo.jpg': 'kept' });
+    const app = `  app: { image: 'shell:1', command: sleep 1000, volumes: ['./data:/data'] }\nvolumes:`;
+    const yaml = project('postgres:17', `./data/db:/var/lib/postgresql/data', 'new:/space`);
+    const committed = await start(yaml.replace('\nvolumes:', `\n${app}`));
+    await at.exec(DB, 'chown postgres /space');
+    await sql('shop', `CREATE TABLESPACE far LOCATION '/space'`);
+    await sql(
+      'shop',
+      `CREATE DATABASE lat ENCODING LATIN1 LOCALE 'C' TEMPLATE template0 TABLESPACE far`,
+    );
+    await sql(
+      'lat',
+      `CREATE TABLE U&"gr\\00F6\\00DFe" AS SELECT 1 n; CREATE TABLE "a\nb" AS SELECT 1 n`,
+    );
+    const backup = await at.backUp();
+    assert.doesNotMatch((await at.cli.run(['status'])).out, /not dumped/);
+    const rehearsed = await at.cli.run(['rehearse', backup]);
+    assert.equal(rehearsed.code, 0, rehearsed.err);
+    await at.machine.lose();
+    await at.restore(backup);
+    await assertTransfers(sql, committed);
+    assert.equal(await at.machine.sh('cat shop/data/base/photo.jpg'), 'kept');
+
+    await at.machine.engine.docker('kill', DB, 'shop-app-1');
+    await at.backUp();
+    assert.match((await at.cli.run(['status'])).out, /have\s+failed/);
   });
 
   it('work for a service of a swarm, with its password in a secret', async () => {

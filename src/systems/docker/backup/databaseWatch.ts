@@ -20,6 +20,8 @@ import { writersOf } from '../data/pause/volumeWatch';
 import type { DockerEngine } from '../engine/engine';
 import { isWithin } from '../objects/folders/folder';
 import type { BackupPlan } from './backupPlan';
+import { placesUsedBy } from '../changes/placeIds';
+import { valueAt } from '../../shared/jsonValues';
 
 /** Finds out which databases a backup has read while a program could write to them. */
 export class DatabaseWatch {
@@ -94,6 +96,7 @@ export class DatabaseWatch {
         return {
           state: isPaused && state !== 'ownDump' ? 'quiet' : state,
           problem: problem ?? this.#scopeProblemOf(one),
+          hasCrashed: state === 'quiet' && this.#hasCrashed(one),
         };
       },
     });
@@ -115,6 +118,19 @@ export class DatabaseWatch {
       return serverSettingsOf(this.field, keys) === undefined;
     };
     return this.field && writers.some(isDeclined) ? 'declined' : 'live';
+  }
+
+  /** Whether a program of a place that nothing writes to has failed, or should run. */
+  #hasCrashed({ place }: NoticedDatabase): boolean {
+    const { definitions } = this.plan;
+    const hasFailed = ({ kind, value }: Definition) =>
+      kind === 'service'
+        ? Number(valueAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas')) > 0 &&
+          !this.plan.serviceParts.tasks.some(({ service }) => service === value['ID'])
+        : kind === 'container' && Number(valueAt(value, 'State', 'ExitCode')) > 0;
+    return definitions.some(
+      (one) => hasFailed(one) && placesUsedBy(one, [place], definitions).length > 0,
+    );
   }
 
   #scopeProblemOf(database: NoticedDatabase): string | undefined {
@@ -167,7 +183,10 @@ export class DatabaseWatch {
 function machinePathsOf(place: Definition, path: string): string[] {
   if (!isPlannedFolder(place)) return [];
   const isFile = place.source.folder.Type === 'file';
-  return place.paths.map((top) => (isFile ? top : posix.join(top, path)));
+  return [...place.offsets].flatMap(([name, offset]) => {
+    if (isFile || isWithin(`/${offset}`, `/${path}`)) return name;
+    return isWithin(`/${path}`, `/${offset}`) ? posix.join(name, path.slice(offset.length)) : [];
+  });
 }
 
 function keyOf({ place, path }: NoticedDatabase): string {

@@ -18,7 +18,11 @@ interface Databases {
   /** Whether the field `databases` is on. */
   areDumpsOn: boolean;
   /** Says how a database without a dump of ours was read. */
-  stateOf(database: NoticedDatabase): { state: DatabaseState; problem?: string | undefined };
+  stateOf(database: NoticedDatabase): {
+    state: DatabaseState;
+    problem?: string | undefined;
+    hasCrashed?: boolean;
+  };
 }
 
 /** Lists the databases of a backup, with a lack for each place in which one was only read live. */
@@ -29,10 +33,10 @@ export function databaseInventory(
   const isDumped = ({ place, path }: NoticedDatabase) =>
     dumps.some((dump) => dump.place === place && isDumpOf(dump, path));
   const judge = (one: NoticedDatabase) => {
-    const { state, problem } = from.stateOf(one);
+    const { state, problem, hasCrashed } = from.stateOf(one);
     const refused = undumped.find(({ places }) => places.includes(one.place));
     const why = [refused?.problem, problem].filter(Boolean).join(' ') || NOT_FOUND;
-    return { id: one.place, title: one.title, path: one.path, state, why };
+    return { id: one.place, title: one.title, path: one.path, state, why, hasCrashed };
   };
   const seen = noticed.filter((one) => !isDumped(one)).map(judge);
   const explained = seen.filter(({ title, state }) => title !== SQLITE || state === 'live');
@@ -52,7 +56,17 @@ export function databaseInventory(
       : { id, cause: 'liveDatabase' as const, detail };
   });
   const databases = files.map(({ id, title, path, state }) => entryOf(id, title, path, state));
-  return { databases: [...dumps.map(dumpedEntry), ...databases], lacking };
+  // Without a dump, no rehearsal would find out that the server can't start on its files.
+  const crashed = files
+    .filter(({ title, hasCrashed }) => areDumpsOn && hasCrashed && title !== SQLITE)
+    .map((one) => ({ id: one.id, cause: 'databaseCrashed' as const, detail: databaseText(one) }));
+  const inexact = dumps.flatMap(({ place: id, caveat: detail, hasFiles }) =>
+    detail === undefined || hasFiles ? [] : { id, cause: 'dumpInexact' as const, detail },
+  );
+  return {
+    databases: [...dumps.map(dumpedEntry), ...databases],
+    lacking: [...lacking, ...crashed, ...inexact],
+  };
 }
 
 export function dumpedEntry(dump: StoredDatabase): DatabaseEntry {

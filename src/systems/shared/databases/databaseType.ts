@@ -22,7 +22,7 @@ export interface DatabaseType {
    * In the server's own container, with `$pid`, and with `$as` before a program that must run as the server's user:
    * - `login` finds a login that may read everything. It tries `try_logins`, and sets `$data` and what the next two need.
    * - `describe` uses `say` for `version`, `folder`, `folderVariable` and each `setting.NAME`, and calls `data_files`.
-   *   It may say `problem` with a sentence instead, or `skip` if the server stores nothing.
+   *   It may say `caveat`, or `problem` with a sentence instead, or `skip` if the server stores nothing.
    * - `dump` prints the dump.
    *
    * In a temporary container without a network, as the server's user. `$data` is the data folder, `$run` an empty

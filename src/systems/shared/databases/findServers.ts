@@ -135,7 +135,7 @@ function parseDescription(
     type: type.id,
     version: one('version'),
     folder,
-    ...defined({ folderVariable: one('folderVariable') }),
+    ...defined({ folderVariable: one('folderVariable'), caveat: one('caveat') }),
     uid: Number(one('uid')),
     gid: Number(one('gid')),
     files: said.get('file') ?? [],

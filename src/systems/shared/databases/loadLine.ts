@@ -8,7 +8,7 @@ import { truncatedListText } from '../../../text/figures';
 const LENIENT_ANSWER = 'ignoreLoadErrors';
 
 /** What to add to the message of a failed load. */
-export const LENIENT_HINT = `If you can do without the failing statement, restore again with the answer ${LENIENT_ANSWER}=yes.`;
+export const LENIENT_HINT = `To load all that can be loaded, and see what can't, restore again with the answer ${LENIENT_ANSWER}=yes.`;
 
 export function isLenient({ answers }: RestoreChoices): boolean {
   return answers?.[LENIENT_ANSWER] === 'yes';

@@ -27,6 +27,14 @@ login() {
     "$(value_of MARIADB_USER MYSQL_USER)" "$(value_of MARIADB_PASSWORD MYSQL_PASSWORD)" || return
   data=$(echo 'SELECT @@datadir' | sql) && data=$($as readlink -f "$data")
 }
+# A server prints only six digits of a FLOAT, and so does its dump program. An old one can't say whether that matters.
+has_long_floats() {
+  column="CONCAT('$tick', REPLACE(column_name, '$tick', '$tick$tick'), '$tick')"
+  echo "SELECT CONCAT('SELECT 1 FROM ', $full_name, ' WHERE ', $column, ' <> CAST(CAST(', $column, ' AS CHAR) AS FLOAT) LIMIT 1;')
+    FROM information_schema.columns c WHERE $own_tables AND data_type = 'float' AND numeric_scale IS NULL
+    AND (table_schema, table_name) NOT IN (SELECT table_schema, table_name FROM information_schema.views)" |
+    sql | sql --binary-mode 2>&1 | grep -q .
+}
 describe() {
   say folder "$data"
   variables=$(echo 'SHOW GLOBAL VARIABLES' | sql) || return
@@ -52,7 +60,10 @@ describe() {
   done
   echo "SELECT CONCAT('SHOW FIELDS FROM ', $full_name, ';') FROM information_schema.tables WHERE $own_tables AND engine IS NULL" |
     sql | sql --binary-mode >/dev/null 2>&1 || say problem "A table or view can't be read, so a dump would fail. CHECK TABLE shows which."
+  ! has_long_floats || say caveat 'FLOAT values are rounded to six digits'
   sql <<SQL && describe_more
+SELECT 'problem', 'Its database sys has a table of yours, which no dump contains.' FROM information_schema.tables
+  WHERE table_schema = 'sys' AND table_type <> 'VIEW' AND table_name <> 'sys_config' LIMIT 1;
 SELECT 'problem', CONCAT('A table has the engine ', engine, ', which is not dumped.') FROM information_schema.tables
   WHERE $own_tables AND UPPER(engine) NOT IN ($locked_engines, 'INNODB', 'MEMORY', 'MRG_MYISAM', 'BLACKHOLE') LIMIT 1;
 SELECT DISTINCT 'setting.options', CONCAT('plugin_load_add=', plugin_library) FROM information_schema.plugins
@@ -162,7 +173,9 @@ start() {
   [ ! -e "$data/$setting_binlog.index" ] || set -- --log-bin="$setting_binlog" --server-id=1 --loose-binlog-expire-logs-seconds=0
   run_server "$@"
 }
-load() { enter; sql --binary-mode --comments ${$}{lenient:+--force} >/dev/null && after_load; }
+# Under the lock of a table, its default values can't use a sequence.
+without_locks() { LC_ALL=C sed "/^LOCK TABLES $tick.*$tick WRITE;\$/d"; }
+load() { enter; without_locks | sql --binary-mode --comments ${$}{lenient:+--force} >/dev/null && after_load; }
 for_tables() {
   enter
   echo "SELECT $1 FROM information_schema.tables WHERE $own_tables AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')" |
@@ -179,13 +192,16 @@ query() { enter; printf '%s\n' "$text" | sql ${$}{database:+"--database=$databas
 client() { enter; exec $client --no-defaults $client_options -u "$account" -S "$socket" ${$}{database:+"--database=$database"}; }
 copy() {
   case $target in mysql | sys | information_schema | performance_schema) fail "$target belongs to the server." ;; esac
+  # These may name the original database, and would then change it.
+  without=
+  [ "$target" = "$database" ] || without='--skip-triggers --skip-events'
   quoted=$tick$(printf %s "$target" | sed "s/$tick/&&/g")$tick
   defaults=$(run=$source_run; text='SELECT @@collation_database'; query) || return
   enter
   {
     printf '%s\n' "SET sql_log_bin = 0, foreign_key_checks = 0; DROP DATABASE IF EXISTS $quoted;" \
       "CREATE DATABASE $quoted COLLATE $defaults;" "USE $quoted;"
-    (run=$source_run; enter; dumper $(history_option) -- "$database") && : >"$run/copied"
+    (run=$source_run; enter; dumper $(history_option) --skip-add-locks $without -- "$database") && : >"$run/copied"
   } | LC_ALL=C sed "s/^ALTER DATABASE $tick.*$tick CHARACTER SET /ALTER DATABASE CHARACTER SET /" |
     sql --binary-mode --comments >/dev/null && rm "$run/copied"
 }

@@ -12,6 +12,8 @@ export { SQLITE };
 export const SQLITE_HEADER = 'SQLite format 3';
 const MIN_PAGE_BYTES = 512;
 
+/** A tablespace of PostgreSQL has its marker too, but belongs to the server of another folder. */
+const TABLESPACE = /(^|\/)PG_[\d.]+_\d{9}\//;
 /** For each place. A header costs a process, so files without a typical name have their own limit. */
 const LIMITS = { databases: 1000, unnamed: 300 };
 
@@ -125,7 +127,7 @@ export class NoticedDatabases {
   #addName(place: string, path: string): void {
     const at = path.lastIndexOf('/');
     const title = SERVER_FILES.get(path.slice(at + 1));
-    if (title !== undefined)
+    if (title !== undefined && !TABLESPACE.test(path))
       this.#add({ place, title, path: path.slice(0, Math.max(at, 0)), bytes: 0 });
   }
 

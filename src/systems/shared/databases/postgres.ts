@@ -19,6 +19,12 @@ each_database() {
   done
 }
 any_role() { sed 's/^CREATE ROLE .*;$/DO $role$ BEGIN & EXCEPTION WHEN duplicate_object THEN END $role$;/'; }
+empty_path="SELECT pg_catalog.set_config('search_path', '', false);"
+# Only these encodings can always be converted. Any other database is dumped in its own.
+choose_encoding() {
+  encoding=$(sql -c 'SHOW server_encoding' </dev/null) || return
+  case $encoding in LATIN[1259] | LATIN10 | ISO_8859_5 | KOI8?) ;; *) PGCLIENTENCODING=$encoding ;; esac
+}
 reset_client() {
   unset PGHOSTADDR PGSERVICE PGSSLMODE PGCLIENTENCODING
   export PGDATABASE=template1 PGCLIENTENCODING=UTF8 PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0'
@@ -67,16 +73,32 @@ SELECT 'setting.conf', format('%s = ''%s''', name, replace(replace(setting, E'\\
   AND (name LIKE '%.%' OR name IN ('max_locks_per_transaction', 'dynamic_library_path', 'extension_control_path'));
 SQL
 }
+# Functions in indexes and constraints often count on the usual search path. That is safe if all of them are a superuser's.
+with_public() {
+  while IFS= read -r line; do
+    [ "$line" != "$empty_path" ] || line='SET search_path = public;'
+    printf '%s\n' "$line"
+    case $line in
+      '-- Name: '*'; Type: DATABASE'* | '-- Name: DATABASE '*) ;;
+      '-- Name: '* | '-- Data for '*) break ;;
+    esac
+  done
+  cat
+}
 dump_database() {
   printf '%s\n' "${DATABASE_LINE}$PGDATABASE"
   if [ "$PGDATABASE" = template1 ]; then printf '%s\n' '\connect postgres'; else printf '%s\n' '\connect template1'; fi
-  $as pg_dump -w --create --clean --if-exists --no-tablespaces
+  set -- pg_dump -w --create --clean --if-exists --no-tablespaces
+  trusts_public=$(sql -c "SELECT bool_and(rolsuper) FROM pg_roles r, (SELECT proowner, pronamespace FROM pg_proc UNION
+    SELECT oprowner, oprnamespace FROM pg_operator) o, pg_namespace n WHERE (r.oid, n.oid, nspname) = (proowner, pronamespace, 'public')") || return
+  choose_encoding || return
+  [ "$trusts_public" = t ] || { $as "$@"; return; }
+  { code=$({ { $as "$@"; echo $? >&3; } | with_public >&4; } 3>&1); } 4>&1
+  [ "$code" = 0 ]
 }
 dump() {
   roles=$($as pg_dumpall -w --roles-only -l template1) || return
   printf '%s\n' "$roles" | any_role
-  # Each database is dumped in its own encoding, which can represent all of its data.
-  unset PGCLIENTENCODING
   each_database dump_database && echo '${LAST_LINE}'
 }
 
@@ -135,10 +157,12 @@ start() {
 load() {
   enter
   if [ -z "$lenient" ]; then sql >/dev/null; return; fi
-  # Functions in indexes and constraints often count on the usual search path.
-  sed "s/^SELECT pg_catalog.set_config('search_path', '', false);/SET search_path = public;/" | psql -Xqw >/dev/null
+  LC_ALL=C sed -e '/^COPY .* FROM stdin;$/,/^\\\.$/b' -e "s/^$empty_path\$/SET search_path = public;/" |
+    psql -Xqw >/dev/null 2>"$run/errors" || { cat "$run/errors" >&2; return 1; }
+  ! grep -E 'ERROR|FATAL' "$run/errors" >&2 || :
 }
 count_rows() {
+  choose_encoding || return
   sql <<'SQL'
 SELECT format('SELECT %L, %L, count(*) FROM ONLY %I.%I', translate(current_database(), E'\t', ' '),
   translate(nspname || '.' || relname, E'\t\r\n', '   '), nspname, relname)
@@ -146,7 +170,7 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema') \gexec
 SQL
 }
-tables() { enter; unset PGCLIENTENCODING; each_database count_rows; }
+tables() { enter; each_database count_rows; }
 check() {
   enter
   if have pg_amcheck && [ -n "$(sql -c "SELECT 1 FROM pg_available_extensions WHERE name = 'amcheck'")" ]; then
@@ -204,7 +228,10 @@ function scanner(): DumpScanner {
       return;
     }
     isComplete = false;
-    if (table !== undefined) isInRows = bytes.toString('latin1', start, start + 5) === 'COPY ';
+    // A name can have line feeds, and a long list of columns is not passed on to its end.
+    if (table !== undefined)
+      isInRows =
+        length > end - start + 1 || bytes.toString('latin1', start, end).endsWith(' FROM stdin;');
     if (bytes[start] !== DASH) return;
     const line = bytes.toString('utf8', start, end).replaceAll('\t', ' ');
     isComplete = line === LAST_LINE;

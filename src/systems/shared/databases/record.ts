@@ -23,6 +23,8 @@ export const serverSchema = z.object({
   files: z.array(text.regex(/^[^/]+$/).refine(isInside)),
   /** For the scripts of its type. They contain no password. */
   settings: z.record(z.string().regex(/^[a-z_]+$/), z.string().max(65_536)),
+  /** What the dump does not keep exactly, in a few words. It goes into the manifest. */
+  caveat: text.optional(),
   /** See `loadScriptOf`. Only the reader of a recovery sheet runs it. */
   loadScript: z.string().optional(),
 });

@@ -15,6 +15,8 @@ export interface DatabaseRestore {
   /** The databases that replace those with the name `target`. Default: the whole server is replaced. */
   only?: readonly { database: string; target: string }[] | undefined;
   isLenient: boolean;
+  /** Called before the first change to the server's files. */
+  beforeWriting?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -25,7 +27,7 @@ export interface DatabaseRestore {
  */
 export async function restoreDatabase(
   container: TemporaryContainer,
-  { server, dump, within, only, isLenient }: DatabaseRestore,
+  { server, dump, within, only, isLenient, beforeWriting }: DatabaseRestore,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string> {
   const real = await TemporaryServer.in(container, server, { within }, signal);
@@ -33,11 +35,15 @@ export async function restoreDatabase(
   const scratch = { within: SCRATCH_MOUNT, folder: `${SCRATCH_MOUNT}/data` };
   const owned = { ...server, ...real.owner };
   const loaded = only ? await TemporaryServer.in(container, owned, scratch, signal) : real;
+  if (only === undefined) await beforeWriting?.();
   const ignored = await loaded.load(dump, isLenient).catch((error: unknown) => {
     if (isLenient || !hasCode(error, 'database.loadFailed')) throw error;
     throw rewordError(error, ({ message }) => ({ message: `${message} ${LENIENT_HINT}` }));
   });
-  if (only !== undefined) await real.start();
+  if (only !== undefined) {
+    await beforeWriting?.();
+    await real.start();
+  }
   for (const { database, target } of only ?? []) await real.copyFrom(loaded, database, target);
   await real.stop();
   return ignored;

@@ -10,6 +10,7 @@ import { localChanges } from './stops';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
 import {
   BLOCKER_CODES,
+  cannotRestore,
   type Decision,
   type ObjectBlocker,
   type Planning,
@@ -95,6 +96,44 @@ export function replacedTogether(
     if (writer === undefined) continue;
     const reason = `It matches the backup now, but ${writer.name} can change it until it has stopped.`;
     decisions.set(id, { ...decideOverwrite(CONTENT, reason), bytes });
+  }
+  return decisions;
+}
+
+/** Blocks the places of a program that has another place which the backup lacks, because old and new are a mix too. */
+export function blockedTogether(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+): Map<string, Decision> {
+  const { source, target } = planning;
+  const placesOf = (isWanted: (change: PlannedChange) => boolean) =>
+    source.definitions.flatMap((definition) => {
+      const change = changes.find(({ id }) => id === definition.id);
+      const isData = change?.kind === 'volume' || change?.kind === 'folder';
+      if (!isData || !change.chosen || !isWanted(change)) return [];
+      return { change, place: placeIdOf(definition, change.target, planning) };
+    });
+  const lacking = placesOf(
+    ({ action, code }) => action === 'cannot' && code === BLOCKER_CODES.noContent,
+  );
+  const decisions = new Map<string, Decision>();
+  if (lacking.length === 0) return decisions;
+  const replaced = placesOf(
+    ({ action, destructive }) => action === 'update' && destructive === true,
+  );
+  for (const user of target.definitions.filter(
+    ({ kind }) => kind === 'service' || kind === 'container',
+  )) {
+    const uses = ({ place }: { place: string }) =>
+      placesUsedBy(withWritableMounts(user), [place], target.definitions).length > 0;
+    const other = lacking.find(uses)?.change.id;
+    if (other === undefined) continue;
+    const reason = `${user.name} uses it together with ${other}, which can't be restored. To replace it anyway, leave that one out.`;
+    for (const { change } of replaced.filter(uses))
+      decisions.set(
+        change.id,
+        cannotRestore(BLOCKER_CODES.dependencyMissing, reason, { differences: CONTENT }),
+      );
   }
   return decisions;
 }

@@ -14,7 +14,6 @@ import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
 import { recordedImage } from '../../images/imageRecord';
 import type { RunningTask } from '../../inventory/runningTasks';
-import { isWithin } from '../../objects/folders/folder';
 import { isLeftOutOf } from '../../objects/folders/pathRules';
 import type { DumpCommand } from '../dumps/dumpCommands';
 import { ownerId, projectServiceOf } from '../dumps/dumpOwners';
@@ -175,11 +174,10 @@ function placeOf(mount: DataMount, contents: readonly Definition[], folder = mou
   const [innermost] = contents
     .filter(isPlannedFolder)
     .filter(({ source }) => source.folder.Type === 'folder')
-    .flatMap((content) =>
-      content.paths
-        .filter((top) => isWithin(mount.folder, top))
-        .map((top) => ({ content, path: posix.relative(top, mount.folder) })),
-    )
+    .flatMap((content) => {
+      const path = content.offsets.get(mount.folder);
+      return path === undefined ? [] : { content, path };
+    })
     .sort((a, b) => a.path.length - b.path.length);
   if (innermost === undefined) return undefined;
   const { content, path } = innermost;

@@ -35,15 +35,23 @@ export async function applyDatabases(
   const begin = async (dump: DatabaseDump, own: PlannedChange[], now: Planning) => {
     const { on, place, ...found } = locateAgain(dump, now, live);
     const image = await ensureDatabaseImage(on.engine, found.image, context);
-    const write = await replacement.begin(place.id, {
-      look: () => Promise.resolve('hasData'),
-      runningUsers: () => runningUsers(on, place.id, { action: 'update' }, live.target.definitions),
-    });
-    const ids = [...(writes.get(place.id)?.ids ?? []), ...own.map(({ id }) => id)];
-    writes.set(place.id, { write, ids });
+    const beforeWriting = async () => {
+      const write = await replacement.begin(place.id, {
+        look: () => Promise.resolve('hasData'),
+        runningUsers: () =>
+          runningUsers(on, place.id, { action: 'update' }, live.target.definitions),
+      });
+      const ids = [...(writes.get(place.id)?.ids ?? []), ...own.map(({ id }) => id)];
+      writes.set(place.id, { write, ids });
+    };
     const singles = own.flatMap((change) => singleDatabaseOf(change, dump) ?? []);
     const host = { engine: on.engine, helpers: await helpers.on(on.engine), image };
-    return { ...found, host, only: singles.length > 0 ? singles : undefined } satisfies LoadTarget;
+    return {
+      ...found,
+      host,
+      beforeWriting,
+      only: singles.length > 0 ? singles : undefined,
+    } satisfies LoadTarget;
   };
 
   const openSink = (folder: string, now: Planning): ContentSink | undefined => {

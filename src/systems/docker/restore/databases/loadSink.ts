@@ -15,7 +15,7 @@ import type { HelperMount } from '../../helperContainers/helperContainers';
 import type { ImageHost } from '../../helperContainers/runningHelper';
 
 /** Where a dump is loaded. */
-export interface LoadTarget extends Pick<DatabaseRestore, 'only'> {
+export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWriting'> {
   host: ImageHost;
   /** As the server's own container has it. */
   mount: HelperMount & { target: string };
@@ -39,7 +39,7 @@ export function loadSink(
   const total = checked?.bytes ?? 0;
   const input = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
   const load = async () => {
-    const { host, mount, Env, only } = await open();
+    const { host, mount, Env, only, beforeWriting } = await open();
     const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
     const mounts = [{ ...mount, writable: true }, ...scratch];
     const request = {
@@ -47,6 +47,7 @@ export function loadSink(
       dump: { chunks: input, bytes: total },
       within: mount.target,
       only,
+      beforeWriting,
       isLenient: isLenient(choices),
     };
     return withDatabaseContainer(host, { mounts, Env }, context.signal, (container) =>

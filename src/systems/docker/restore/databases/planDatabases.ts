@@ -202,7 +202,9 @@ function planDump(
     const reason = single
       ? `It becomes the database ${single.target} in ${place.id}, and replaces one of that name. The others stay.`
       : `It replaces all databases in ${place.id}, also those that were added later.`;
-    return { ...change, ...stops, reason };
+    const idle =
+      Object.keys(stops).length === 0 && ` ${dump.service} does not run, so start it afterwards.`;
+    return { ...change, ...stops, reason: reason + (idle || '') };
   });
   const places = changes.filter(isActiveChange).map((change): Place => {
     const path = posix.join('/', dump.name, singleDatabaseOf(change, dump)?.target ?? '');

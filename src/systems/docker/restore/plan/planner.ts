@@ -28,7 +28,7 @@ import {
 import { hasNewName, nameInBackup, withUnnamedNote } from '../../changes/unnamed';
 import { withProjectNeeds } from '../../compose/projects/selection';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
-import { replacedTogether, withMark } from '../../compose/projects/halfRestored';
+import { replacedTogether, withMark, blockedTogether } from '../../compose/projects/halfRestored';
 import { targetNodeFor } from '../../changes/targetNode';
 import { withLoads } from '../../changes/loads';
 
@@ -60,7 +60,10 @@ export function planObjects(input: PlanInput): PlannedChange[] {
   const together = replacedTogether(first.changes, first);
   const planner = together.size === 0 ? first : new Planner(input).decideAll(together);
   // What can't be restored also changes the decisions on the objects that need it.
-  const blocked = blockedByUsers(planner.changes, planner);
+  const blocked = new Map([
+    ...blockedTogether(planner.changes, planner),
+    ...blockedByUsers(planner.changes, planner),
+  ]);
   if (blocked.size === 0) return planner.finish();
   return new Planner(input).decideAll(new Map([...together, ...blocked])).finish();
 }

@@ -20,11 +20,11 @@ export async function* dumpBytes(
   }
 }
 
-/** Call it only while the claim is marked. @param node of the helper that had the claim last */
+/** Call it while the claim is marked, or mark it in `beforeWriting`. @param node of the helper that had the claim last */
 export async function runLoads(
   { run, data, choices }: DataWriting,
   loads: readonly DatabaseLoad[],
-  node?: string,
+  { node, beforeWriting }: { node?: string | undefined; beforeWriting?: () => Promise<void> },
 ): Promise<Pick<ChangeResult, 'message' | 'warning'>> {
   const ignored: string[] = [];
   for (const { dump, content, request, only } of loads) {
@@ -35,6 +35,7 @@ export async function runLoads(
       dump: { chunks: dumpBytes(data, content, run.context), bytes: content.bytes },
       within: request.database.mount.target,
       only,
+      beforeWriting,
       isLenient: isLenient(choices),
     };
     const errors = await withDatabasePod(run, { ...request, node }, (container) =>

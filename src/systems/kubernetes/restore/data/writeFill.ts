@@ -58,7 +58,7 @@ export async function writeFill(
       warning:
         'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
     };
-  const loaded = await runLoads(writing, fill.databases, node);
+  const loaded = await runLoads(writing, fill.databases, { node });
   const { step, paths } = fill;
   const { cluster } = writing.run;
   const claim = paths === undefined ? await cluster.get(step) : undefined;
@@ -78,12 +78,16 @@ export async function writeReloads(
 ): Promise<Omit<ChangeResult, 'id'>> {
   const { cluster } = writing.run;
   await deleteOtherWriters(cluster, claim, 'none');
-  const write = await writing.replacement.begin(volumeId(claim), {
-    look: () => Promise.resolve('hasData'),
-    runningUsers: () => runningUsers(cluster, claim),
-  });
-  const loaded = await runLoads(writing, reloads);
-  await write.complete();
+  const writes: PlaceWrite[] = [];
+  const beforeWriting = async () => {
+    const write = await writing.replacement.begin(volumeId(claim), {
+      look: () => Promise.resolve('hasData'),
+      runningUsers: () => runningUsers(cluster, claim),
+    });
+    writes.push(write);
+  };
+  const loaded = await runLoads(writing, reloads, { beforeWriting });
+  await writes.at(-1)?.complete();
   return { result: 'done', ...loaded };
 }
 

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { adviceText, advise, type Advice } from '../../../../../core/advice';
 import type { Manifest } from '../../../../../core/model';
 import type { BackupRequest, RunContext } from '../../../../../core/ports';
@@ -31,6 +32,8 @@ export interface PlannedFolder extends Definition {
   source: FolderSource;
   /** All names under which containers can mount it. */
   paths: string[];
+  /** Where each of these is inside it, without symbolic links. Its top is the empty path. */
+  offsets: ReadonlyMap<string, string>;
   /** Its path without symbolic links. */
   realPath: string;
 }
@@ -226,8 +229,13 @@ async function plannedFolder(
   };
   const aliases = all
     .filter((one) => isWithin(one.realPath, realPath))
-    .filter((one) => !value.Without.some((inner) => isWithin(one.path, inner)))
-    .map((one) => one.path);
+    .filter((one) => !value.Without.some((inner) => isWithin(one.path, inner)));
+  const offsets = new Map(
+    [stored, { path: realPath, realPath }, ...aliases].map((one) => [
+      one.path,
+      posix.relative(realPath, one.realPath),
+    ]),
+  );
   const { Name: name } = value;
   return {
     id: definitionId('folder', name, node),
@@ -238,7 +246,8 @@ async function plannedFolder(
     value,
     source,
     realPath,
-    paths: [...new Set([path, realPath, ...aliases])],
+    paths: [...offsets.keys()],
+    offsets,
   };
 }
 
