@@ -76,7 +76,7 @@ export class ResticNodeRepository implements NodeRepository {
   private async readAhead(shell: HelperShell, request: SaveRequest, context: RunContext) {
     const output = await this.read(shell, request, context);
     const saved = await this.list(output, request, context);
-    const parent = await this.without(shell, saved.snapshot, saved.recent ?? [], context.signal);
+    const parent = await this.without(shell, saved.snapshot, saved.recent, context.signal);
     return { saved, parent };
   }
 

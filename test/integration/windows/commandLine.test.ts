@@ -77,7 +77,7 @@ describe('The command line on Windows', function () {
     configure('hooks', backupFolder, { schedules, before: [{ command: ['.\\hook.cmd'] }] });
     await ok('agent', '--once');
     assert.ok(!(await readFile(seen, 'utf8')).includes('geheim'), 'the hook got the token');
-    configure('scripts', backupFolder, { schedules, before: [{ command: ['.\\hook.ps1'] }] });
+    configure('scripts', `${backupFolder}2`, { schedules, before: [{ command: ['.\\hook.ps1'] }] });
     const { code, err } = await run('agent', '--once');
     assert.notEqual(code, 0);
     assert.match(err, /"command": \["powershell","-File","hook\.ps1"\]/);

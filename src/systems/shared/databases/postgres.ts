@@ -241,7 +241,7 @@ function scanner(): DumpScanner {
     table = { database: databases.at(-1) ?? '', name: `${schema}.${name}`, rows: 0, bytes: 0 };
   });
   return {
-    push: lines.push,
+    push: (chunk) => lines.push(chunk),
     finish: () =>
       isComplete && lines.isAtLineStart
         ? { databases: databases.filter((name) => name !== 'template1'), tables }
