@@ -27,6 +27,9 @@ describe('Busy SQLite databases', () => {
     const committed = await committedIn(at);
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
+    const { code: rehearsed, out, err: log } = await at.cli.run(['rehearse', backup]);
+    assert.equal(rehearsed, 0, log);
+    assert.match(out + log, /started from .* 4 tables/);
     await at.machine.lose();
     await at.restore(backup);
     await assertCommitted(at, committed);

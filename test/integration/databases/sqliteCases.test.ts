@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { DatabaseMachine } from './support/databaseMachine';
 import { APP, assertCommitted, committedIn, reasonsOf } from './support/sqlite';
-import { sqliteProject, startWriters } from './support/sqlite';
+import { hideClient, sqliteProject, startWriters } from './support/sqlite';
 
 describe('SQLite files', () => {
   useQuickResticKeys();
@@ -11,6 +11,7 @@ describe('SQLite files', () => {
   async function start(...project: Parameters<typeof sqliteProject>): Promise<void> {
     await at.machine.up('shop', sqliteProject(...project));
     await startWriters(at);
+    await hideClient(at);
   }
 
   async function assertRoundTrip(...args: string[]): Promise<void> {
@@ -36,13 +37,18 @@ describe('SQLite files', () => {
     await at.exec(APP, 'head -c 4096 /dev/urandom > /data/other.db');
     await at.backUp();
     const committed = await committedIn(at);
-    await at.exec(APP, 'rm /usr/bin/sqlite3 /usr/bin/sh');
+    await at.exec(APP, 'rm /usr/bin/sh');
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
     assert.doesNotMatch((await at.cli.run(['databases', 'shop'])).out, /other\.db/);
     await at.machine.lose();
     await at.restore(backup);
     await assertCommitted(at, committed);
+  });
+
+  it('come back from a pause if their image has no client', async () => {
+    await start();
+    await assertRoundTrip();
   });
 
   it('come back from a folder that is too large to pause for', async () => {
@@ -83,7 +89,7 @@ describe('SQLite files', () => {
   });
 
   it('are left to a dump label, which the plan of a restore then names', async () => {
-    await start('data:/data', `labels: { cluster-backup.dump: 'sqlite3 /data/app.db .dump' }`);
+    await start('data:/data', `labels: { cluster-backup.dump: '/tmp/sqlite3 /data/app.db .dump' }`);
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
     await at.machine.lose();

@@ -52,7 +52,7 @@ interface Search {
   settings: ServerSettings;
   /** The container's program and arguments. A caller that passes them must also pass on `dumpInput`. */
   command?: string[];
-  /** Where open SQLite files count too. A cluster type that can pause a container needs no dump of them. */
+  /** The folders in which open SQLite files count too. */
   folders?: string[];
 }
 

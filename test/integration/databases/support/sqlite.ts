@@ -17,7 +17,8 @@ volumes: { data: {} }
 
 /** One has a usual name, and one has none. */
 const fileOf = (mode: string) => (mode === 'wal' ? '/data/app.db' : '/data/state');
-const ask = (mode: string, sql: string) => `sqlite3 -cmd '.timeout 20000' ${fileOf(mode)} "${sql}"`;
+const ask = (mode: string, sql: string) =>
+  `PATH=$PATH:/tmp; sqlite3 -cmd '.timeout 20000' ${fileOf(mode)} "${sql}"`;
 
 /** Starts two programs that never stop writing, with a write-ahead log and with a rollback journal. */
 export async function startWriters(at: DatabaseMachine): Promise<void> {
@@ -31,6 +32,11 @@ export async function startWriters(at: DatabaseMachine): Promise<void> {
     await at.machine.engine.docker('exec', '--detach', APP, 'sh', '-c', loop);
     await at.until(APP, `${ask(mode, 'SELECT n FROM total WHERE n > 9')} | grep .`);
   }
+}
+
+/** Most images have no program that could make a dump. */
+export async function hideClient(at: DatabaseMachine): Promise<void> {
+  await at.exec(APP, 'mv /usr/bin/sqlite3 /tmp/');
 }
 
 /** Returns the number of transactions in each database. */

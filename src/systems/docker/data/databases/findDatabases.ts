@@ -122,13 +122,16 @@ async function lookInto(
   if (places.length === 0) return [];
   const shell: Shell = (request) => runInContainer(engine, container, { ...request, purpose });
   const command = listAt(inspected, 'Args').filter((one) => typeof one === 'string');
+  const folders = mounts.flatMap((mount) => (placeOf(mount, onNode) ? mount.target : []));
   const servers = await findServers(
     shell,
-    { name: keys[0] ?? owner.name, settings, command },
+    { name: keys[0] ?? owner.name, settings, command, folders },
     signal,
   );
   const service = owner.name;
   return servers.flatMap((one): (DumpCommand | Undumped)[] => {
+    // Files without a server are then read in a pause.
+    if ('problem' in one && one.type.findByFiles) return [];
     const folder = 'problem' in one ? one.folder : one.server.folder;
     const mount = folder === undefined ? undefined : mountWith(mounts, folder);
     const place = mount && placeOf(mount, onNode, folder);
