@@ -202,7 +202,9 @@ describe('A new user with a Consul cluster @repeatable', function () {
   });
 
   it('gets one short notification and one row for a backup with a copy', async () => {
-    const clusters = { copied: { system: 'consul', address: consul.address } };
+    // Without "prod", this would be its new name.
+    const prod = { system: 'consul', address: consul.address };
+    const clusters = { copied: prod, prod };
     await configure(JSON.stringify({ copies: ['./copies'], clusters }));
     const backUp = workbench.quickPickItem('Back Up Now');
     await workbench.inlineAction(

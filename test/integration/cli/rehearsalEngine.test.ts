@@ -8,7 +8,6 @@ import { startSwarm } from '../../programs/docker/swarm';
 import type { RunningSwarm } from '../../programs/docker/swarm';
 import { temporaryFolder } from '../../programs/folders';
 import { engineRequest } from '../../support/swarm/engineApi';
-import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 
 /** Starts a proxy for an engine that records requests and blocks all changes. */
@@ -70,7 +69,9 @@ describe('A rehearsal on a configured engine @repeatable', function () {
     await manager.docker(...service, 'shell:1', ...forever);
     at = new CliWorkspace(join(folder.path, 'one'));
     await at.configure({ prod: { system: 'swarm', host: manager.host } });
-    outputSchemas.create.parse(await at.json(['create', 'prod']));
+    // The worker's engine is not configured.
+    const made = await at.run(['create', 'prod']);
+    assert.match(made.err, /nodes without a configured engine/);
   });
   after(async () => {
     await Promise.all([swarm.stop(), box.stop()]);

@@ -115,7 +115,7 @@ describe('The command line against a real swarm @repeatable', function () {
     assert.equal(made.code, 0, made.err);
     const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     assert.deepEqual(manifest.scope, {
-      parts: ['definitions', 'dumps'],
+      parts: ['definitions', 'dumps', 'images'],
       only: [{ kind: 'stack', name: 'shop' }],
     });
   });

@@ -176,7 +176,7 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
     for (const incremental of [true, false]) {
       await print({ system: 'swarm', incremental });
       await machine.sh(
-        `cd ${data}; echo ${String(incremental)} > rows; chown -R 70:71 .; chmod 750 .`,
+        `cd ${data}; echo ${Number(incremental)} > rows; chown -R 70:71 .; chmod 750 .`,
       );
       const before = await state(data);
       await at.json(['create', 'shop']);

@@ -103,7 +103,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     const args = ['restore', id, '--to', 'next', '--init-swarm', empty.address];
     const plan = await run(...args, '--dry-run');
     assert.match(plan.out, /secret\/password.*\n?.*Restored with its value/);
-    assert.doesNotMatch(plan.out, /load the dump/);
+    assert.match(plan.out, /load the dump afterwards.*\n.*rows were read while db ran/);
     const restored = await run(...args, '--except', 'secret/unused', '--yes');
     assert.equal(restored.code, 0, restored.err);
     assert.equal(await inTask(empty, 'db', 'cat', '/run/secrets/db.txt'), VALUE);

@@ -175,6 +175,27 @@ describe('the plan of a restore of a project', () => {
       assert.deepEqual(codes(choices), [undefined, undefined, undefined]);
   });
 
+  it('does not replace one folder of a program while the backup lacks its other one', () => {
+    const [data, log, other] = ['db', 'log', 'other'].map((last): Definition => {
+      const name = `srv/shop/${last}`;
+      const rules = { Labels: {}, Parents: [], Exclude: [], Without: [] };
+      const value = { Name: name, Type: 'folder', ...rules };
+      return { id: `folder/node1/${name}`, kind: 'folder', name, node: 'node1', value };
+    }) as [Definition, Definition, Definition];
+    const mounts = [bind('/srv/shop/db'), bind('/srv/shop/log', '/log')];
+    const user = member('shop', 'db', { mounts });
+    const contents = new Map([log, other].map(({ id }) => [id, content(9000)]));
+    const backup = { ...engineBackup([data, log, other, user]), contents };
+    const folders = new Map([log, other].map(({ id }) => [id, { state: 'differs' } as const]));
+    const facts = { images: new Map(), contents: new Map(), folders };
+    const actions = (choices: RestoreChoices) => {
+      const plan = planOf(backup, engineWith([user]), choices, { facts });
+      return [log, other].map(({ id }) => plan[id]?.action);
+    };
+    assert.deepEqual(actions(replace), ['cannot', 'update']);
+    assert.deepEqual(actions({ ...replace, except: [data.id] }), ['update', 'update']);
+  });
+
   it('does not promise to start a container that is not in the backup', () => {
     const source = engineBackup([web]);
     const target = engineWith([member('shop', 'web', { env: ['A=b'] }), member('shop', 'added')]);
