@@ -101,14 +101,8 @@ export function runCli({ folder, env }: Sandbox, ...args: string[]): Promise<str
   });
 }
 
-/** Runs the schedules of all clusters but the swarm, which shows a cluster at risk. */
-export async function startSampleAgent({
-  folder,
-  clusters,
-  env,
-}: Sandbox): Promise<RunningProcess> {
-  const file = join(folder, '.agent.jsonc');
-  await writeFile(file, configurationText(clusters.filter(({ name }) => name !== 'swarm')));
+export function startSampleAgent({ folder, env }: Sandbox): RunningProcess {
+  const file = join(folder, CONFIGURATION);
   return startProcess(process.execPath, [CLI, '--config', file, 'agent', '--no-listen'], {
     env: { ...plainEnvironment(), ...env },
   });

@@ -8,7 +8,7 @@ import { installUcp } from '../mocks/ucp/image';
 import { type RunningEngine, startEngine } from '../programs/docker/engine';
 import type { Log } from '../programs/log';
 import { startRelay } from '../programs/relay';
-import { DAILY_POLICY, daysAgo, inThePast } from '../support/history/pastCluster';
+import { daysAgo, inThePast } from '../support/history/pastCluster';
 import type { SampleCluster } from './sampleCluster';
 
 const IMAGE = 'sandbox/busybox:1';
@@ -75,7 +75,7 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
     await engine.stop();
     throw error;
   }
-  const entry = { system: 'swarm', host: engine.host, policy: DAILY_POLICY };
+  const entry = { system: 'swarm', host: engine.host };
   const update = (...args: string[]) =>
     engine.docker('service', 'update', '--detach', '--no-resolve-image', ...args);
   return {
@@ -83,9 +83,9 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
     entry,
     address: engine.host,
     env: {},
-    // The schedule stopped days ago, so the swarm is at risk until it is backed up.
+    // Its backups lack a volume that is now selected, so the swarm is at risk until it is backed up.
     addHistory: (target) =>
-      inThePast(target, entry, async (swarm) => {
+      inThePast(target, { ...entry, excludeVolumes: ['shop_reports'] }, async (swarm) => {
         await swarm.backUp(daysAgo(26.3), { label: 'first-deployment' });
         await update('--label-add', 'release=4.2', 'shop_web');
         await swarm.backUp(daysAgo(5));

@@ -181,7 +181,7 @@ async function startSandbox(
   process.env['CLUSTER_BACKUP_HOME'] = homeIn(work.path);
   log('Starting the sample clusters');
   const sandbox = await startClusters(work.path, log, (stop) => stops.push(stop));
-  const agent = await startSampleAgent(sandbox);
+  const agent = startSampleAgent(sandbox);
   stops.push(() => agent.stop());
   await installed;
   const code = findOnPath('code');

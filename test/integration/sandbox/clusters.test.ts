@@ -143,7 +143,7 @@ describe('The clusters of npm start @repeatable', function () {
     };
     assert.deepEqual(await verdicts(), ['swarm']);
     await runCli(sandbox, 'create', 'swarm');
-    assert.deepEqual(await verdicts(), []);
+    assert.deepEqual(await verdicts(), [], await runCli(sandbox, 'clusters'));
   });
 
   it('copy a backup that is missing at the location', async () => {

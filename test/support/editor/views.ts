@@ -142,8 +142,16 @@ export class Views extends Questions {
   async inlineAction(view: string, text: RowText, title: string, expected: Locator): Promise<void> {
     const click = async (): Promise<void> => {
       const row = await this.row(view, text);
-      await row.hover();
-      await row.locator(`.actions [aria-label^="${title}"]`).first().click();
+      const button = row.locator(`.actions [aria-label^="${title}"]`).first();
+      // A refresh of the tree can move the row away from the pointer.
+      const pointAndClick = async () => {
+        await row.hover();
+        return button.click({ timeout: 15_000 }).then(
+          () => true,
+          () => undefined,
+        );
+      };
+      await waitFor(`the button ${title}`, pointAndClick, { timeoutMs: 120_000 });
     };
     await this.#retryUntilCalledWithRow(title, click, expected);
   }

@@ -183,9 +183,10 @@ describe('Incremental backups of a swarm of two nodes', function () {
     const { manifest, data } = await site.backUp();
     assert.deepEqual(manifest.incomplete, [`volume/${worker.hostname}/db`]);
     assert.match(String(manifest.notes), /connection refused.* Let that machine reach the bucket/);
+    // The worker's image passes through this machine.
     assert.deepEqual(
-      data.repositories.map(({ node }) => node),
-      [manager.hostname],
+      data.contents.map(({ id }) => id).filter((id) => id.startsWith('volume/')),
+      [`volume/${manager.hostname}/files`],
     );
   });
 });
