@@ -3,6 +3,7 @@ import type { Amount, FoundInventory, Inventory, Loss } from '../inventory';
 import type { Manifest } from '../model';
 import { defined } from '../util/defined';
 import { findLosses, type State } from './losses';
+import { UNDUMPED } from './reasons';
 
 /** A manifest may have 1 MiB. */
 export const MAX_STORED = 1500;
@@ -86,8 +87,10 @@ export function isCompared({ origin, scope }: Pick<Manifest, 'origin' | 'scope'>
 }
 
 function statesOf(backup: Earlier, found: FoundInventory): State[] {
+  const missesDumps = found.lacking?.some(({ cause }) => UNDUMPED.includes(cause)) === true;
+  const isMissedDump = (id: string) => missesDumps && id.startsWith('dump/') && !found.stored[id];
   return Object.entries(backup.inventory?.stored ?? storedByOlderVersion(backup, found))
-    .filter(([, { files, isTransient }]) => files > 0 && isTransient !== true)
+    .filter(([id, { files, isTransient }]) => files > 0 && (!isTransient || isMissedDump(id)))
     .map(([id, amount]) => ({ id, at: backup.created, of: backup.id, ...amount }));
 }
 

@@ -230,7 +230,9 @@ function lackingPlaces(
   return [...new Set(lacks.map(({ cause }) => cause))].flatMap((cause) => {
     const own = lacks.filter((one) => one.cause === cause);
     const isPending = cause === 'liveDatabase' && selection?.areDumpsOn === true;
-    const reason = isPending ? dumpsPendingReason(own, backUp) : lackReason(cause, own, name);
+    const reason = isPending
+      ? dumpsPendingReason(own, backUp)
+      : lackReason(cause, own, name, inventory?.lost);
     return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
   });
 }

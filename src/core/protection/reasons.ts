@@ -115,11 +115,22 @@ const UNKNOWN_LACK: Words = {
   fix: 'Use that version to see the reason.',
 };
 
+/** The causes for which a server's files may be damaged, so that its last dump may be its last good state. */
+export const UNDUMPED: readonly string[] = ['databaseCrashed', 'databaseNotDumped'];
+
+function lastDumpsText(lost: readonly Loss[]): string | undefined {
+  const dumps = lost.flatMap(({ id, of, at }) =>
+    id.startsWith('dump/') ? `${id} in backup ${of ?? at}` : [],
+  );
+  return dumps.length > 0 ? `Last dumped: ${truncatedListText(dumps)}.` : undefined;
+}
+
 /** @param lacks all have this cause */
 export function lackReason(
   cause: string,
   lacks: readonly Lack[],
   cluster: string,
+  lost: readonly Loss[] = [],
 ): ProtectionReason {
   const isKnown = Object.hasOwn(LACK_WORDS, cause);
   const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
@@ -128,13 +139,17 @@ export function lackReason(
     return detail === undefined ? id : `${id} (${detail})`;
   });
   const ids = lacks.map(({ id }) => id);
-  const problems = [...new Set(lacks.flatMap(({ problem }) => problem ?? []))].slice(0, MAX_NAMED);
+  const problems = [...new Set(lacks.flatMap(({ problem }) => problem ?? []))];
+  const whose = (problem: string) =>
+    `${truncatedListText(lacks.flatMap((one) => (one.problem === problem ? one.id : [])))}: ${problem}`;
+  const explained = problems.length > 1 ? problems.slice(0, MAX_NAMED).map(whose) : problems;
+  const dumps = UNDUMPED.includes(cause) ? lastDumpsText(lost) : undefined;
   const step =
     cause === 'liveDatabase' ? advise`${fix} with ${dumpsPart(cluster)}, and back up again.` : fix;
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
-    text: [`${text}: ${truncatedListText(names)}.`, ...problems].join(' '),
+    text: [`${text}: ${truncatedListText(names)}.`, ...explained, dumps].filter(Boolean).join(' '),
     ...nextStep(advise`${step} If this is intended, run ${acknowledgeAdvice(cluster, ids)}.`),
   };
 }

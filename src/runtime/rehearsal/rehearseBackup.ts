@@ -2,7 +2,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rm } from '../../backupFolder/fs/retryingFs';
-import { advise, commandPart } from '../../core/advice';
+import { advise, commandPart, pickNextStep } from '../../core/advice';
 import { ContentsReader } from '../../core/contents/contentsReader';
 import {
   coreErrors,
@@ -38,6 +38,8 @@ import { STDIN } from '../storage/stdinSource';
 import { databaseSourceOf, verifiedReport, type RehearsedCluster } from './databaseSource';
 import { restoreAndCompare } from './restoreAndCompare';
 import { truncatedListText } from '../../text/figures';
+import { inventoryReasons } from '../../core/protection/protection';
+import { databaseErrors } from '../../systems/shared/databases/errors';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
@@ -76,6 +78,7 @@ export async function rehearseBackup(
 ): Promise<Rehearsed> {
   const { report, isSkipped, ...system } = await restoreIntoSystem(stored, request, context);
   const started = await startDatabases(stored, report, request, context);
+  assertNoneCrashed(stored);
   const { databases } = started;
   const notes = [...system.notes, ...started.notes, ...undumpedNotes(stored)];
   const restored = { ...system.restored, ...started.restored };
@@ -89,10 +92,18 @@ export async function rehearseBackup(
   return { ...system, notes, restored, databases, untested };
 }
 
+/** Such a backup has only the files on which the server has failed. */
+function assertNoneCrashed({ backup }: StoredSource): void {
+  const reasons = inventoryReasons(backup?.manifest ?? {}, backup?.manifest.cluster ?? '');
+  const crashed = reasons.find(({ code }) => code === 'databaseCrashed');
+  if (crashed)
+    throw databaseErrors.notRestorable({ message: crashed.text, ...pickNextStep(crashed) });
+}
+
 function undumpedNotes({ backup }: StoredSource): string[] {
   const names = (backup?.manifest.inventory?.databases ?? [])
     .filter(({ state }) => state !== 'dumped')
-    .map(({ title, id }) => `${title} in ${id}`);
+    .map(({ title, id, path }) => `${title} in ${id}${path === undefined ? '' : `/${path}`}`);
   if (names.length === 0) return [];
   return [`These databases were not started: ${truncatedListText([...new Set(names)])}.`];
 }

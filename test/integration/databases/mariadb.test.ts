@@ -16,6 +16,12 @@ describe('A busy MariaDB with history, a sequence and a binary log', () => {
   );
   const machine = serverTrials(server);
 
+  it('gives a renamed database its own sequence', async () => {
+    const defaults = `SELECT count(*) FROM information_schema.columns
+      WHERE table_name = 'seats' AND column_default LIKE CONCAT('nextval(_', table_schema, '_._tickets_)')`;
+    assert.equal(await ask(machine(), server, defaults), '2');
+  });
+
   it('still passes the health check of its image', async () => {
     assert.equal(await machine().exec(DB, 'healthcheck.sh && echo healthy'), 'healthy\n');
   });

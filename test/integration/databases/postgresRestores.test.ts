@@ -130,6 +130,9 @@ describe('Restores of PostgreSQL', () => {
     assert.doesNotMatch((await at.cli.run(['status'])).out, /not dumped/);
     const rehearsed = await at.cli.run(['rehearse', backup]);
     assert.equal(rehearsed.code, 0, rehearsed.err);
+    await sql('lat', 'CREATE TABLE later AS SELECT 1 n');
+    const half = await at.tryRestore(backup, '--only', 'volume:shop_new', '--conflict', 'replace');
+    assert.match(half.out + half.err, /database\.split/);
     await at.machine.lose();
     await at.restore(backup);
     await assertTransfers(sql, committed);
@@ -137,7 +140,15 @@ describe('Restores of PostgreSQL', () => {
 
     await at.machine.engine.docker('kill', DB, 'shop-app-1');
     await at.backUp();
-    assert.match((await at.cli.run(['status'])).out, /have\s+failed/);
+    const { out } = await at.cli.run(['status']);
+    assert.match(out, /have\s+failed/);
+    assert.match(out, new RegExp(`^${DUMP} .*${backup}`, 'm'));
+    const failed = await at.cli.run(['rehearse', 'shop']);
+    assert.equal(failed.code, 3);
+    assert.match(failed.err.replace(/\s+/g, ' '), new RegExp(`${DUMP} in backup ${backup}`));
+    const plan = await at.cli.run(['restore', 'shop', '--conflict', 'replace', '--dry-run']);
+    assert.match(plan.out, /may be damaged \[core\.undumped\]/);
+    assert.match((await at.tryRestore(backup, '--only', DUMP, '--dry-run')).out, /no longer uses/);
   });
 
   it('work for a service of a swarm, with its password in a secret', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { DatabaseMachine } from './support/databaseMachine';
-import { assertCommitted, committedIn, reasonsOf } from './support/sqlite';
+import { APP, assertCommitted, committedIn, reasonsOf } from './support/sqlite';
 import { sqliteProject, startWriters } from './support/sqlite';
 
 describe('Busy SQLite databases', () => {
@@ -24,6 +24,7 @@ describe('Busy SQLite databases', () => {
     assert.match((await at.cli.run(command.split(' '))).out, /SQLite.*app\.db/);
     assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned dumps on/);
 
+    await at.exec(APP, 'chown 1234:1235 /data/app.db');
     const committed = await committedIn(at);
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
@@ -33,5 +34,6 @@ describe('Busy SQLite databases', () => {
     await at.machine.lose();
     await at.restore(backup);
     await assertCommitted(at, committed);
+    assert.equal(await at.exec(APP, 'stat -c %u:%g /data/app.db'), '1234:1235\n');
   });
 });

@@ -3,8 +3,10 @@ import type { Manifest } from '../../model';
 import type { PlanLine } from '../../plan';
 import { applicableLines, warning } from '../../planLines';
 import type { ClusterDependencies } from '../../ports';
+import { inventoryReasons } from '../../protection/protection';
+import { UNDUMPED } from '../../protection/reasons';
 
-/** Warns if the backup lacks contents that an earlier one has, or if the cluster's disks were last seen unmounted. */
+/** Warns if the backup lacks contents or dumps that an earlier one has, or if the cluster's disks were last seen unmounted. */
 export async function lossLines(
   { backupFolder, name, definition }: ClusterDependencies,
   restored: Manifest | undefined,
@@ -16,7 +18,13 @@ export async function lossLines(
     : [];
   const { lost = [] } = files.find(({ manifest }) => manifest.inventory)?.manifest.inventory ?? {};
   const unmounted = lost.flatMap(({ id, cause }) => (cause === 'unmounted' ? id : []));
+  const undumped = inventoryReasons(restored ?? {}, name).filter(({ code }) =>
+    UNDUMPED.includes(code),
+  );
   return applicableLines(
+    ...undumped.map(({ text }) =>
+      warning('core.undumped', 'A database in this backup may be damaged', text),
+    ),
     lacking.length > 0 &&
       warning(
         'core.emptied',

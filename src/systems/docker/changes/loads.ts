@@ -3,9 +3,10 @@ import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
 import { loadLine } from '../../shared/databases/loadLine';
-import type { Definition } from '../archive/layout';
+import { databaseDumpsOf, type Definition } from '../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from './model';
 import type { Decision, PlanInput, Planning, RestoreSource } from './model';
+import { linkedPlaceLines } from '../../shared/databases/linkedPlaces';
 
 /* What a plan says about volumes and folders whose databases are loaded from dumps. */
 
@@ -25,7 +26,10 @@ export function loadNotices(changes: readonly PlannedChange[], input: PlanInput)
     .filter(isActiveChange)
     .flatMap(({ id }) => input.source.contents.get(id)?.loads ?? []);
   const names = loads.map(({ service }) => service);
-  return names.length === 0 ? [] : [loadLine(names, input.choices)];
+  return [
+    ...linkedPlaceLines(databaseDumpsOf(input.source.manifest), changes),
+    ...(names.length === 0 ? [] : [loadLine(names, input.choices)]),
+  ];
 }
 
 /** A loaded database takes at least about as much space as its dump. One that is replaced frees its own. */

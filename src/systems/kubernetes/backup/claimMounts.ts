@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
 import { volumeId } from '../archive/storedData';
 import type { KubernetesObject } from '../objects/object';
-import { podSpecOf } from '../objects/pods';
+import { podSpecOf, containersOf } from '../objects/pods';
 
 /** The types of volumes that a pod can write to, and that no backup contains. */
 const UNSAVED_VOLUMES = ['emptyDir', 'hostPath', 'ephemeral', 'nfs'];
@@ -27,7 +27,7 @@ export function claimMountsOf(object: KubernetesObject): ClaimMount[] {
   const volumes = new Map(
     [...listAt(spec, 'volumes'), ...own].map((one) => [textAt(one, 'name'), one]),
   );
-  return listAt(spec, 'containers').flatMap((container) => {
+  return containersOf(object).flatMap((container) => {
     const mounts = listAt(container, 'volumeMounts')
       .filter((mount) => valueAt(mount, 'readOnly') !== true)
       .map((mount) => ({

@@ -7,8 +7,9 @@ import { databaseDumpsOf, volumeId } from '../archive/storedData';
 import type { StoredData } from '../archive/storedData';
 import { databaseKeysOf, dumpsOf } from '../data/dumps';
 import type { KubernetesObject } from '../objects/object';
-import { claimsOf, hasEnded, lastingNameOf } from '../objects/pods';
+import { claimsOf, hasEnded, lastingNameOf, containersOf } from '../objects/pods';
 import { claimMountsOf } from './claimMounts';
+import { hasFailed, mountsOf } from '../objects/containers';
 
 /** What a backup has learned about the databases that it has not dumped. */
 export type SeenDatabases = Pick<Parameters<typeof databaseInventory>[0], 'noticed' | 'undumped'>;
@@ -17,11 +18,13 @@ export type SeenDatabases = Pick<Parameters<typeof databaseInventory>[0], 'notic
 const PRECEDENCE = ['ownDump', 'declined', 'live', 'quiet'] as const;
 
 const LIVE_SQLITE =
-  'SQLite is copied safely only if its container has sqlite3 or Python, and a program has the file open. Of each container, only the files in one folder are copied.';
+  'SQLite is copied safely only if its container has sqlite3 or Python, a program has the file open, and its name has no space or special character. Of each container, only the files in one folder are copied.';
 
 /** Tells how the database files in each claim were read, by the pods that use the claim. */
 export class DatabaseStates {
   readonly #states = new Map<string, Set<DatabaseState>>();
+  /** The claims of the containers that have failed. */
+  readonly #failed = new Set<string>();
 
   note(pod: KubernetesObject, field: DatabasesField): void {
     if (hasEnded(pod)) return;
@@ -29,6 +32,9 @@ export class DatabaseStates {
     const keys = databaseKeysOf({ namespace, workload: lastingNameOf(pod) });
     const isDeclined = Boolean(field) && serverSettingsOf(field, keys) === undefined;
     const ofWriter = isDeclined ? 'declined' : 'live';
+    for (const container of containersOf(pod).filter((one) => hasFailed(pod, one)))
+      for (const { claim } of mountsOf(pod, container, pod.metadata.name))
+        if (claim !== undefined && !isDeclined) this.#failed.add(volumeId({ namespace, claim }));
     const written = claimMountsOf(pod).map(({ id }) => id);
     for (const id of claimsOf(pod).map((claim) => volumeId({ namespace, claim }))) {
       const state = dumpsOf(pod).length > 0 ? 'ownDump' : written.includes(id) ? ofWriter : 'quiet';
@@ -47,6 +53,7 @@ export class DatabaseStates {
           ? (PRECEDENCE.find((one) => this.#states.get(place)?.has(one)) ?? 'live')
           : 'quiet',
         problem: title === SQLITE ? LIVE_SQLITE : undefined,
+        hasCrashed: this.#failed.has(place),
       }),
     });
   }

@@ -14,9 +14,10 @@ import { databaseKeysOf } from '../data/dumps';
 import type { DumpCommand } from '../data/dumps';
 import { shellIn } from '../data/helper/exec';
 import type { ClaimName } from '../data/site/claimUsers';
-import { containersOf, mountsOf, serverPodOf } from '../objects/containers';
+import { mountsOf, serverPodOf, statusOf } from '../objects/containers';
 import type { KubernetesObject } from '../objects/object';
-import { isHelper, isRunning, lastingNameOf, PODS } from '../objects/pods';
+import { isHelper, isRunning, lastingNameOf, PODS, containersOf } from '../objects/pods';
+import { linkedPlacesOf } from '../../shared/databases/linkedPlaces';
 
 /** A server that can be dumped, in the pod in which it was found. */
 export interface FoundDatabase extends DumpCommand {
@@ -25,6 +26,7 @@ export interface FoundDatabase extends DumpCommand {
 
 /** A running server whose files are read instead of a dump. */
 interface Undumped {
+  title: string;
   /** The IDs of the claims that may have its files. */
   places: string[];
   problem: string;
@@ -102,7 +104,8 @@ async function lookInto(
   const outcomeOf = (one: FoundServer): FoundDatabase | Undumped | [] => {
     const folder = 'problem' in one ? one.folder : one.server.folder;
     const { place, path, target = '' } = (folder && mountWith(mounts, folder)) || {};
-    const undumped = (problem: string) => ({ places: place ? [place] : places, problem });
+    const { title } = one.type;
+    const undumped = (problem: string) => ({ title, places: place ? [place] : places, problem });
     if ('problem' in one && folder === undefined) return undumped(one.problem);
     // The user has left its data out, or it is in no claim.
     if (place === undefined) return [];
@@ -113,7 +116,9 @@ async function lookInto(
         `Its data is in a volume that its image declares, and is deleted with the pod. Save the data, and mount the claim at ${one.mountPoint}.`,
       );
     const image = imageOf(pod, spec);
-    const database = { ...one.server, image, place, mount: { path, target }, hasFiles: false };
+    const linked = one.linked.map((other) => mountWith(mounts, other)?.place);
+    const stored = { image, place, ...linkedPlacesOf(place, linked), mount: { path, target } };
+    const database = { ...one.server, ...stored, hasFiles: false };
     const dump = { ...owner, name: one.type.id, database, pod: serverPodOf(pod, spec) };
     return { dump, pod: podName, command: one.dumpCommand, input: one.dumpInput };
   };
@@ -129,9 +134,7 @@ async function lookInto(
 /** An image that was imported into a node has a digest under a made-up name, which no registry knows. */
 function imageOf(pod: KubernetesObject, container: JsonObject) {
   const name = textAt(container, 'image') ?? '';
-  const status = listAt(pod, 'status', 'containerStatuses').find(
-    (one) => textAt(one, 'name') === textAt(container, 'name'),
-  );
+  const status = statusOf(pod, container);
   const [, pulled = '', digest] = /^(.*)@(sha256:\w+)$/.exec(textAt(status, 'imageID') ?? '') ?? [];
   const repository = name.replace(/(:[\w.-]+)?(@.*)?$/, '');
   const isKnown = digest !== undefined && `/${pulled}`.endsWith(`/${repository}`);

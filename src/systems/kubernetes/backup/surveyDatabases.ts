@@ -38,9 +38,9 @@ export async function surveyDatabases(
   ]);
   return [
     ...found.map(({ dump }) => ({ ...dumpedEntry(dump.database), owner: ownerOf(dump) })),
-    ...undumped.map(({ places: [id = ''], problem }) => ({
+    ...undumped.map(({ title, places: [id = ''], problem }) => ({
       id,
-      title: 'Database',
+      title,
       state: 'live',
       problem,
     })),

@@ -22,8 +22,19 @@ export const serverPodSchema = z.object({
 });
 export type ServerPod = z.infer<typeof serverPodSchema>;
 
-export function containersOf(object: KubernetesObject): JsonObject[] {
-  return listAt(podSpecOf(object), 'containers').map((one) => objectAt(one));
+/** Whether a container of a pod has failed, and does not run. */
+export function hasFailed(pod: KubernetesObject, container: JsonObject): boolean {
+  const status = statusOf(pod, container);
+  const codes = ['state', 'lastState'].map((key) => valueAt(status, key, 'terminated', 'exitCode'));
+  return valueAt(status, 'state', 'running') === undefined && Number(codes[0] ?? codes[1]) > 0;
+}
+
+export function statusOf(pod: KubernetesObject, container: JsonObject): JsonObject {
+  return objectAt(
+    ['containerStatuses', 'initContainerStatuses']
+      .flatMap((key) => listAt(pod, 'status', key))
+      .find((one) => textAt(one, 'name') === textAt(container, 'name')),
+  );
 }
 
 /** @param pod the name of the pod, after which a StatefulSet names its own claims */

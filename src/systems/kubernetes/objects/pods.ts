@@ -23,6 +23,14 @@ export function podSpecOf(object: JsonObject): JsonObject {
   return objectAt(valueAt(workload, 'spec', 'template') ?? workload, 'spec');
 }
 
+/** The containers that keep running. An init container that is restarted is a sidecar, and counts too. */
+export function containersOf(object: JsonObject): JsonObject[] {
+  const spec = podSpecOf(object);
+  const isSidecar = (one: unknown) => textAt(one, 'restartPolicy') === 'Always';
+  const all = [...listAt(spec, 'containers'), ...listAt(spec, 'initContainers').filter(isSidecar)];
+  return all.map((one) => objectAt(one));
+}
+
 export function claimsOf(object: JsonObject): string[] {
   return listAt(podSpecOf(object), 'volumes').flatMap(
     (one) => textAt(one, 'persistentVolumeClaim', 'claimName') ?? [],
@@ -64,7 +72,7 @@ export function containerWith(pod: KubernetesObject, claim: string): JsonObject 
     (one) => textAt(one, 'persistentVolumeClaim', 'claimName') === claim,
   );
   return objectAt(
-    listAt(spec, 'containers').find((one) =>
+    containersOf(pod).find((one) =>
       listAt(one, 'volumeMounts').some((mount) => textAt(mount, 'name') === textAt(volume, 'name')),
     ),
   );

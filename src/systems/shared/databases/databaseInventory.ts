@@ -7,7 +7,8 @@ import type { StoredDatabase } from './record';
 import { databaseTypeOf } from './types';
 
 const MAX_PROBLEM_CHARS = 600;
-const NOT_FOUND = 'No server was found that uses these files, or its container has no shell.';
+const NOT_FOUND =
+  'No server uses these files, or its container has no shell. An upgrade can leave such files behind.';
 
 interface Databases {
   noticed: readonly NoticedDatabase[];
@@ -36,7 +37,9 @@ export function databaseInventory(
     const { state, problem, hasCrashed } = from.stateOf(one);
     const refused = undumped.find(({ places }) => places.includes(one.place));
     const why = [refused?.problem, problem].filter(Boolean).join(' ') || NOT_FOUND;
-    return { id: one.place, title: one.title, path: one.path, state, why, hasCrashed };
+    // Without a dump, nothing shows that the server can start on its files.
+    const isCrashed = areDumpsOn && hasCrashed && refused === undefined && one.title !== SQLITE;
+    return { id: one.place, title: one.title, path: one.path, state, why, isCrashed };
   };
   const seen = noticed.filter((one) => !isDumped(one)).map(judge);
   const explained = seen.filter(({ title, state }) => title !== SQLITE || state === 'live');
@@ -46,7 +49,7 @@ export function databaseInventory(
     .flatMap(({ places }) => places.slice(0, 1))
     .map((place) => judge({ place, title: 'Database', path: '', bytes: 0 }));
   const files = [...seen, ...unseen];
-  const live = files.filter(({ state }) => state === 'live');
+  const live = files.filter(({ state, isCrashed }) => state === 'live' && !isCrashed);
   const lacking = [...new Set(live.map(({ id }) => id))].map((id) => {
     const own = live.filter((one) => one.id === id);
     const detail = truncatedListText(own.map(databaseText), 3);
@@ -56,9 +59,8 @@ export function databaseInventory(
       : { id, cause: 'liveDatabase' as const, detail };
   });
   const databases = files.map(({ id, title, path, state }) => entryOf(id, title, path, state));
-  // Without a dump, no rehearsal would find out that the server can't start on its files.
   const crashed = files
-    .filter(({ title, hasCrashed }) => areDumpsOn && hasCrashed && title !== SQLITE)
+    .filter(({ isCrashed }) => isCrashed)
     .map((one) => ({ id: one.id, cause: 'databaseCrashed' as const, detail: databaseText(one) }));
   const inexact = dumps.flatMap(({ place: id, caveat: detail, hasFiles }) =>
     detail === undefined || hasFiles ? [] : { id, cause: 'dumpInexact' as const, detail },

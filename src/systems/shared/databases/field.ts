@@ -10,7 +10,7 @@ const serverSettingsSchema = z.strictObject({
     .describe("The variable of the container that has this user's password."),
   passwordFile: z
     .string()
-    .startsWith('/')
+    .regex(/^\//, 'Use an absolute path')
     .optional()
     .describe("The file in the container that has this user's password."),
   query: z

@@ -12,6 +12,8 @@ interface Described {
   server: Server;
   /** The folders among its `files`. */
   subfolders: string[];
+  /** The folders outside of its data folder that have some of its files. */
+  linked: string[];
   /** Where the file system with its folder is really mounted. An image can declare a volume that no spec shows. */
   mountPoint: string | undefined;
 }
@@ -148,6 +150,7 @@ function parseDescription(
   const subfolders = (said.get('subfolder') ?? []).filter((name) => isDataPath(server, '', name));
   const points = (said.get('mounted') ?? []).map((target) => ({ target }));
   const mountPoint = mountWith(points, server.folder)?.target;
-  if (inner === undefined) return { server, subfolders, mountPoint };
+  const linked = said.get('linked') ?? [];
+  if (inner === undefined) return { server, subfolders, linked, mountPoint };
   return refuse(`Another volume is mounted inside its data folder, at ${inner}.`);
 }

@@ -30,7 +30,7 @@ export function loadLine(names: readonly string[], choices: RestoreChoices): Pla
   return info(
     'database.load',
     `Loaded from a dump before anything starts: ${list}`,
-    advise`A temporary container without a network does that. The first error ends it${cliOnly(`, unless you add --answer ${LENIENT_ANSWER}=yes`, '')}.`,
+    advise`The dump of a whole server also brings back its passwords of that time. The first error ends a load${cliOnly(`, unless you add --answer ${LENIENT_ANSWER}=yes`, '')}.`,
     { questions: [question] },
   );
 }

@@ -196,13 +196,16 @@ copy() {
   without=
   [ "$target" = "$database" ] || without='--skip-triggers --skip-events'
   quoted=$tick$(printf %s "$target" | sed "s/$tick/&&/g")$tick
+  # A default value names the database of its sequence.
+  pattern=$(printf %s "$database" | sed -e "s/$tick/&&/g" -e 's/[][\\.*^$/]/\\&/g')
   defaults=$(run=$source_run; text='SELECT @@collation_database'; query) || return
   enter
   {
     printf '%s\n' "SET sql_log_bin = 0, foreign_key_checks = 0; DROP DATABASE IF EXISTS $quoted;" \
       "CREATE DATABASE $quoted COLLATE $defaults;" "USE $quoted;"
     (run=$source_run; enter; dumper $(history_option) --skip-add-locks $without -- "$database") && : >"$run/copied"
-  } | LC_ALL=C sed "s/^ALTER DATABASE $tick.*$tick CHARACTER SET /ALTER DATABASE CHARACTER SET /" |
+  } | LC_ALL=C sed -e '/^INSERT /b' -e '/^(/b' -e "s/val($tick$pattern$tick\\./val(/g" \
+    -e "s/^ALTER DATABASE $tick.*$tick CHARACTER SET /ALTER DATABASE CHARACTER SET /" |
     sql --binary-mode --comments >/dev/null && rm "$run/copied"
 }
 stop() {

@@ -57,6 +57,9 @@ describe() {
     say problem 'An operator manages this server, and would not accept a data folder that was loaded from a dump.'
   fi
   data_files
+  $as sh -c 'for link in "$0/pg_wal" "$0/pg_xlog" "$0"/pg_tblspc/*; do
+    [ ! -L "$link" ] || printf "linked\t%s\n" "$(readlink -f "$link")"
+  done' "$data"
   sql <<'SQL'
 SELECT 'problem', 'It is a replica, which gets its data from its primary.' WHERE pg_is_in_recovery();
 SELECT 'problem', 'A database other than template0 allows no connections.'
@@ -231,7 +234,7 @@ function scanner(): DumpScanner {
     // A name can have line feeds, and a long list of columns is not passed on to its end.
     if (table !== undefined)
       isInRows =
-        length > end - start + 1 || bytes.toString('latin1', start, end).endsWith(' FROM stdin;');
+        length > end - start + 1 || bytes.toString('latin1', start, end).includes(' FROM stdin');
     if (bytes[start] !== DASH) return;
     const line = bytes.toString('utf8', start, end).replaceAll('\t', ' ');
     isComplete = line === LAST_LINE;

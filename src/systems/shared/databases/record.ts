@@ -33,6 +33,8 @@ export const storedDatabaseSchema = serverSchema.extend({
   image: z.object({ name: text, id: text.optional(), digests: z.array(text).optional() }),
   /** The ID of the volume, mounted folder or claim with the data folder. */
   place: text,
+  /** The other places with some of its files, such as its log. */
+  linkedPlaces: z.array(text).optional(),
   /** The container has the folder `path` of the place at `target`. The top of the place is the empty path. */
   mount: z.object({ path: text.regex(/^(?!\/)/).refine(isInside), target: absolutePath }),
   /** Whether the place's content has the `files`. They are stored only if they were to be read in a pause. */

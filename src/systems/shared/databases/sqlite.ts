@@ -55,6 +55,7 @@ copy_all() {
   $as rm -rf "$work" && $as mkdir -m 700 "$work" || return
   for name in $setting_names; do
     [ -f "$name" ] && back_up "$name" "$work/$name" && $as chmod "$(stat -c %a "$name")" "$work/$name" || return
+    $as chown "$(stat -c %u:%g "$name")" "$work/$name" 2>/dev/null || :
   done
 }
 

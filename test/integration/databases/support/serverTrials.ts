@@ -64,7 +64,7 @@ export async function startServer(at: DatabaseMachine, server: ServerUnderTest):
 export async function problemOfBackup(at: DatabaseMachine): Promise<string> {
   const { out, err } = await at.cli.run(['create', 'shop', '--no-part', 'images', '--json']);
   assert.match(out, /"manifest"/, err);
-  assert.doesNotMatch(out, /dump\/shop-db-1/);
+  assert.doesNotMatch(out, /"dump\/shop-db-1[^"]*":/);
   return out + err;
 }
 

@@ -1,4 +1,9 @@
 import assert from 'node:assert/strict';
+import { truncate } from 'node:fs/promises';
+import { join } from 'node:path';
+import { podSpecOf } from '../../../../src/systems/kubernetes/objects/pods';
+import type { JsonObject } from '../../../../src/systems/shared/jsonValues';
+import { waitFor } from '../../../programs/wait';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { ensureKubectl } from '../../../programs/kubernetes/programs';
@@ -64,7 +69,15 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     backup = (await site.backUp()).manifest.id;
   });
   after(async () => {
-    await cluster.kubectl(['delete', 'ns', 'bank', 'twin', '--wait=false', '--ignore-not-found']);
+    await cluster.kubectl([
+      'delete',
+      'ns',
+      'bank',
+      'twin',
+      'side',
+      '--wait=false',
+      '--ignore-not-found',
+    ]);
     await site.remove();
   });
 
@@ -131,10 +144,11 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
   });
 
   it('goes back after a load that fails', async () => {
-    // A dump sets an empty search path, in which the check does not find its function.
+    // With a function of an ordinary role, a dump sets an empty search path, in which the check does not find it.
     await sql(`CREATE FUNCTION one() RETURNS int LANGUAGE sql AS 'SELECT 1';
       CREATE FUNCTION ok() RETURNS bool LANGUAGE sql AS 'SELECT one() = 1';
-      CREATE TABLE checked (n int CHECK (ok())); INSERT INTO checked VALUES (1)`);
+      CREATE TABLE checked (n int CHECK (ok())); INSERT INTO checked VALUES (1);
+      CREATE ROLE teller; ALTER FUNCTION one OWNER TO teller`);
     const { id } = (await site.backUp()).manifest;
     await sql('INSERT INTO checked VALUES (2)');
     const said = await cli('restore', id, '--only', DUMP, '--yes');
@@ -165,5 +179,35 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
       manifest.inventory?.lacking?.map(({ id, cause, problem }) => [id, cause, problem]),
       [[VOLUME, 'databaseNotDumped', 'Its dump has failed.']],
     );
+  });
+
+  it('dumps a server in a sidecar, and names its last dump once it has crashed', async () => {
+    const folder = await addDisk(cluster, 'side');
+    const workload = postgresIn('side', { restartPolicy: 'Always' });
+    const pod = podSpecOf(workload as JsonObject);
+    pod['initContainers'] = pod['containers'] ?? [];
+    pod['containers'] = [{ name: 'app', image: 'postgres:17', command: ['sleep', '1000'] }];
+    pod['terminationGracePeriodSeconds'] = 1;
+    await cluster.create(
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'side' } },
+      workload,
+    );
+    await untilReady(cluster, 'side', 'sts/db');
+    await site.remove();
+    const settings = { ...ENCRYPTED, context: 'test', incremental: true, databases: true };
+    site = await KubernetesSite.make(cluster, { ...settings, ...onlyNamespaces('side') });
+    const { id, inventory } = (await site.backUp()).manifest;
+    assert.equal(inventory?.databases?.[0]?.state, 'dumped');
+
+    await truncate(join(folder, 'pg/PG_VERSION'));
+    await cluster.kubectl(['delete', '-n', 'side', 'pod/db-0']);
+    const reason = '{.status.initContainerStatuses[0].state.waiting.reason}=CrashLoopBackOff';
+    const wait = ['wait', '-n', 'side', 'pod/db-0', `--for=jsonpath=${reason}`, '--timeout=300s'];
+    await waitFor('the crash', () => cluster.kubectl(wait).catch(() => undefined), {
+      timeoutMs: 300_000,
+    });
+    await site.backUp();
+    const status = (await cli('status')).replace(/\s+/g, ' ');
+    assert.match(status, new RegExp(`dump/side/db-0/postgres in backup ${id}`));
   });
 });

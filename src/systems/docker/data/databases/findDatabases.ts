@@ -20,6 +20,7 @@ import { ownerId, projectServiceOf } from '../dumps/dumpOwners';
 import { isPlannedFolder } from '../folders/backup/planFolders';
 import { dataMountsOf, type DataMount } from './dataMounts';
 import { leaveToDump } from './dumpedFiles';
+import { linkedPlacesOf } from '../../../shared/databases/linkedPlaces';
 
 const CONCURRENCY = 4;
 
@@ -129,6 +130,10 @@ async function lookInto(
     signal,
   );
   const service = owner.name;
+  const placeWith = (folder: string) => {
+    const mount = mountWith(mounts, folder);
+    return mount && placeOf(mount, onNode, folder)?.content.id;
+  };
   return servers.flatMap((one): (DumpCommand | Undumped)[] => {
     // Files without a server are then read in a pause.
     if ('problem' in one && one.type.findByFiles) return [];
@@ -152,6 +157,7 @@ async function lookInto(
       ...one.server,
       image: { name, ...defined({ id: id || undefined }), digests: [...digests] },
       place: place.content.id,
+      ...linkedPlacesOf(place.content.id, one.linked.map(placeWith)),
       mount: { path: place.path, target: mount.target },
       hasFiles: isPaused,
     };

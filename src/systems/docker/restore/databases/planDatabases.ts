@@ -27,6 +27,7 @@ import { usersToHold } from '../places/plannedData';
 import { emptyPlanning } from '../plan/planner';
 import { ownersOf, serverIn } from './serverOnTarget';
 import { secretFilesOf } from '../../compose/files/secretPaths';
+import { linkedPlaceLines } from '../../../shared/databases/linkedPlaces';
 
 /* The plan for dumps, or single databases in them, that go into the existing containers, whatever their version is. */
 
@@ -102,6 +103,7 @@ export async function planDatabases(
           active.map(({ dump }) => dump.service),
           choices,
         ),
+      ...linkedPlaceLines(databaseDumpsOf(source.manifest), changes),
       alone.length > 1 &&
         info(
           'database.single',

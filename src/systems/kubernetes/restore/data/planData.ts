@@ -23,6 +23,7 @@ import { serverOnTarget } from './serverOnTarget';
 import { planFill } from './planFill';
 import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
 import { startedPlaces } from './startGuard';
+import { linkedPlaceLines } from '../../../shared/databases/linkedPlaces';
 
 export interface DataPlan {
   fills: Fill[];
@@ -132,6 +133,10 @@ export async function planData(
     .filter(({ database }) => !database || !contents.has(database.place));
   const items = [
     ...linesOf(stored, active, reloads, unloaded.map(dumpId).map(changeOf)),
+    ...linkedPlaceLines(
+      databaseDumpsOf(stored).map((one) => ({ ...one, id: dumpId(one) })),
+      [...fills, ...reloads].flatMap(({ changes }) => changes),
+    ),
     ...databaseLines(active, reloads.filter(isActive), planning.choices),
   ];
   return { fills, reloads, loads, items };
@@ -230,7 +235,7 @@ function linesOf(
       warning(
         'kubernetes.readLive',
         'Some volumes were read while they were in use',
-        `${truncatedListText(live)}. The files of a database may not match each other: load its dump.`,
+        `${truncatedListText(live)}. Files that changed meanwhile may not match each other.`,
       ),
     unloaded.length > 0 &&
       warning(

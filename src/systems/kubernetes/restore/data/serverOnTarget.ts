@@ -10,9 +10,9 @@ import type { DatabaseRequest } from '../../data/helper/databasePod';
 import { asSaved } from '../../data/helper/helperPod';
 import { wantedClaims } from '../../data/site/claimUsers';
 import { findWorkloads } from '../../data/site/workloads';
-import { containersOf, mountsOf, serverPodOf } from '../../objects/containers';
+import { mountsOf, serverPodOf } from '../../objects/containers';
 import type { KubernetesObject } from '../../objects/object';
-import { controllerOf } from '../../objects/pods';
+import { controllerOf, containersOf } from '../../objects/pods';
 import { isWritten } from '../step';
 import type { Step } from '../step';
 

@@ -1,0 +1,46 @@
+import type { PlanLine, PlannedChange } from '../../../core/plan';
+import { blocker, warning } from '../../../core/planLines';
+import { isActiveChange } from '../../../core/restoreChoices';
+import { listText } from '../../../text/figures';
+import type { StoredDatabase } from './record';
+
+/* A server can have its log or its tablespaces in other places. It does not start on a mix of old and new files. */
+
+/** @param places of its linked folders; undefined for one that is not backed up */
+export function linkedPlacesOf(
+  own: string,
+  places: readonly (string | undefined)[],
+): Pick<StoredDatabase, 'linkedPlaces'> {
+  const others = new Set(places.flatMap((place) => (place === own ? [] : (place ?? []))));
+  return others.size === 0 ? {} : { linkedPlaces: [...others] };
+}
+
+/** Blocks a plan that replaces only some of the places of a server, and warns if a load puts them into one. */
+export function linkedPlaceLines(
+  dumps: readonly { id: string; database: StoredDatabase }[],
+  changes: readonly PlannedChange[],
+): PlanLine[] {
+  const changeOf = (place: string) => changes.find(({ id }) => id === place);
+  const isReplaced = (change?: PlannedChange) => change?.destructive && isActiveChange(change);
+  const isAsSaved = (change?: PlannedChange) =>
+    change?.chosen && (change.action === 'leave' || isActiveChange(change));
+  return dumps.flatMap(({ id: dump, database: { place, linkedPlaces, hasFiles } }) => {
+    if (linkedPlaces === undefined) return [];
+    const isWritten = (id: string) => changes.some((one) => one.id === id && isActiveChange(one));
+    if (isWritten(dump) || (!hasFiles && isWritten(place)))
+      return warning(
+        'database.moved',
+        `A database no longer uses ${listText(linkedPlaces)}`,
+        `Its log and tablespaces are loaded into ${place}, which needs the space. The old files stay.`,
+      );
+    const all = [place, ...linkedPlaces];
+    const replaced = all.filter((id) => isReplaced(changeOf(id)));
+    const kept = all.filter((id) => !isAsSaved(changeOf(id)));
+    if (replaced.length === 0 || kept.length === 0) return [];
+    return blocker(
+      'database.split',
+      `A database has files in ${listText(all)}`,
+      `Its server would not start with only some of them replaced. Restore ${listText(kept)} too, or select single files.`,
+    );
+  });
+}
