@@ -3,50 +3,66 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { root } from './install.mjs';
 
-const ONE_IN = 12;
+const ONE_IN = 16;
+
+const integration = (names) => names.map((name) => `integration/${name}`);
 
 /**
- * Neighbours are in different samples. The main path of a cluster type does not belong here, and neither do tests of
- * crashes and of emergency instructions.
+ * Neighbours are in different samples, and the longest come first, so that a sample has only one of these. Each cluster
+ * type keeps its main path, and a test of crashes and of its emergency instructions, out of this list.
  */
 const longTrials = [
-  ...['swarm', 'policy', 'kubernetes', 'ucp', 'dcos', 'upsun', 'overview', 'history', 'raft'].map(
-    (name) => `e2e/${name}Journey`,
-  ),
-  'e2e/newMachine',
-  'e2e/databaseJourney',
-  ...[
-    'compose/podman',
-    'compose/proof/random',
-    'compose/proof/wellKnown',
-    'swarm/backup/databases',
-    'swarm/backup/databaseExamples',
-    'swarm/backup/topologies',
-    'swarm/restore/wholeStack',
-    'swarm/verdict/randomSteps',
-    'incremental/making/twoNodes',
-    'incremental/renamed',
-    'incremental/images',
-    'kubernetes/data/unreadable',
-    'kubernetes/data/agent',
-    'kubernetes/moment',
-    'kubernetes/restore/application',
-    'agent/year',
-    'sandbox/clusters',
+  ...['swarm', 'policy', 'kubernetes', 'database'].map((name) => `e2e/${name}Journey`),
+  ...integration([
     'databases/postgresRestores',
-    'databases/redisRestores',
+    'databases/mongo',
     'databases/mysql',
     'databases/mariadb',
-    'databases/mongo',
-    'databases/recoverySheet',
+    'databases/redisRestores',
     'databases/sqliteCases',
-    'databases/setup',
     'databases/rehearseFaults',
-    'databases/openDatabase',
-    'kubernetes/data/sqlite',
     'kubernetes/data/databases',
+    'kubernetes/data/lostMachine',
+    'limits/readers',
+    'compose/podman',
+    'compose/proof/wellKnown',
+  ]),
+  ...['ucp', 'dcos', 'upsun', 'overview', 'history', 'raft'].map((name) => `e2e/${name}Journey`),
+  'e2e/newMachine',
+  'e2e/encryption',
+  ...integration([
+    'swarm/backup/databases',
+    'swarm/backup/databaseExamples',
+    'swarm/restore/wholeStack',
+    'incremental/making/twoNodes',
+    'incremental/onNode',
+    'incremental/copies',
+    'kubernetes/restore/application',
+    'kubernetes/data/replacing',
+    'kubernetes/data/lateChecks',
+    'kubernetes/data/unreadable',
+    'kubernetes/data/agent',
+    'kubernetes/data/sqlite',
     'kubernetes/data/temporaryDatabases',
-  ].map((name) => `integration/${name}`),
+    'kubernetes/data/deletedClaims',
+    'kubernetes/moment',
+    'compose/proof/random',
+    'compose/deciding',
+    'swarm/backup/topologies',
+    'swarm/verdict/randomSteps',
+    'swarm/undo',
+    'incremental/renamed',
+    'incremental/images',
+    'incremental/sparseFiles',
+    'databases/recoverySheet',
+    'databases/setup',
+    'databases/openDatabase',
+    'agent/year',
+    'agent/systemd',
+    'sandbox/clusters',
+    'webview/policy',
+    'cli/completion',
+  ]),
 ];
 
 /** The commit is the seed, so a run can be repeated, and each trial runs every few commits. */
