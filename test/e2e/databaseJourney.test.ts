@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { DatabaseMachine } from '../integration/databases/support/databaseMachine';
 import { objectsOn, startShopDatabase } from '../integration/databases/support/shop';
 import { WITHOUT_DOCKERD } from '../integration/databases/support/shop';
@@ -36,6 +38,7 @@ describe('A person who has lost a table @repeatable', function () {
     await at.remove();
   });
 
+  const configuration = () => join(workbench.workspace, 'cluster-backup.jsonc');
   const page = () => workbench.customEditorFrame();
   const terminal = (text: string | RegExp) =>
     workbench.page.locator('.xterm-rows:visible', { hasText: text });
@@ -103,5 +106,38 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.runCommand('Terminal: Kill the Active Terminal Instance');
     await isRemoved();
     assert.deepEqual(await workbench.notifications(), []);
+  });
+
+  it('turns dumps on for a cluster that is at risk without them', async () => {
+    await at.configure({ databases: undefined });
+    await at.backUp();
+    const clusters = { shop: { system: 'docker', host: at.machine.engine.host } };
+    const { backupFolder } = at.cli;
+    await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
+    await workbench.row(VIEW, { spoken: /^Cluster shop, .*database without a dump/ });
+    await workbench.runCommand('Cluster Backup: Turn On Database Dumps…');
+    await workbench.pick('shop');
+    assert.match(await workbench.dialogText(), /Dump the databases of shop\?/);
+    await workbench.screenshot('database-turn-on');
+    await workbench.answerDialog('Turn On');
+    await workbench.notification('New backups of shop have dumps');
+    assert.match(await readFile(configuration(), 'utf8'), /"databases": true/);
+    await workbench.hideNotifications();
+  });
+
+  it('is told which database a new cluster has', async () => {
+    await workbench.runCommand('Cluster Backup: Add Cluster…');
+    await workbench.pick(/^Docker(?! Swarm)/);
+    await workbench.pick('An address');
+    await workbench.answer(at.machine.engine.host, { expect: 'Address' });
+    await workbench.pick('None');
+    await workbench.answer('second', { expect: 'A name for the cluster' });
+    await workbench.pick('workspace');
+    await workbench.notification(/Found PostgreSQL/);
+    await workbench.screenshot('database-added');
+    assert.match(
+      await readFile(configuration(), 'utf8'),
+      /"second"[^]*"databases": true[^]*"drill"/,
+    );
   });
 });

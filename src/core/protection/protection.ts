@@ -8,7 +8,7 @@ import { missingObjectsText } from '../model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
 import { lossesOf, newestInventoried } from './lastGood';
-import { dumpsPendingReason, lackReason, lossReason } from './reasons';
+import { dumpsPendingReason, lackReason, lossReason, UNDUMPED } from './reasons';
 import type { KeptLoss, ProtectionReason } from './reasons';
 import { hasPattern, widerFields, type Selection } from './selection';
 import type { PolicyConfig } from '../config/policy';
@@ -75,6 +75,10 @@ export function protectionOf(
     ),
   ];
   problems.push(...newPlaces(cluster, judged, problems));
+  // It may be the last good state of a server, so the server's own reason must end first.
+  const needsDumps = problems.some(({ cause = '' }) => UNDUMPED.includes(cause));
+  for (const one of losses)
+    if (needsDumps && one.isGone && one.id.startsWith('dump/')) delete one.cause;
   const listed = new Set([...problems, ...acknowledged].map(({ id }) => id));
   const kept = (id: string, amount?: Amount): Protection => ({
     id,

@@ -54,7 +54,10 @@ export function pruneStopOf(
   }
   const before = backups
     .slice(0, -1)
-    .findLast((backup) => backup.alike === newest.alike && isUsable(backup));
+    .findLast(
+      (backup) =>
+        backup.alike === newest.alike && isUsable(backup) && !hasFilesOfDump(backup, newest),
+    );
   if (before === undefined) return undefined;
   const sizeOf = ({ incremental, bytes }: PolicyBackup) => incremental?.size ?? bytes;
   const less = sizeOf(before) - sizeOf(newest);
@@ -65,6 +68,13 @@ export function pruneStopOf(
     text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
+}
+
+/** A server's files are often many times as large as its dump. */
+function hasFilesOfDump({ inventory }: PolicyBackup, newest: PolicyBackup): boolean {
+  return Object.entries(inventory?.stored ?? {}).some(
+    ([id, { isDumped }]) => !isDumped && newest.inventory?.stored[id]?.isDumped,
+  );
 }
 
 /** Why nothing is deleted for now, although the policy would delete something. */

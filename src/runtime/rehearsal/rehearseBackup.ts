@@ -2,7 +2,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rm } from '../../backupFolder/fs/retryingFs';
-import { advise, commandPart, pickNextStep } from '../../core/advice';
+import { advise, commandPart } from '../../core/advice';
 import { ContentsReader } from '../../core/contents/contentsReader';
 import {
   coreErrors,
@@ -97,7 +97,7 @@ function assertNoneCrashed({ backup }: StoredSource): void {
   const reasons = inventoryReasons(backup?.manifest ?? {}, backup?.manifest.cluster ?? '');
   const crashed = reasons.find(({ code }) => code === 'databaseCrashed');
   if (crashed)
-    throw databaseErrors.notRestorable({ message: crashed.text, ...pickNextStep(crashed) });
+    throw databaseErrors.notRestorable({ message: `${crashed.text} Start or restore them first.` });
 }
 
 function undumpedNotes({ backup }: StoredSource): string[] {

@@ -143,6 +143,8 @@ describe('Restores of PostgreSQL', () => {
     const { out } = await at.cli.run(['status']);
     assert.match(out, /have\s+failed/);
     assert.match(out, new RegExp(`^${DUMP} .*${backup}`, 'm'));
+    assert.doesNotMatch(out, /acknowledge\s+shop\s+dump/);
+    assert.notEqual((await at.cli.run(['acknowledge', 'shop', DUMP, '--yes'])).code, 0);
     const failed = await at.cli.run(['rehearse', 'shop']);
     assert.equal(failed.code, 3);
     assert.match(failed.err.replace(/\s+/g, ' '), new RegExp(`${DUMP} in backup ${backup}`));

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
-import type { Protection } from '../../../core/protection/protection';
+import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { defined } from '../../../core/util/defined';
 import { verdictReport, type VerdictReport } from '../../../core/verdict/verdictReport';
 import { protectionSheet } from '../../../sheets/protection';
@@ -49,7 +49,9 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           out.sheet(protectionSheet(cluster, verdict, now));
           if (error !== undefined)
             out.note(`${cluster} was not asked for changes since its backup: ${error.message}`);
-          const gone = protection.flatMap(({ id, isGone }) => (isGone ? id : []));
+          const gone = protection.flatMap((one) =>
+            one.isGone && canAcknowledge(one) ? one.id : [],
+          );
           if (gone.length > 0) {
             const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
             out.text(`\nIf you no longer need what newer backups lack, run ${command}.\n`);
