@@ -70,6 +70,12 @@ wait_for() {
   done
 }
 
+# The head of BusyBox copies byte by byte, and an older dd can't count bytes.
+first_bytes() {
+  dd='dd bs=65536 iflag=count_bytes,fullblock status=none'
+  if $dd count=0 </dev/null 2>/dev/null; then $dd count="$1"; else head -c "$1"; fi
+}
+
 # A process that nobody has waited for is still listed.
 is_running() { grep -q '^State:.[^Z]' /proc/$1/status 2>/dev/null; }
 wait_for_end() { while is_running $1; do sleep 0.1 2>/dev/null || sleep 1; done; }

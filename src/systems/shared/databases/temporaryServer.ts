@@ -120,7 +120,7 @@ export class TemporaryServer {
     }
     const variables = { lenient: isLenient ? 'yes' : '' };
     const input = Readable.from(checked(), { objectMode: false });
-    const calls = `head -c ${bytes} | load`;
+    const calls = `first_bytes ${bytes} | load`;
     const { errors } = await this.#run(NOT_LOADED, calls, variables, input).catch(
       (error: unknown) => {
         throw read.failure ?? error;
