@@ -36,6 +36,7 @@ export async function bench(): Promise<BenchRow[]> {
     return await measureAll(at);
   } finally {
     await at.remove();
+    await at.machine.engine.stop();
   }
 }
 
@@ -56,11 +57,8 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
     await at.machine.up('shop', SHOP);
     await at.until(DB, 'pg_isready -h 127.0.0.1');
   };
-  // The stand-in image is in no registry, which a backup reports with its exit code.
   const backUp = async () => {
-    await run('sync', []);
-    const args = [CLI, 'create', 'shop', '--json', '--no-part', 'images'];
-    const measured = await measureCommand(process.execPath, args, env, 4);
+    const measured = await cli('create', 'shop', '--json', '--no-part', 'images');
     return { ...measured, ...createdSchema.parse(JSON.parse(measured.out)).backup };
   };
 

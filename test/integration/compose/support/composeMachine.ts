@@ -8,7 +8,7 @@ import { SwarmFixture, wipeEngine, type EngineHosts } from '../../swarm/support/
 
 let shared: Promise<RunningEngine> | undefined;
 
-after(async () => (await shared)?.stop());
+if ('after' in globalThis) after(async () => (await shared)?.stop());
 
 async function startWithImage(): Promise<RunningEngine> {
   const engine = await startEngine({ hostname: 'node1' });
