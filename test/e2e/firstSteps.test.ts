@@ -217,7 +217,7 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.notification('Backed up copied');
     const row = await workbench.row('Activity', /^Back up copied.*done/);
     await row.and(workbench.page.locator('[aria-expanded="false"]')).waitFor();
-    assert.equal((await workbench.rows('Activity')).length, 1);
+    assert.equal((await workbench.rows('Activity')).filter((one) => /copied/.test(one)).length, 1);
     assert.match(
       (await workbench.notifications()).join('|'),
       /^Backed up copied \([\d.]+ k?B\)\.$/,

@@ -152,7 +152,16 @@ export async function makeSafetyBackupOrFail(
     },
   );
   const incomplete = backup?.manifest.incomplete;
-  if (incomplete !== undefined) {
+  // A dump command fails while its database is missing or broken, which is when a dump must be loaded.
+  const hasFilesInstead =
+    choices.scope?.parts?.includes('volumes') === true &&
+    backup?.manifest.gaps === undefined &&
+    incomplete?.every((id) => id.startsWith('dump/')) === true;
+  if (hasFilesInstead) {
+    context.log.warn(
+      `The safety backup has files instead of a dump. ${missingObjectsText(incomplete)}`,
+    );
+  } else if (incomplete !== undefined) {
     // The missing objects may be the ones that are about to be replaced.
     throw coreErrors.notRestorable({
       message: `The safety backup is incomplete, so nothing was changed. ${missingObjectsText(incomplete)}`,
