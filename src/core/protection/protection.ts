@@ -75,8 +75,10 @@ export function protectionOf(
     ),
   ];
   problems.push(...newPlaces(cluster, judged, problems));
-  // It may be the last good state of a server, so the server's own reason must end first.
-  const needsDumps = problems.some(({ cause = '' }) => UNDUMPED.includes(cause));
+  // It may be the last good state of a server, so the server's own reason must end first. Acknowledging does not end a crash.
+  const needsDumps =
+    problems.some(({ cause = '' }) => UNDUMPED.includes(cause)) ||
+    backup.inventory?.lacking?.some(({ cause }) => cause === 'databaseCrashed') === true;
   for (const one of losses)
     if (needsDumps && one.isGone && one.id.startsWith('dump/')) delete one.cause;
   const listed = new Set([...problems, ...acknowledged].map(({ id }) => id));

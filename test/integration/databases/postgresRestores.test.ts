@@ -151,6 +151,10 @@ describe('Restores of PostgreSQL', () => {
     const plan = await at.cli.run(['restore', 'shop', '--conflict', 'replace', '--dry-run']);
     assert.match(plan.out, /may be damaged \[core\.undumped\]/);
     assert.match((await at.tryRestore(backup, '--only', DUMP, '--dry-run')).out, /no longer uses/);
+    const acknowledge = async (id: string) =>
+      (await at.cli.run(['acknowledge', 'shop', id, '--yes'])).code;
+    assert.equal(await acknowledge('folder/*'), 0);
+    assert.notEqual(await acknowledge(DUMP), 0);
   });
 
   it('work for a service of a swarm, with its password in a secret', async () => {
