@@ -4,6 +4,7 @@ import { copyLockSchema } from './copies/copyLock';
 import { incrementalDataSchema } from './incremental/incrementalData';
 import { maskSharePasswords } from './util/redact';
 import { inventorySchema } from './inventory';
+import { restoreNeedSchema } from './restoreNeeds';
 
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
@@ -173,6 +174,8 @@ export const manifestSchema = z.object({
     .optional(),
   /** What the cluster had. Absent in safety backups, imports, backups of single objects, and for types without places. */
   inventory: inventorySchema.optional(),
+  /** What a complete restore needs besides the backup. */
+  needs: z.array(restoreNeedSchema).min(1).optional(),
   /** The IDs of the complete dumps of databases. The names of their tables are only in the backup's file. */
   databases: z.array(z.string()).min(1).optional(),
   /** The snapshots that contain the data of an incremental backup. */

@@ -19,6 +19,7 @@ import { TO_BE_PRUNED } from './row';
 import { addedBytesOf, sizeOf } from '../core/backups/sizes';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
+import { needTitle } from '../core/restoreNeeds';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -117,6 +118,7 @@ export function backupSheet(
     notices: [
       notUnderstoodNotice(verification?.notUnderstood),
       ...startedNotices(backup),
+      ...needNotices(backup.manifest),
       ...remarks.map((remark): Notice => ({ tone: 'info', badge: 'Note', title: remark })),
     ],
     sections: [
@@ -134,6 +136,10 @@ function hiddenNotice(how: string): Notice & { icon: string } {
 function startedNotices(backup: BackupFile | undefined): Notice[] {
   const started = backup?.manifest.drill?.databases ?? [];
   return started.map((one) => ({ tone: 'good', icon: 'database', title: `${startedText(one)}.` }));
+}
+
+function needNotices({ needs = [] }: Pick<Manifest, 'needs'> = {}): Notice[] {
+  return needs.map((need) => ({ tone: 'info', title: `${needTitle(need)}.`, text: need.detail }));
 }
 
 function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
@@ -249,6 +255,7 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
       ...damagedCopyNotices(backup),
       ...startedNotices(backup),
       ...applicableEntries(sheet.notices),
+      ...needNotices(backup?.manifest),
     ],
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
     tables: [tablesTable(file.databases), ...applicableEntries(sheet.tables)].filter(

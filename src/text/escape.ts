@@ -50,6 +50,13 @@ export function escapeMarkdown(text: string): string {
     .replace(/[!#$&()*+\-.<=>@[\\\]_`{|}~]|:(?=\/\/)/g, (c) => `&#${c.charCodeAt(0)};`);
 }
 
+/** A sentence, for Markdown that is also read as plain text. It keeps its inline code, and can't contain links or HTML. */
+export function markdownSentence(text: string): string {
+  return printable(text.replace(/\s+/g, ' ')).replace(/(?<!`)`[^`]+`(?!`)|[<[`\\]/g, (part) =>
+    part.length > 1 ? part : `\\${part}`,
+  );
+}
+
 /** Inline code, for Markdown that is also read as plain text. */
 export function markdownCode(text: string): string {
   const line = printable(text.replace(/\s*[\n\u2028\u2029]\s*/g, ' '));

@@ -48,6 +48,8 @@ export interface BackupSource {
   halfRestored?: string[];
   coverage?: Manifest['coverage'];
   gaps?: Manifest['gaps'];
+  /** What a restore needs besides the snapshot, as far as only the cluster shows it. */
+  needs?: Manifest['needs'];
   /** Lists what the cluster has. Called after the stream has ended, and only if `isCompared`. */
   inventory?(report: SnapshotReport): Promise<FoundInventory>;
   /**

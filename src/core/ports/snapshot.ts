@@ -1,5 +1,6 @@
 import type { Manifest } from '../model';
 import type { Inventory } from '../inventory';
+import type { RestoreNeed } from '../restoreNeeds';
 
 /** A table row: record type, how many, how many bytes. */
 export interface RecordStat {
@@ -32,6 +33,8 @@ export interface SnapshotReport {
   manifestVersion?: Manifest['version'];
   /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
   leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders' | 'halfRestored'>;
+  /** What a complete restore needs besides the snapshot. */
+  needs?: RestoreNeed[];
   /** How much each completely stored place has, by its ID. */
   amounts?: Inventory['stored'];
   /** The data that is in repositories. The checker has not read it. */

@@ -178,6 +178,8 @@ export interface RehearsalResult {
   notes: string[];
   /** The system accepted the backup, but nothing could be read from it. The notes say why. */
   partial?: true;
+  /** The codes of the `RestoreNeed`s that were tested. The others are named as not tested. */
+  testedNeeds?: string[];
 }
 
 /** An empty system that lacks parts of a real one, so that only its cluster type can judge a restore into it. */

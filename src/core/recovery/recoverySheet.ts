@@ -1,4 +1,4 @@
-import { markdownBlock, markdownCode } from '../../text/escape';
+import { markdownBlock, markdownCode, markdownSentence } from '../../text/escape';
 import { backupsOf, filesInFolder, isStored, isUsableFile } from '../backups/backup';
 import type { Backup } from '../backups/backup';
 import type { BackupList } from '../backups/backupList';
@@ -97,7 +97,14 @@ export function recoverySheetCluster(
       ending: definition?.format?.ending ?? '',
       otherEndings: definition?.format?.otherEndings,
     });
-    return [...download, ...repositories, ...restore];
+    const needs = (known.backup?.files[0].manifest.needs ?? []).map(
+      ({ title, detail }) =>
+        `For ${markdownCode(name)}: ${markdownSentence(`${title}. ${detail}`)}`,
+    );
+    const withNeeds = restore.map((step, at) =>
+      at === 0 && needs.length > 0 ? { ...step, needs: [...(step.needs ?? []), ...needs] } : step,
+    );
+    return [...download, ...repositories, ...withNeeds];
   };
   const steps = stepsWith({ backups, backup }, { env, access });
   const unread = storageAddressesOf(config).flatMap((location) => {

@@ -40,6 +40,7 @@ import { restoreAndCompare } from './restoreAndCompare';
 import { truncatedListText } from '../../text/figures';
 import { inventoryReasons } from '../../core/protection/protection';
 import { databaseErrors } from '../../systems/shared/databases/errors';
+import { joinedNeeds, untestedNeedsNotes } from '../../core/restoreNeeds';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
@@ -76,11 +77,20 @@ export async function rehearseBackup(
   request: RehearsalRequest,
   context: RunContext,
 ): Promise<Rehearsed> {
-  const { report, isSkipped, ...system } = await restoreIntoSystem(stored, request, context);
+  const { report, isSkipped, testedNeeds, ...system } = await restoreIntoSystem(
+    stored,
+    request,
+    context,
+  );
   const started = await startDatabases(stored, report, request, context);
   assertNoneCrashed(stored);
   const { databases } = started;
-  const notes = [...system.notes, ...started.notes, ...undumpedNotes(stored)];
+  const notes = [
+    ...system.notes,
+    ...started.notes,
+    ...undumpedNotes(stored),
+    ...untestedNeedsNotes(joinedNeeds(report, stored.backup?.manifest), testedNeeds),
+  ];
   const restored = { ...system.restored, ...started.restored };
   const isProved = system.partial ?? report.notUnderstood !== undefined;
   if (!isProved && Object.keys(restored).length + databases.length === 0)

@@ -7,6 +7,7 @@ import type { HttpReply } from '../shared/http/client';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './api/client';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
+import { licenceNeeds } from '../shared/raft/licence';
 
 interface SnapshotResponse {
   status: ConsulStatus;
@@ -50,6 +51,7 @@ export async function startBackup(
     return {
       stream: reply.body,
       ...defined({ systemVersion: status.version }),
+      needs: licenceNeeds('CONSUL', status.version),
       ...(Number.isSafeInteger(size) && size > 0 && { size }),
       notes,
       // The core reads the notes once this has returned.

@@ -11,6 +11,7 @@ import { hasAllPermissions, readToken } from './api/token';
 import { nomadErrors } from './errors';
 import { keyRemarks, nomadFactsOf } from './snapshot/facts';
 import { readStatus } from './status';
+import { licenceNeeds } from '../shared/raft/licence';
 
 const SAVE = {
   purpose: 'make a snapshot',
@@ -44,6 +45,7 @@ export async function startBackup(
   const source: BackupSource = {
     stream: withDigestCheck(reply, client.target.where),
     ...defined({ systemVersion: status.version }),
+    needs: licenceNeeds('NOMAD', status.version),
     notes,
     origin,
     isSameCluster: ({ clusterId }) =>

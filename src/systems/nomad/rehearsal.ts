@@ -53,7 +53,11 @@ export const startRehearsalSystem: StartRehearsalSystem<SelfRestoringSystem> = a
     {},
   );
   await writeFile(join(folder, 'nomad.json'), JSON.stringify(SETTINGS));
-  const program = startIsolated(folder, { script: START_SCRIPT, port: 4646 }, env);
+  const program = startIsolated(
+    folder,
+    { script: START_SCRIPT, port: 4646, licence: 'NOMAD' },
+    env,
+  );
   const stop = () => client.close().finally(program.stop);
   try {
     // Only a leader that has finished its start responds to a consistent read.

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { succeeds } from '../../core/util/catchErrors';
 import { listText } from '../../text/figures';
 import type { Environment } from './http/settings';
-import { lastOutputLine, startRehearsalProgram } from './rehearsalProgram';
+import { lastOutputLine, startRehearsalProgram, licenceVariable } from './rehearsalProgram';
 import type { LocalProgram } from './rehearsalProgram';
 
 const ISOLATION_PROGRAMS = ['unshare', 'mount', 'ip'];
@@ -79,6 +79,14 @@ net.createServer((outer) => {
   require("stream").pipeline(outer, inner, outer, () => {});
 }).listen("${SOCKET}");`;
 
+interface IsolatedScript {
+  script: string;
+  args?: readonly string[];
+  port: number;
+  /** The prefix of the variables that have the licence of an Enterprise edition. */
+  licence?: string;
+}
+
 /**
  * Runs a shell script without a network. It starts in `folder`, where the subfolder `memory` is a tmpfs, and gets
  * `args` as "$@". `isolatedSocket` leads to its `port`.
@@ -87,7 +95,7 @@ net.createServer((outer) => {
  */
 export function startIsolated(
   folder: string,
-  { script, args = [], port }: { script: string; args?: readonly string[]; port: number },
+  { script, args = [], port, licence }: IsolatedScript,
   env: Environment,
 ): LocalProgram {
   mkdirSync(join(folder, 'memory'));
@@ -98,6 +106,7 @@ ELECTRON_RUN_AS_NODE=1 "$0" -e '${relayTo(port)}' &
 ${script}`;
   return startRehearsalProgram(folder, 'unshare', [...isolated(whole), process.execPath, ...args], {
     ...programEnvironment(env),
+    ...(licence !== undefined && licenceVariable(licence, env)),
     HOME: folder,
   });
 }

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { throwIfCancelled } from '../../core/errors';
+import { throwIfCancelled, coreErrors, messageOf } from '../../core/errors';
+import type { Environment } from './http/settings';
 
 /** How long a rehearsal system may take until it responds. */
 const START_TIMEOUT_MS = 60_000;
@@ -78,6 +80,28 @@ export function startRehearsalProgram(
       await exited;
     },
   };
+}
+
+/**
+ * Returns the licence of an Enterprise edition as a variable. A file is read here, because a temporary server can have
+ * another working folder and root folder.
+ *
+ * @param prefix of the product's environment variables
+ */
+export function licenceVariable(prefix: string, env: Environment): Record<string, string> {
+  const name = `${prefix}_LICENSE`;
+  const path = env[`${name}_PATH`];
+  if (env[name]) return { [name]: env[name] };
+  if (!path) return {};
+  try {
+    return { [name]: readFileSync(path, 'utf8').trim() };
+  } catch (cause) {
+    throw coreErrors.unsupported({
+      message: `The licence in ${name}_PATH can't be read: ${messageOf(cause)}`,
+      next: `Correct ${name}_PATH, or unset it for a free edition.`,
+      cause,
+    });
+  }
 }
 
 export function lastOutputLine(output: string): string {

@@ -9,6 +9,7 @@ import { originOfSeal, readCapabilities, SNAPSHOT_PATH } from './api/sys';
 import { KEY_SERVICE_ADVICE, vaultErrors } from './errors';
 import { tokenWarnings } from './tokenExpiry';
 import { vaultFactsOf } from './snapshot/facts';
+import { licenceNeeds } from '../shared/raft/licence';
 
 /** With Vault's default timing, an election takes up to 10 seconds. */
 const ELECTION_WAIT = { attempts: 7, pauseMs: 2000 };
@@ -61,6 +62,7 @@ async function requestSnapshot(
   return {
     stream: body,
     ...defined({ systemVersion: version }),
+    needs: licenceNeeds('VAULT', version),
     notes: [],
     damageAdvice: seal.isAutoUnseal
       ? KEY_SERVICE_ADVICE

@@ -124,8 +124,9 @@ export async function checkSecretPersistence(
 ): Promise<string | undefined> {
   const expected = globalState.get<string>(MARKER_KEY);
   const found = await secrets.get(MARKER_KEY);
-  if (expected !== undefined && found === expected) return undefined;
-  const marker = randomUUID();
+  // Profiles share their secrets, but not their state, so any marker counts.
+  if (expected !== undefined && found !== undefined) return undefined;
+  const marker = found ?? randomUUID();
   await secrets.store(MARKER_KEY, marker);
   await globalState.update(MARKER_KEY, marker);
   const advice =

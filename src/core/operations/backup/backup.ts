@@ -31,6 +31,7 @@ import { writePlain, writePreEncrypted } from './writeContent';
 import { isCompared, nextInventory } from '../../protection/nextInventory';
 import { backupsOf } from '../../backups/backup';
 import { listedDatabases } from '../../manifest';
+import { joinedNeeds } from '../../restoreNeeds';
 
 export interface BackupOptions extends BackupChoices, ClusterCheckOptions {
   standstill?: Standstill | undefined;
@@ -202,6 +203,7 @@ async function writeAndCommit(
       ...defined({ incremental: report.incremental }),
       ...remarksOf(source, options),
       ...(source.gaps?.length && { gaps: source.gaps }),
+      ...joinedNeeds(report, source),
       ...defined({ coverage: source.coverage }),
       ...(source.readLive?.length && { readLive: source.readLive }),
       ...(source.folders?.length && { folders: source.folders }),

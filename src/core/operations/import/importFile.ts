@@ -8,6 +8,7 @@ import { verifySource } from '../verifySource';
 import type { IncrementalData } from '../../incremental/incrementalData';
 import { defined } from '../../util/defined';
 import { listedDatabases } from '../../manifest';
+import { joinedNeeds } from '../../restoreNeeds';
 
 export interface ImportOptions {
   /** The system and format of the cluster that the file is imported for. */
@@ -85,6 +86,7 @@ export async function importFile(
         snapshot: identity,
         counts,
         ...leftOut,
+        ...joinedNeeds(result.report),
         ...listedDatabases(result.report.databases),
         ...defined({ incremental }),
       }),

@@ -31,6 +31,7 @@ import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
+import { joinedNeeds, needLines } from '../../restoreNeeds';
 
 export interface PlanOptions {
   safetyBackup: boolean;
@@ -128,6 +129,8 @@ async function readAndCompare(
     context,
   );
   items.push(...(await lossLines(deps, manifest)), ...systemPlan.items);
+  if (damage === undefined && systemPlan.changes === undefined)
+    items.push(...needLines(joinedNeeds(content, manifest), systemPlan.items));
   const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
   const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
   if (backupFolderWarning !== undefined) items.push(backupFolderWarning);

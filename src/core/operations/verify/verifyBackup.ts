@@ -18,6 +18,7 @@ import { verifySource, findStoredDamage, damagedVerification } from '../verifySo
 import { defined } from '../../util/defined';
 import { withVerifiedData, type DataVerifier } from './dataResult';
 import { listedDatabases } from '../../manifest';
+import { joinedNeeds } from '../../restoreNeeds';
 
 /** A verification, with the error if it found damage. */
 export interface CheckResult {
@@ -67,6 +68,7 @@ export async function verifyBackup(
         ...(incremental && defined({ incremental, version })),
         snapshot: result.report.identity,
         counts: result.report.counts,
+        ...joinedNeeds(result.report, manifest),
         ...listedDatabases(result.report.databases),
         ...(manifest.origin.kind === 'adopted' && result.report.leftOut),
       }),

@@ -102,7 +102,11 @@ export class TemporaryServer {
   async start(): Promise<void> {
     await writeFile(join(this.folder, 'server.json'), JSON.stringify(CONFIG));
     const args = [programOf(this.host.system)];
-    this.#program = startIsolated(this.folder, { script: SCRIPT, args, port: PORT }, this.host.env);
+    this.#program = startIsolated(
+      this.folder,
+      { script: SCRIPT, args, port: PORT, licence: 'VAULT' },
+      this.host.env,
+    );
   }
 
   async restart(): Promise<void> {

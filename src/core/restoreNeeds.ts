@@ -1,0 +1,50 @@
+// What a restore needs besides the backup. The plan, the rehearsal, the recovery sheet and the page show the same list.
+import * as z from 'zod';
+import type { PlanLine } from './plan';
+import { warning } from './planLines';
+
+export const restoreNeedSchema = z.object({
+  /** Also the code of its line in a plan. */
+  code: z.string(),
+  /** A noun phrase: `The key service "transit"`. Manifests are not encrypted, so it contains no secret. */
+  title: z.string(),
+  /** Why it is needed, and what to do. */
+  detail: z.string(),
+});
+
+export type RestoreNeed = z.infer<typeof restoreNeedSchema>;
+
+interface WithNeeds {
+  needs?: readonly RestoreNeed[] | undefined;
+}
+
+/** Joins the lists of a snapshot and of its cluster. Of two needs with one code, the first is kept. */
+export function joinedNeeds(...lists: (WithNeeds | undefined)[]): { needs?: RestoreNeed[] } {
+  const needs = lists.reduce<RestoreNeed[]>(
+    (known, list) => [...known, ...without(list?.needs, known)],
+    [],
+  );
+  return needs.length === 0 ? {} : { needs };
+}
+
+function without(needs: WithNeeds['needs'] = [], known: readonly { code: string }[]) {
+  return needs.filter((need) => !known.some(({ code }) => code === need.code));
+}
+
+const midSentence = (title: string) =>
+  title.replace(/^(The|A|An|Its|Each)\b/, (w) => w.toLowerCase());
+
+export const needTitle = ({ title }: RestoreNeed) => `A restore also needs ${midSentence(title)}`;
+
+/** @param checked the lines of the cluster type. One with a need's code has checked the target, and replaces the warning. */
+export function needLines({ needs }: WithNeeds, checked: readonly PlanLine[]): PlanLine[] {
+  return without(needs, checked).map((need) => warning(need.code, needTitle(need), need.detail));
+}
+
+/** @param tested the codes of the needs that the rehearsal was given */
+export function untestedNeedsNotes({ needs }: WithNeeds, tested: readonly string[] = []): string[] {
+  const titles = (needs ?? []).flatMap(({ code, title }) =>
+    tested.includes(code) ? [] : midSentence(title),
+  );
+  return titles.length === 0 ? [] : [`Not in the backup, and not tested: ${titles.join('; ')}.`];
+}
