@@ -60,6 +60,7 @@ import { stopAwaitingRestore } from './newMachine/awaitedRestore';
 import { findClustersAt, openClusterAt } from './newMachine/findClusters';
 import { prepareRecoveredCluster } from './newMachine/prepareFolder';
 import { storeConfiguration } from './newMachine/storeConfiguration';
+import { notWorkingError } from '../core/operations/restore/itemisedRestore';
 
 export type { ActivityParams } from './calls/runtime';
 export type { OperationsOptions } from './messages/workerMessages';
@@ -258,6 +259,7 @@ export function createOperations(options: OperationsOptions) {
           () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject }),
           // The activity log links only to backups in a backup folder.
           ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
+          notWorkingError,
         )(restoreOptions, context);
       if (isHostedPlan(plan))
         return run(plan.backup.name, (deps, c) => restore(plan.backup, deps, restoreOptions, c));

@@ -7,5 +7,6 @@ declare module 'markdown-it' {
   }
   export default function markdownIt(options?: { html?: boolean; linkify?: boolean }): {
     parse(source: string, env: object): Token[];
+    renderInline(source: string): string;
   };
 }

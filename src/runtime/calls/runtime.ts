@@ -66,10 +66,11 @@ export function createRuntime(options: OperationsOptions) {
     work: ClusterWork<P, T>,
     describe: (params: P) => ActivityDescription,
     backupId?: (result: T) => string | undefined,
+    failure?: (result: T) => ErrorInfo | undefined,
   ) {
     return (params: P & ActivityParams & { cluster: ResolvedCluster }, context: RunContext) => {
       const about = { ...describe(params), id: params.activityId, cluster: params.cluster };
-      return record(about, context, (c) => onCluster(work)(params, c), backupId);
+      return record(about, context, (c) => onCluster(work)(params, c), backupId, failure);
     };
   }
 

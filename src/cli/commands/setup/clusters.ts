@@ -23,6 +23,7 @@ import { HEALTH_DISPLAY } from '../../../sheets/cluster';
 import { verdictLabel, verdictTone } from '../../../sheets/verdict';
 import { storageText } from '../../../text/figures';
 import { parsePositiveInteger } from '../../options/optionValues';
+import { withStopped } from '../../../core/verdict/stopped';
 
 interface Options {
   status: boolean;
@@ -71,10 +72,14 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
         const systems = await cli.services.systems();
         const rows = await pLimit(PARALLEL_LISTINGS).map(clusters, async (cluster, index) => {
           const result = statusResults[index];
-          const judged = await judgeCluster(cli, cluster, {
+          const { list, verdict } = await judgeCluster(cli, cluster, {
             platformError: options.status ? result?.error : NOT_ASKED,
             platformTimeoutMs: options.timeout * 1000,
           });
+          const judged = {
+            list,
+            verdict: withStopped(verdict, result?.status?.stopped, cluster.name),
+          };
           const labels = systems.find(({ id }) => id === cluster.system)?.errorLabels;
           return {
             ...judged,

@@ -1,7 +1,13 @@
 import type { Readable } from 'node:stream';
 import { truncatedListText } from '../../../text/figures';
 import { defined } from '../../util/defined';
-import { coreErrors, isCancellation, rewordError, isClusterBackupError } from '../../errors';
+import {
+  coreErrors,
+  isCancellation,
+  rewordError,
+  isClusterBackupError,
+  toErrorInfo,
+} from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
@@ -21,6 +27,7 @@ import { finishChoices } from '../replace/waysOut';
 import { openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
 import { overwrittenObjects } from './revert';
+import type { ErrorInfo } from '../../errors';
 
 /** A backup's bytes. The stream ends only after they are verified. */
 export interface VerifiedStream {
@@ -98,6 +105,14 @@ export async function prepareItemisedRestore(
     return replaceData(adapter.site, replacing, context);
   };
   return { safety: { scope: now.safety }, run };
+}
+
+/** For the activity log, which must not call such a restore done. */
+export function notWorkingError({ changes = [] }: RestoreResult): ErrorInfo | undefined {
+  const [first, ...more] = changes.filter(({ problem }) => problem !== undefined);
+  if (first === undefined) return undefined;
+  const message = `Not working after the restore: ${first.id}${more.length > 0 ? ` and ${more.length} more` : ''}. ${first.problem ?? ''}`;
+  return toErrorInfo(coreErrors.checkAfterRestore({ message }));
 }
 
 /** Whatever shows or reads the warnings gets the problems too. */

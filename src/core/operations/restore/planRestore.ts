@@ -130,7 +130,7 @@ async function readAndCompare(
   );
   items.push(...(await lossLines(deps, manifest)), ...systemPlan.items);
   if (damage === undefined && systemPlan.changes === undefined)
-    items.push(...needLines(joinedNeeds(content, manifest), systemPlan.items));
+    items.push(...needLines(joinedNeeds(content, manifest ?? source.manifest), systemPlan.items));
   const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
   const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
   if (backupFolderWarning !== undefined) items.push(backupFolderWarning);

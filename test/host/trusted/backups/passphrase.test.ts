@@ -77,6 +77,8 @@ describe('Passphrases in the editor @repeatable', () => {
       );
     assert.match((await start(kept, true)) ?? '', /may forget/);
     assert.equal(await start(kept, true), undefined);
+    await kept.store('mark', 'of another profile');
+    assert.equal(await start(kept, false), undefined);
     assert.match((await start(secrets(), false)) ?? '', /does not store secrets permanently/);
   });
 

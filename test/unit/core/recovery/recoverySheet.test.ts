@@ -56,6 +56,18 @@ describe('The recovery sheet', () => {
       },
     );
 
+  it('names what a restore needs besides the backup, without its links or HTML', () => {
+    const need = { code: 'a', title: 'The service <b>[x](y)', detail: 'Set `a<b`.' };
+    const { steps } = sheetCluster([
+      backup('prod-20261220T090000Z-abc123.snap', { needs: [need] }),
+    ]);
+    const line = steps.flatMap(({ needs = [] }) => needs).find((text) => text.includes('service'));
+    assert.equal(
+      markdownIt({ html: true }).renderInline(line ?? ''),
+      'For <code>prod</code>: The service &lt;b&gt;[x](y). Set <code>a&lt;b</code>.',
+    );
+  });
+
   it('starts with the location that has the only intact file of the verdict’s backup', () => {
     const older = 'prod-20261220T090000Z-abc123.snap';
     const newer = 'prod-20261221T090000Z-abc124.snap';

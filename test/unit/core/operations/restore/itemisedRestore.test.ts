@@ -30,6 +30,10 @@ import { reencryptBackup } from '../../../../../src/core/operations/encrypt/reen
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';
+import {
+  notWorkingError,
+  type RestoreResult,
+} from '../../../../../src/core/operations/restore/itemisedRestore';
 
 const context = coreContext();
 
@@ -408,5 +412,15 @@ describe('a restore of selected objects', () => {
     const usual = await ask({ parts: ['vowels'] });
     assert.deepEqual(usual.manifest.scope, { parts: ['vowels'], whole: true });
     assert.ok((await readdir(join(folder, 'prod'))).length > 0);
+  });
+});
+
+describe('The activity of a restore', () => {
+  it('has an error if an object does not work afterwards', () => {
+    const done = { id: 'service/web', result: 'done' } as const;
+    const errorOf = (change: ChangeResult) =>
+      notWorkingError({ checks: [], changes: [done, change] } as RestoreResult);
+    assert.equal(errorOf({ ...done, warning: 'Slow.' }), undefined);
+    assert.match(errorOf({ ...done, problem: 'It crashes.' })?.message ?? '', /web\. It crashes/);
   });
 });

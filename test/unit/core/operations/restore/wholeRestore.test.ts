@@ -99,6 +99,30 @@ describe('a restore of a whole cluster', () => {
     restore(from, deps, { plan: made, ...more }, context);
   const kept = async () => (await deps.backupFolder.list('prod')).map(({ manifest }) => manifest);
 
+  describe('what it needs besides the backup', () => {
+    const need = { code: 'letters.pen', title: 'The pen "red"', detail: 'Bring it.' };
+    const needy = async () => {
+      const backup = cluster.backup;
+      cluster.backup = async (...given) => ({ ...(await backup(...given)), needs: [need] });
+      await run(await plan());
+      const [manifest] = await kept();
+      assert.deepEqual(manifest?.needs, [need]);
+      return { ...source('then end'), manifest };
+    };
+
+    it('is stored with a backup, and is a warning in its plan', async () => {
+      const { items } = await plan(await needy());
+      const title = 'A restore also needs the pen "red"';
+      assert.deepEqual(items, [{ ...need, severity: 'warning', title }]);
+    });
+
+    it('is no warning if the cluster type has checked the target', async () => {
+      const from = await needy();
+      cluster.plan = { items: [{ ...told, code: need.code }] };
+      assert.deepEqual((await plan(from)).items, cluster.plan.items);
+    });
+  });
+
   it('refuses patches, which its cluster type would ignore', async () => {
     const choices = { patch: { file: 'patches.yaml' } };
     const planning = planRestore(
