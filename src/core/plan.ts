@@ -27,6 +27,10 @@ export interface PlanLine {
   advice?: Advice;
   /** Shell lines for the user to run. */
   commands?: string[];
+  /** Shell lines that check the result, when all `commands` have run and the cluster has started again. */
+  checkCommands?: string[];
+  /** The user restores with the plan's commands. The plan is then not `possible`, although nothing blocks it. */
+  manual?: boolean;
   /** Questions that the user may answer, e.g. whether to create a swarm. */
   questions?: PlanQuestion[];
   /**
@@ -160,7 +164,7 @@ interface PlannedRestore {
   /** Name of the backup or the file. */
   source: string;
   items: PlanLine[];
-  /** False when an item blocks, or when no chosen change has anything to do. */
+  /** False when an item blocks or is `manual`, or when no chosen change has anything to do. */
   possible: boolean;
   /** Whether a safety backup will be made first. */
   safetyBackup: boolean;

@@ -30,6 +30,12 @@ export function applicableLines(...lines: (PlanLine | false | undefined)[]): Pla
   return lines.filter((line) => line !== false && line !== undefined);
 }
 
+/** Returns the line that says that the user restores with the plan's steps, unless a blocker stops those too. */
+export function manualLine(lines: readonly PlanLine[]): PlanLine | undefined {
+  if (lines.some(({ severity }) => severity === 'blocker')) return undefined;
+  return lines.find(({ manual }) => manual);
+}
+
 /** One of our errors as a blocker. Any other error is thrown. */
 export function blockerOf(error: unknown): PlanLine {
   if (!isClusterBackupError(error)) throw error;

@@ -20,12 +20,13 @@ export function planNotices(lines: readonly PlanLine[], toNotice = planNotice): 
 /** The keys of the notice's questions start with `answer:`, `secret:` or `accept:`. */
 export function planNotice(line: PlanLine, choices: RestoreChoices = {}): Notice {
   const { severity, code, title, detail, questions = [], asks, acceptable } = line;
+  const commands = line.commands ?? line.checkCommands;
   return {
     ...SEVERITIES[severity],
     title,
     text: detail,
     ...(line.advice && { advice: line.advice }),
-    ...(line.commands && { commands: line.commands }),
+    ...(commands && { commands }),
     code,
     questions: [
       ...questions.map((question) => answerQuestion(question, choices.answers?.[question.answer])),

@@ -30,7 +30,7 @@ import { attentionText, problemNotice } from './restoreOutcome';
 import { hostedFacts } from './hosted';
 import { planNotice, planNotices } from './planLines';
 import { remainderTexts, undoFacts, undoSections } from './undo';
-import { NOT_WORKING_CODE } from '../core/planLines';
+import { manualLine, NOT_WORKING_CODE } from '../core/planLines';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
 
@@ -129,6 +129,12 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
   const { conflict, cannot } = countActions(changes);
   const { name, done } = wordsOf(plan);
   const seeList = 'The list shows the reason and your options for each object.';
+  if (manualLine(items))
+    return notice(
+      'info',
+      'Restore with the steps below',
+      'The backup is intact. Run the steps yourself.',
+    );
   if (!plan.possible) {
     const blockers = `The plan has ${counted(count('blocker'), 'blocker')}.`;
     // Not every conflict is a known difference: the files of a volume may not have been compared.

@@ -1,5 +1,6 @@
 import type { Advice } from '../advice';
 import { isUndoPlan } from '../plan';
+import { manualLine } from '../planLines';
 import { isActiveChange } from '../restoreChoices';
 import { defined } from '../util/defined';
 import { coreErrors } from '../errors';
@@ -46,7 +47,7 @@ export function assertSameClusterId(plan: AnyPlan, clusterId: string | undefined
 
 /** Whether nothing blocks a plan, and it has something to write. */
 export function isPossible({ items, changes }: Pick<AnyPlan, 'items' | 'changes'>): boolean {
-  const isBlocked = items.some(({ severity }) => severity === 'blocker');
+  const isBlocked = items.some(({ severity, manual }) => severity === 'blocker' || manual);
   return !isBlocked && (changes?.some(isActiveChange) ?? true);
 }
 
@@ -67,7 +68,18 @@ export function assertNotBlocked(plan: AnyPlan, now = plan.items): void {
 /** @throws `core.notRestorable` if the plan has blockers, or nothing to write */
 export function assertRestorable(plan: AnyPlan, now = plan.items): void {
   assertNotBlocked(plan, now);
+  assertNotManual(plan);
   if (!plan.possible) throw notPossibleError(plan, 'none of the chosen objects needs a change');
+}
+
+/** @throws `core.notRestorable` if the plan only has steps for the user */
+export function assertNotManual(plan: AnyPlan): void {
+  const line = manualLine(plan.items);
+  if (line === undefined) return;
+  throw coreErrors.notRestorable({
+    message: `Nothing was restored: ${line.title}.`,
+    ...defined({ next: line.detail }),
+  });
 }
 
 export function notPossibleError(plan: AnyPlan, reason: string, next?: string | Advice) {

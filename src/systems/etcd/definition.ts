@@ -66,12 +66,11 @@ export const etcd: SystemDefinition = {
       ...unencryptedWarnings('The snapshots are', ...remote),
     ];
   },
-  manualRestoreSteps: ({ plain, connection, version, backup }) =>
-    restoreSteps(
-      { ...factsOfOrigin(backup?.source), version },
-      plain,
-      etcdConnectionSchema.parse(connection),
-    ),
+  manualRestoreSteps({ plain, connection, version, backup }) {
+    const facts = { ...factsOfOrigin(backup?.source), version };
+    const { steps, check } = restoreSteps(facts, plain, etcdConnectionSchema.parse(connection));
+    return check ? [...steps, check] : steps;
+  },
   loadRehearsal: async () => (await import('./restore/rehearsal')).startRehearsalSystem,
   checkRehearsal: async (env) => (await import('./restore/temporaryEtcd')).checkRehearsal(env),
   rehearsalNeedsRoot: true,

@@ -3,8 +3,9 @@ import type { ClusterStatus, ServerStatus } from '../../core/model';
 import { applicableEntries } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { listText } from '../../text/figures';
-import { Message } from './database/protobuf';
-import type { EtcdCluster, Member } from './api/cluster';
+import { listMembers } from './api/cluster';
+import type { EtcdCluster } from './api/cluster';
+import { livenessByMetrics, probeLiveness } from './api/liveness';
 import { readPage } from './api/pages';
 
 const NEARLY_FULL = 0.8;
@@ -21,14 +22,28 @@ export async function readStatus(
   cluster: EtcdCluster,
   signal: AbortSignal,
 ): Promise<ClusterStatus> {
-  const { best, failures } = await cluster.survey(signal);
-  // Only the metrics show the quota, and which members are connected.
+  const survey = await cluster.survey(signal);
+  const { best, failures } = survey;
+  // Before etcd 3.6, only the metrics show the quota. k3s and RKE2 serve none at the client address.
   const metrics = await readPage(best.client, '/metrics', signal);
-  const servers = await readServers(best, metrics, signal).catch(async (error: unknown) => {
+  const listed = await listMembers(best.client, signal).catch(async (error: unknown) => {
     // Newer versions list their members only after a login.
     if (!hasCode(error, 'etcd.denied')) throw error;
-    return readServers(await cluster.connect(signal), metrics, signal);
+    return listMembers((await cluster.connect(signal)).client, signal);
   });
+  const isAlive =
+    metrics === undefined
+      ? await probeLiveness(survey, listed, signal)
+      : livenessByMetrics(best, metrics);
+  const nameOf = ({ id, name }: (typeof listed)[number]) => name || id.toString(16);
+  const unchecked = listed.filter((member) => isAlive(member) === undefined).map(nameOf);
+  const servers = listed.map((member): ServerStatus => ({
+    name: nameOf(member),
+    address: member.clientUrls[0] ?? member.peerUrls[0] ?? '',
+    leader: member.id === best.leaderId,
+    voter: !member.isLearner,
+    healthy: isAlive(member) ?? true,
+  }));
   const voters = servers.filter(({ voter }) => voter);
   const down = servers.filter(({ healthy }) => !healthy).map(({ name }) => name);
   const stated =
@@ -55,33 +70,10 @@ export async function readStatus(
     storage: { bytes: best.size, ...defined({ quota }) },
     warnings: applicableEntries([
       ...failures.map(messageOf),
-      metrics === undefined &&
-        "The member's /metrics can't be read, so the other members were not checked.",
+      unchecked.length > 0 &&
+        `Not checked, because the advertised addresses can't be reached from here: ${listText(unchecked)}. List all members in \`address\`.`,
       best.size > NEARLY_FULL * (quota ?? Infinity) &&
         `The database is near its quota. ${freeSpaceAdvice(best.revision)}.`,
     ]),
   };
-}
-
-async function readServers(
-  own: Member,
-  metrics: string | undefined,
-  signal: AbortSignal,
-): Promise<ServerStatus[]> {
-  const list = await own.client.call('Cluster/MemberList', {}, signal);
-  return list.list(2).map((bytes) => {
-    const member = new Message(bytes);
-    const id = member.integer(1);
-    const connected = new RegExp(
-      `^etcd_network_active_peers\\{.*Remote="${id.toString(16)}"\\} [1-9]`,
-      'm',
-    );
-    return {
-      name: member.text(2) || id.toString(16),
-      address: member.text(4) || member.text(3),
-      leader: id === own.leaderId,
-      voter: member.number(5) === 0,
-      healthy: id === own.id || metrics === undefined || connected.test(metrics),
-    };
-  });
 }

@@ -1,6 +1,7 @@
 import type { PlanRequest, ShownPlan } from '../../runtime/messages/planMessages';
 import type { RestoreChoices } from '../../core/model';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
+import { manualLine } from '../../core/planLines';
 import type { PlannedChange } from '../../core/plan';
 import {
   withBlockerAccepted,
@@ -55,6 +56,7 @@ export class PlanState {
     if (this.problems.size > 0) return 'Some of the values are not valid; see below';
     if (this.busy) return 'The plan is being updated';
     const { state, plan } = this.shown;
+    if (manualLine(plan.items)) return 'Run the steps below yourself';
     return this.isEditable && state === 'planned' && plan.possible
       ? undefined
       : 'Not possible; see below';

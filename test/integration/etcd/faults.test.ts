@@ -93,6 +93,38 @@ describe('A backup of a mock of etcd stores nothing', () => {
   }
 });
 
+describe('A mock of etcd 3.6 with a password and no leader', () => {
+  it('gets the advice for a login without a leader', async () => {
+    const mock = createServer(({ url }, response) => {
+      const [status, message] = url.endsWith('/Authenticate')
+        ? [14, 'request timed out']
+        : [3, 'user name is empty'];
+      response
+        .writeHead(200, {
+          'content-type': 'application/grpc',
+          'grpc-status': status,
+          'grpc-message': `etcdserver: ${message}`,
+        })
+        .end();
+    });
+    await once(mock.listen(0, '127.0.0.1'), 'listening');
+    const ports = [await freePort(), (mock.address() as AddressInfo).port];
+    const address = ports.map((port) => `http://127.0.0.1:${port}`);
+    const site = await EtcdSite.make(
+      { address, user: 'root', password: { env: 'ROOT' } },
+      { ROOT: 'hush' },
+    );
+    try {
+      const expected = { code: 'etcd.noLeader', next: /copy member\/snap\/db/ };
+      await assert.rejects(site.backUp({ mode: 'stale' }), expected);
+      await assert.rejects(site.status(), expected);
+    } finally {
+      mock.close();
+      await site.remove();
+    }
+  });
+});
+
 describe('etcd: the adapter contract', () => {
   let etcd: RunningEtcd;
   let subject: AdapterSubject;

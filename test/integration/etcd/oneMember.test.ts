@@ -44,7 +44,12 @@ describe('An etcd with a separate WAL and the v2 API', () => {
     const file = join(site.folder, 'Full-0-24-1.gz');
     await writeFile(file, gzipSync((await storedEtcdSnapshot()).subarray(0, -32)));
     assert.match(await site.run(['verify', file]), /has no hash/);
-    const plan = await site.run(['restore', file, '--to', 'prod', '--dry-run'], 3);
+    const plan = await site.run(['restore', file, '--to', 'prod', '--dry-run']);
+    assert.doesNotMatch(plan, /blocke|not possible/i);
+    assert.match(
+      await site.run(['restore', file, '--to', 'prod', '--yes'], 3),
+      /Nothing was restored/,
+    );
     assert.match(plan, /has no hash.*Users, roles.*will be off.*gunzip/);
     const peer = (await etcd.etcdctl(['member', 'list'])).split(', ')[3];
     assert.ok(plan.includes(`m0=${peer}`), plan);

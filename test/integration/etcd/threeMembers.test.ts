@@ -12,8 +12,8 @@ import { EtcdSite } from './etcdSite';
 
 for (const version of ETCD_VERSIONS) {
   describe(`Three members of etcd ${version} with client certificates @repeatable`, () => {
-    // The tool of 3.4.16 can't bump the revision.
-    const isKubernetes = version !== '3.4';
+    // 3.4.16 can't bump the revision, and always serves its metrics.
+    const isK3s = version !== '3.4';
     let etcd: RunningEtcd;
     let site: EtcdSite;
     let backup: SiteBackup;
@@ -24,13 +24,9 @@ for (const version of ETCD_VERSIONS) {
       });
 
     before(async () => {
-      etcd = await startEtcd({ version, members: 3, tls: true });
+      etcd = await startEtcd({ version, members: 3, tls: true, metrics: !isK3s });
       site = await EtcdSite.make({ ...etcd.fields, dataDir: 'data' });
-      await etcd.etcdctl([
-        'put',
-        isKubernetes ? '/registry/namespaces/kube-system' : '/a',
-        'k8s:enc:aescbc:v1:first:x',
-      ]);
+      await etcd.etcdctl(['put', '/registry/namespaces/kube-system', 'k8s:enc:aescbc:v1:first:x']);
       backup = await site.backUp();
       saved = await etcd.listing();
       await etcd.etcdctl(['put', 'later', 'x']);
@@ -39,7 +35,10 @@ for (const version of ETCD_VERSIONS) {
 
     it('show their leader, and their size against the quota', async () => {
       const { servers, leader, storage, warnings } = await statusWhen('healthy');
-      assert.deepEqual([servers.length, storage?.quota, warnings], [3, 2 ** 31, []]);
+      assert.deepEqual(
+        [servers.length, storage?.quota, warnings],
+        [3, isK3s ? undefined : 2 ** 31, []],
+      );
       assert.ok(etcd.addresses.includes(leader ?? ''));
     });
 
@@ -58,6 +57,9 @@ for (const version of ETCD_VERSIONS) {
     it('name a lost member, and without a leader give only a stale backup', async () => {
       await etcd.stopMembers(2);
       assert.match((await statusWhen('degraded')).reason ?? '', /Not connected: m2/);
+      await site.configure({ address: etcd.addresses[0] });
+      const { quorum, warnings } = await statusWhen('degraded').finally(() => site.configure({}));
+      assert.deepEqual([quorum?.alive, warnings], [2, []]);
       await etcd.stopMembers(1);
       await statusWhen('noLeader');
       await assert.rejects(site.backUp(), { code: 'etcd.noLeader' });
@@ -68,6 +70,7 @@ for (const version of ETCD_VERSIONS) {
       await etcd.stopMembers();
       const { items, possible } = await planRestore(site, backup);
       const steps = items.flatMap(({ commands }) => commands?.join('\n') ?? []);
+      const check = items.flatMap(({ checkCommands = [] }) => checkCommands).join('\n');
       const { manifest, path } = backup;
       const sheet = definition.manualRestoreSteps?.({
         plain: 'snapshot.db',
@@ -78,9 +81,10 @@ for (const version of ETCD_VERSIONS) {
       });
       assert.deepEqual(
         [possible, steps.length, sheet?.map(({ commands }) => commands)],
-        [false, 3, steps],
+        [false, 3, [...steps, check]],
       );
-      if (isKubernetes) assert.match(sheet?.[0]?.needs?.join() ?? '', /server token.*aescbc:first/);
+      assert.match(items.map(({ title }) => title).join(), /CAs of Kubernetes.*aescbc:first/);
+      assert.equal(sheet?.[0]?.note?.includes('The revision goes back'), !isK3s);
       for (const [member, step] of steps.entries()) {
         const cwd = etcd.homeOf(member);
         await copyFile(path, join(cwd, 'snapshot.db'));
@@ -88,9 +92,13 @@ for (const version of ETCD_VERSIONS) {
         assert.match((await readdir(join(cwd, 'data'))).join(), /^member,previous-\d+$/);
       }
       await etcd.start();
+      assert.match(
+        await run('bash', ['-c', check], { env: { PATH: etcd.env['PATH'] } }),
+        /etcd accepts writes/,
+      );
       assert.deepEqual(await etcd.listing(), saved);
       assert.equal((await statusWhen('healthy')).quorum?.alive, 3);
-      assert.equal(((await site.backUp()).manifest.snapshot?.index ?? 0) > 1e9, isKubernetes);
+      assert.equal(((await site.backUp()).manifest.snapshot?.index ?? 0) > 1e9, isK3s);
     });
   });
 }

@@ -18,6 +18,8 @@ interface EtcdOptions {
   /** Also demands a client certificate. */
   tls?: boolean;
   args?: readonly string[];
+  /** False: the client address serves only gRPC, as in k3s and RKE2. */
+  metrics?: boolean;
 }
 
 export type RunningEtcd = Awaited<ReturnType<typeof startEtcd>>;
@@ -30,6 +32,7 @@ export async function startEtcd({
   members = 1,
   tls,
   args = [],
+  metrics = true,
 }: EtcdOptions = {}) {
   const programs = version === '3.5' ? dirname(await ensureEtcd()) : await ensureOldEtcd();
   const { path: folder, remove } = await temporaryFolder('etcd');
@@ -41,6 +44,7 @@ export async function startEtcd({
     (port) => `${tls ? 'https' : 'http'}://127.0.0.1:${port}`,
   );
   const peers = (await freePorts(members)).map((port) => `http://127.0.0.1:${port}`);
+  const pages = metrics ? [] : await freePorts(members);
   const env: Record<string, string> = {
     PATH: `${programs}:${process.env['PATH'] ?? ''}`,
     ETCDCTL_ENDPOINTS: addresses[0] ?? '',
@@ -81,6 +85,7 @@ export async function startEtcd({
                 '--client-cert-auth',
               ]
             : []),
+          ...(metrics ? [] : ['--listen-client-http-urls', `http://127.0.0.1:${pages[at]}`]),
           ...args,
         ],
         { stopTimeoutMs: 1000 },
@@ -92,7 +97,9 @@ export async function startEtcd({
       timeoutMs: 180_000,
       giveUp: () => running.find((one) => one.ended())?.output(),
     });
-    await waitFor('a leader', () => etcdctl(['get', 'any']), { timeoutMs: 180_000 });
+    await waitFor('a leader', () => etcdctl(['alarm', 'list']).then(() => true), {
+      timeoutMs: 180_000,
+    });
   };
   const stopMembers = (from = 0) => Promise.all(running.slice(from).map((one) => one.stop()));
   await start();

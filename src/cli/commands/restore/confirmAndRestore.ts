@@ -2,9 +2,10 @@ import type { Advice } from '../../../core/advice';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../../runtime/cluster/createClusterDependencies';
 import { toErrorInfo } from '../../../core/errors';
-import { notPossibleError } from '../../../core/operations/planGuards';
+import { assertNotManual, notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import type { AnyRestorePlan } from '../../../core/plan';
+import { manualLine } from '../../../core/planLines';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { countActions, secondPlanChoices } from '../../../core/restoreChoices';
 import { hostedProblems } from '../../../sheets/hosted';
@@ -76,6 +77,8 @@ export async function confirmAndRestore(
   const baseDocument = { ...document, plan: planDocument(plan) };
   if (dryRun || !plan.possible) {
     report({ ...baseDocument, restored: false });
+    if (dryRun && manualLine(plan.items)) return undefined;
+    assertNotManual(plan);
     if (!dryRun && notWorkingLines(plan).length > 0) cli.outcome.exit = EXIT.incomplete;
     if (step && hasNothingToDo(plan)) return undefined;
     if (!isAlreadyRestored(plan)) assertRestorePossible(plan);

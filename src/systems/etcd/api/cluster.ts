@@ -7,6 +7,7 @@ import { etcdErrors } from '../errors';
 import { loadConnection } from './connection';
 import type { Connection } from './connection';
 import { GrpcClient } from './grpc';
+import { Message } from '../database/protobuf';
 
 /** A member that responds at a configured address. */
 export interface Member {
@@ -24,6 +25,38 @@ export interface Member {
   isLearner: boolean;
 }
 
+/** An entry of the cluster's list of members. */
+export interface ListedMember {
+  id: bigint;
+  /** Empty until the member has started. */
+  name: string;
+  peerUrls: string[];
+  clientUrls: string[];
+  isLearner: boolean;
+}
+
+export async function listMembers(
+  client: GrpcClient,
+  signal: AbortSignal,
+): Promise<ListedMember[]> {
+  return (await client.call('Cluster/MemberList', {}, signal)).list(2).map((bytes) => {
+    const member = new Message(bytes);
+    return {
+      id: member.integer(1),
+      name: member.text(2),
+      peerUrls: member.list(3).map(String),
+      clientUrls: member.list(4).map(String),
+      isLearner: member.number(5) === 1,
+    };
+  });
+}
+
+const noLoginError = (message: string) =>
+  etcdErrors.noLeader({
+    message,
+    next: 'A password works only with a leader. Start enough members to elect a leader. To save the data of one member, stop it, and copy member/snap/db from its data folder.',
+  });
+
 export class EtcdCluster {
   #login: Connection['login'];
   #clients: GrpcClient[] | undefined;
@@ -34,7 +67,9 @@ export class EtcdCluster {
   ) {}
 
   /** Returns the leader if its address is configured, or else the member with the newest data. */
-  async survey(signal: AbortSignal): Promise<{ best: Member; failures: Error[] }> {
+  async survey(
+    signal: AbortSignal,
+  ): Promise<{ best: Member; members: Member[]; failures: Error[] }> {
     throwIfCancelled(signal);
     const { members: settings, login } = await loadConnection(this.connected, this.env);
     this.#login = login;
@@ -48,10 +83,12 @@ export class EtcdCluster {
     const [best] = members.sort((a, b) => rank(b) - rank(a) || b.revision - a.revision);
     if (best === undefined)
       throw (
-        failures[0] ?? etcdErrors.badConnection({ message: 'ETCDCTL_ENDPOINTS has no address.' })
+        failures.find((one) => hasCode(one, 'etcd.noLeader')) ??
+        failures[0] ??
+        etcdErrors.badConnection({ message: 'ETCDCTL_ENDPOINTS has no address.' })
       );
     const other = members.find(({ clusterId }) => clusterId !== best.clusterId);
-    if (other === undefined) return { best, failures };
+    if (other === undefined) return { best, members, failures };
     throw etcdErrors.mixedClusters({
       message: `${best.client.settings.where} and ${other.client.settings.origin} are in different clusters.`,
     });
@@ -63,12 +100,7 @@ export class EtcdCluster {
     const message = `${best.client.settings.where} has no leader.`;
     if (best.leaderId !== 0n) await this.#logIn(best.client, signal);
     else if (needsLeader) throw etcdErrors.noLeader({ message });
-    else if (this.#login !== undefined) {
-      throw etcdErrors.noLeader({
-        message,
-        next: 'A password works only with a leader. Stop the member, and copy member/snap/db from its data folder.',
-      });
-    }
+    else if (this.#login !== undefined) throw noLoginError(message);
     return best;
   }
 
@@ -79,7 +111,7 @@ export class EtcdCluster {
 
   async #readMember(client: GrpcClient, signal: AbortSignal): Promise<Member> {
     const ask = () => client.call('Maintenance/Status', {}, signal);
-    // A login needs a leader, so the status is first read without one.
+    // A login needs a leader, so the status is first read without one. etcd 3.6 refuses that.
     const status = await ask().catch(async (error: unknown) => {
       if (!hasCode(error, 'etcd.denied')) throw error;
       await this.#logIn(client, signal);
@@ -111,6 +143,12 @@ export class EtcdCluster {
         await client.call('Auth/Authenticate', { 1: user, 2: password }, signal)
       ).text(2);
     } catch (error) {
+      // Without a leader, etcd lets a login wait until its own time limit.
+      if (
+        hasCode(error, /^etcd\./) &&
+        /no leader|timed out|deadline exceeded/.test(messageOf(error))
+      )
+        throw noLoginError(`${client.settings.where} can't reach a leader for the login.`);
       if (!messageOf(error).includes('authentication is not enabled')) throw error;
     }
   }

@@ -1,9 +1,9 @@
 import { throwIfCancelled } from '../../../core/errors';
 import type { PlanLine } from '../../../core/plan';
-import { applicableLines, blocker, blockerOf, warning } from '../../../core/planLines';
+import { applicableLines, blocker, warning } from '../../../core/planLines';
 import type { WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
-import { Message } from '../database/protobuf';
+import { listMembers } from '../api/cluster';
 import type { EtcdCluster } from '../api/cluster';
 import { etcdConnectionSchema } from '../api/fields';
 import { etcdErrors } from '../errors';
@@ -35,7 +35,13 @@ export async function planSteps(
   }
   const live = await readTarget(cluster, signal);
   const entry = etcdConnectionSchema.parse(cluster.connected.connection);
-  const steps = restoreSteps({ ...facts, ...live }, FILE, entry, live !== undefined);
+  const version = live?.version ?? manifest?.system.version ?? facts.version;
+  const { steps, check } = restoreSteps(
+    { ...facts, ...live, version },
+    FILE,
+    entry,
+    live && { ahead: live.revision - content.identity.index },
+  );
   const prepare = applicableEntries([
     `Save a copy of ${manifest?.file ?? 'the file'} as ${FILE}.`,
     manifest?.encryption.kind !== 'none' && 'If it is encrypted, decrypt it with gpg first.',
@@ -45,12 +51,19 @@ export async function planSteps(
   const lines = steps.map(({ title, note, commands }): PlanLine =>
     warning('etcd.step', title, note, { commands: commands.split('\n') }),
   );
+  const { code, message, next } = manualRestoreError();
   return {
     items: [
-      blockerOf(manualRestoreError()),
+      warning(code, message.replace(/\.$/, ''), next, { manual: true }),
       ...warningsOf(facts, live?.version),
       warning('etcd.needs', 'What you need', prepare.join(' ')),
       ...lines,
+      ...applicableLines(
+        check &&
+          warning('etcd.checkWrite', check.title, check.note, {
+            checkCommands: check.commands.split('\n'),
+          }),
+      ),
     ],
     noSafetyBackup,
   };
@@ -59,14 +72,15 @@ export async function planSteps(
 /** Returns undefined if the cluster is down, which is usual before a restore. */
 async function readTarget(cluster: EtcdCluster, signal: AbortSignal) {
   try {
-    const { client, version } = await cluster.connect(signal, { needsLeader: false });
-    const members = (await client.call('Cluster/MemberList', {}, signal))
-      .list(2)
-      .map((bytes) => new Message(bytes))
-      // Without learners, and members that have never started.
-      .filter((member) => member.number(5) === 0 && member.text(2) !== '')
-      .flatMap((member) => member.list(3).map((url) => `${member.text(2)}=${String(url)}`));
-    return { version, members: members.sort() };
+    const { client, version, revision } = await cluster.connect(signal, { needsLeader: false });
+    const listed = await listMembers(client, signal);
+    const members = listed
+      .filter(({ name, isLearner }) => !isLearner && name !== '')
+      .flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`));
+    const learners = listed.flatMap(({ name, peerUrls, isLearner }) =>
+      isLearner ? name || peerUrls : [],
+    );
+    return { version, revision, members: members.sort(), learners: learners.sort() };
   } catch {
     throwIfCancelled(signal);
     return undefined;
@@ -74,12 +88,18 @@ async function readTarget(cluster: EtcdCluster, signal: AbortSignal) {
 }
 
 function warningsOf(
-  { hasHash, authRevision, version = '' }: EtcdFacts,
+  { hasHash, hasAlarms, authRevision, version = '' }: EtcdFacts,
   liveVersion = '',
 ): PlanLine[] {
   const minorOf = (text: string) => Number(text.split('.')[1]);
   return applicableLines(
     !hasHash && warning('etcd.noHash', 'The steps skip the check of the hash', NO_HASH.text),
+    hasAlarms &&
+      warning(
+        'etcd.alarm',
+        'The snapshot contains an alarm',
+        'etcd refuses writes until the last step disarms the alarm. If the alarm was CORRUPT, the data may be damaged: use an earlier backup if you can.',
+      ),
     minorOf(version) > minorOf(liveVersion) &&
       warning(
         'etcd.olderVersion',

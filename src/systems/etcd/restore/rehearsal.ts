@@ -1,6 +1,6 @@
-import { hash } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { coreErrors } from '../../../core/errors';
+import { coreErrors, hasCode, messageOf } from '../../../core/errors';
 import type { RunContext, SelfRestoringSystem, StartRehearsalSystem } from '../../../core/ports';
 import { readKeys } from '../database/keyReader';
 import { pathOfKey } from '../database/keyValue';
@@ -8,11 +8,15 @@ import type { KeyValue } from '../database/keyValue';
 import { SnapshotReader } from '../database/snapshotReader';
 import { compareCodeUnits } from '../../shared/jsonValues';
 import type { GrpcClient } from '../api/grpc';
-import { readRange, ZERO_KEY } from '../api/keys';
+import { readRange, writeKey, ZERO_KEY } from '../api/keys';
+import { Message } from '../database/protobuf';
 import { etcdFactsOf } from '../snapshot/facts';
+import { CHECK_KEY } from './commands';
 import { checkRehearsal, startTemporaryEtcd } from './temporaryEtcd';
 
 const BATCH_BYTES = 2 << 20;
+const DEACTIVATE_ALARM = 2;
+const ALARM_NAMES = ['NONE', 'NOSPACE', 'CORRUPT'];
 
 /** `key` has one character for each byte. */
 export const summaryOf = ({ key, value, modRevision, lease }: KeyValue) => ({
@@ -28,7 +32,7 @@ export const startRehearsalSystem: StartRehearsalSystem<SelfRestoringSystem> = a
 ) => {
   const { env, report, open, openTempFile } = options;
   await checkRehearsal(env);
-  const { hasHash, authRevision, kubernetesPrefixes } = etcdFactsOf(report);
+  const { hasHash, authRevision } = etcdFactsOf(report);
   const stream = Readable.from(unpacked(open));
   const { client, stop } = await startTemporaryEtcd(
     options,
@@ -39,18 +43,49 @@ export const startRehearsalSystem: StartRehearsalSystem<SelfRestoringSystem> = a
     title: 'a temporary etcd without a network',
     stop,
     async restoreAndCompare() {
+      const alarms = await disarmAlarms(client, context.signal);
       const expected = [];
       for await (const stored of readKeys(await open(), openTempFile()))
         expected.push(summaryOf(stored));
       await compareKeys(client, expected, report.identity.index ?? 0, context);
-      const notes =
-        kubernetesPrefixes.length > 0
-          ? ['Kubernetes was not started, so its certificates and encryption keys were not tested.']
-          : [];
+      await checkWrite(client, context.signal);
+      const notes = alarms.map(
+        (name) =>
+          `The snapshot contains the alarm ${name}. It was disarmed, as in the steps of a restore.`,
+      );
       return { restored: { key: expected.length }, notes };
     },
   };
 };
+
+/** Returns their names. With the alarm CORRUPT, etcd also refuses reads. */
+async function disarmAlarms(client: GrpcClient, signal: AbortSignal): Promise<string[]> {
+  const names = new Set<string>();
+  for (const bytes of (await client.call('Maintenance/Alarm', {}, signal)).list(2)) {
+    const alarm = new Message(bytes);
+    const type = alarm.number(2);
+    await client.call(
+      'Maintenance/Alarm',
+      { 1: DEACTIVATE_ALARM, 2: alarm.integer(1), 3: type },
+      signal,
+    );
+    names.add(ALARM_NAMES[type] ?? String(type));
+  }
+  return [...names];
+}
+
+async function checkWrite(client: GrpcClient, signal: AbortSignal): Promise<void> {
+  const key = Buffer.from(`${CHECK_KEY}/${randomUUID()}`);
+  try {
+    await writeKey(client, { key, value: key, lease: 0n }, 0, signal);
+  } catch (error) {
+    if (!hasCode(error, /^etcd\./)) throw error;
+    throw coreErrors.checkAfterRestore({
+      message: `The restored etcd accepts no writes. ${messageOf(error)}`,
+      next: 'Make a new backup, and rehearse it.',
+    });
+  }
+}
 
 async function* unpacked(open: () => Promise<Readable>): AsyncGenerator<Buffer> {
   const chunks: Buffer[] = [];

@@ -1,112 +1,98 @@
 import type { ManualStep } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
-import { shellWord } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { EtcdEntry } from '../api/fields';
+import { isOpenShift } from '../needs';
 import type { EtcdFacts } from '../snapshot/facts';
+import { memberCommands, writeCheckCommands } from './commands';
 
 /** More than a week of 1,500 writes a second, as etcd's documentation suggests. */
 const REVISION_BUMP = 1_000_000_000;
+/** --bump-revision came with 3.4.27 and 3.5.10. */
+const WITHOUT_BUMP = /^3\.([0-3]\b|4\.(1?\d|2[0-6])\b|5\.\d\b)/;
 const UNKNOWN_MEMBERS = ['NAME=https://HOST:2380'];
 
-const demand = (test: string, advice: string) =>
-  `{ ${test} ||\n  { echo "${advice}" >&2; false; }; }`;
-
-/** etcd would replay a WAL that stays in place over the snapshot, and so undo the restore. */
-const USUAL_WAL_CHECK = demand(
-  '[ ! -e "$data/member" ] || [ -d "$data/member/wal" ]',
-  'No WAL in $data/member. Set walDir to the --wal-dir of etcd, and print the steps again. If etcd has no --wal-dir, move $data/member away.',
-);
-const SEPARATE_WAL_CHECK = demand(
-  '[ -d "$wal" ] && [ ! -e "$data/member/wal" ]',
-  'Expected the folder $wal, and no $data/member/wal. Check that walDir is the --wal-dir of etcd.',
-);
-/** Only files are moved, because the folder may be a mount point. */
-const REPLACE_WAL = [
-  'mkdir -p "$previous/wal"',
-  'find "$wal/" -maxdepth 1 -name "*.wal" -exec mv -t "$previous/wal" {} +',
-  'mv "$data/restored/member/wal/"*.wal "$wal" && rm -r "$data/restored/member/wal"',
-];
+interface RestoreSteps {
+  /** Run while etcd is stopped. */
+  steps: ManualStep[];
+  /** Run when etcd has started again. */
+  check?: ManualStep;
+}
 
 /**
  * Returns the steps of a complete restore, for the plan and the recovery sheet.
  *
  * @param file the decrypted snapshot
- * @param isLive the members are those that the cluster has now
+ * @param live set if the members are those that the cluster has now; `ahead` counts its revisions since the snapshot
  */
 export function restoreSteps(
   facts: EtcdFacts,
   file: string,
-  { dataDir, walDir }: EtcdEntry,
-  isLive = false,
-): ManualStep[] {
+  entry: EtcdEntry,
+  live?: { ahead: number },
+): RestoreSteps {
+  if (isOpenShift(facts)) return { steps: [openShiftStep(file)] };
+  const { version = '', hasHash, learners } = facts;
   const isKubernetes = facts.kubernetesPrefixes.length > 0;
-  const tool = /^3\.[0-4]\b/.test(facts.version ?? '') ? 'etcdctl' : 'etcdutl';
+  const tool = /^3\.[0-4]\b/.test(version) ? 'etcdctl' : 'etcdutl';
   const members = facts.members.length > 0 ? facts.members : UNKNOWN_MEMBERS;
   const names = [...new Set(members.map((member) => member.replace(/=.*/s, '')))];
-  const commandsOf = (name: string) => {
-    const urls = members
-      .filter((one) => one.startsWith(`${name}=`))
-      .map((one) => one.slice(name.length + 1));
-    const restore = applicableEntries([
-      `${tool} snapshot restore ${file} --data-dir "$data/restored"`,
-      `--name=${shellWord(name)} --initial-advertise-peer-urls=${shellWord(urls.join())}`,
-      `--initial-cluster=${shellWord(members.join())}`,
-      // A member that was not restored must not be able to join.
-      `--initial-cluster-token="$(cksum < ${file})"`,
-      isKubernetes && `--bump-revision=${REVISION_BUMP} --mark-compacted`,
-      !facts.hasHash && '--skip-hash-check',
-    ]);
-    return [
-      `data=${shellWord(dataDir)}`,
-      ...(walDir === undefined
-        ? [USUAL_WAL_CHECK]
-        : [`wal=${shellWord(walDir)}`, SEPARATE_WAL_CHECK]),
-      'previous="$data/previous-$(date +%s)"',
-      'rm -rf "$data/restored"',
-      restore.join(' \\\n  '),
-      'chown -R "$(stat -Lc %u:%g "$data")" "$data/restored"',
-      '{ [ ! -e "$data/member" ] || mv "$data/member" "$previous"; }',
-      ...(walDir === undefined ? [] : REPLACE_WAL),
-      'mv "$data/restored/member" "$data" && rmdir "$data/restored"',
-    ].join(' &&\n');
-  };
+  // Rounded, so that two plans print the same number.
+  const bump = WITHOUT_BUMP.test(version)
+    ? undefined
+    : REVISION_BUMP * (1 + Math.round(Math.max(0, live?.ahead ?? 0) / REVISION_BUMP));
   const before = applicableEntries([
+    isKubernetes &&
+      "For k3s, RKE2 and Talos, give the file to the distribution's own restore instead.",
     `First stop ${isKubernetes ? 'all API servers, and then ' : ''}etcd on all members, and copy ${file} to each.`,
     'Run the commands as root. They keep the previous data in the data folder.',
-    walDir === undefined &&
+    entry.walDir === undefined &&
       'If etcd runs with --wal-dir, set `walDir` first, and print the steps again.',
     members === UNKNOWN_MEMBERS
       ? 'Fill in the name and the peer address of each member.'
-      : isLive
+      : live
         ? 'The names and addresses are those that the cluster has now.'
         : 'The names and addresses are those in the backup. For another cluster, or if they have changed, replace them.',
-    isKubernetes &&
-      "The revision bump needs etcd 3.4.27 or 3.5.10. For k3s, RKE2 and Talos, give the file to the distribution's own restore instead.",
+    bump === undefined
+      ? `The revision goes back, because etcd ${version} can't raise it. Stop all clients too, or their watches miss changes without an error.`
+      : 'If the tool is older than 3.4.27 or 3.5.10, leave `bump=` empty on all members.',
   ]);
   const after = applicableEntries([
     'When all members are restored, start etcd on each.',
-    facts.hasAlarms && 'The snapshot contains an alarm, which applies again until you disarm it.',
-    isKubernetes &&
-      'Then start the API servers, and restart the controller managers, schedulers and kubelets.',
+    'Run the commands once, with addresses and certificates of the restored cluster. They disarm alarms, and free space if etcd needs it.',
+    'With authentication, first export ETCDCTL_USER=root:PASSWORD.',
+    isKubernetes
+      ? 'Then start the API servers, and restart the controller managers, schedulers and kubelets.'
+      : 'Then restart all clients that watch or cache keys.',
+    learners.length > 0 &&
+      `Learners are left out: ${listText(learners)}. Move their data away, and add them again with "etcdctl member add --learner".`,
   ]);
-  return names.map((name, at) => {
-    const note = [...(at === 0 ? before : []), ...(at === names.length - 1 ? after : [])].join(' ');
-    return {
+  const needs = [
+    `On each member: ${tool} in the version of etcd, and the member's settings and certificates.`,
+  ];
+  return {
+    steps: names.map((name, at) => ({
       title: `Restore the member ${name}, while all members are stopped`,
-      commands: commandsOf(name),
-      ...(note !== '' && { note }),
-      ...(at === 0 && { needs: needsOf(facts, tool) }),
-    };
-  });
+      commands: memberCommands(name, { tool, file, members, hasHash, bump }, entry),
+      ...(at === 0 && { note: before.join(' '), needs }),
+    })),
+    check: {
+      title: 'Start etcd, and check that it accepts writes',
+      commands: writeCheckCommands(entry),
+      note: after.join(' '),
+    },
+  };
 }
 
-function needsOf({ kubernetesPrefixes, encryptionKeys }: EtcdFacts, tool: string): string[] {
-  return applicableEntries([
-    `On each member: ${tool} in the version of etcd, and the member's settings and certificates.`,
-    kubernetesPrefixes.length > 0 &&
-      "Kubernetes' CAs and the key of its service accounts (for kubeadm: /etc/kubernetes/pki). For k3s and RKE2, the server token instead.",
-    encryptionKeys.length > 0 &&
-      `The EncryptionConfiguration with ${listText(encryptionKeys)}. Without it, the encrypted objects are lost.`,
-  ]);
+/** OpenShift's operators manage the members, so etcd's own tool does not bring the cluster back. */
+function openShiftStep(file: string): ManualStep {
+  return {
+    title: "Restore with OpenShift's own procedure",
+    commands: [
+      'mkdir -m 700 restore',
+      'cp static_kuberesources_*.tar.gz restore',
+      `cp ${file} "restore/snapshot_$(date +%F_%H%M%S).db"`,
+    ].join(' &&\n'),
+    note: 'The commands put both files into the folder "restore". Copy it to a control plane host, and follow "Restoring to a previous cluster state" in the documentation of your release, which passes the folder to cluster-restore.sh. The cluster must run the same patch release as at the time of the backup.',
+  };
 }

@@ -1,8 +1,10 @@
 import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
+import { joinedNeeds } from '../../../core/restoreNeeds';
 import { applicableEntries } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { SnapshotReader } from '../database/snapshotReader';
 import type { Snapshot } from '../database/snapshotReader';
+import { needsOf } from '../needs';
 import type { EtcdFacts } from './facts';
 
 /** Each Kubernetes cluster has this namespace. */
@@ -49,12 +51,14 @@ export class EtcdChecker implements SnapshotChecker {
       snapshot.hasBadFreelist && BAD_FREELIST,
       !snapshot.hasHash && NO_HASH,
     ]);
+    const facts = factsOf(snapshot);
     return {
       ...known,
       identity: { index: snapshot.revision, size: snapshot.size },
       totalSize: snapshot.size,
       counts: { Key: snapshot.keys.length },
-      facts: defined(factsOf(snapshot)),
+      facts: defined(facts),
+      ...joinedNeeds({ needs: needsOf(facts, snapshot.size) }),
       ...(gaps.length > 0 && { leftOut: { gaps } }),
     };
   }
@@ -91,6 +95,12 @@ function factsOf({
         .filter(({ name, isLearner }) => name !== '' && !isLearner)
         .flatMap(({ name, peerURLs }) => peerURLs.map((url) => `${name}=${url}`)),
     ),
+    learners: distinct(
+      members.flatMap(({ name, peerURLs, isLearner }) => (isLearner ? name || peerURLs : [])),
+    ),
+    ...(keys.some(({ name }) => /^\/bootstrap\/[0-9a-f]{12}$/.test(name)) && {
+      hasBootstrapData: true,
+    }),
     kubernetesPrefixes: distinct(marks.map(({ name }) => name.slice(0, -KUBERNETES_MARK.length))),
     encryptionKeys: distinct(keys.flatMap(({ encryptedWith }) => encryptedWith ?? [])),
   };

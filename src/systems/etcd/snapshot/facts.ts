@@ -13,6 +13,10 @@ const factsSchema = z.object({
   version: z.string().optional(),
   /** `NAME=PEER_URL` for each voting member, as in `--initial-cluster`. */
   members: texts,
+  /** Their names. A restore leaves them out. */
+  learners: texts,
+  /** k3s and RKE2 store their CAs here, encrypted with the server token. */
+  hasBootstrapData: z.boolean().optional(),
   /** One for each Kubernetes cluster that stores its objects here: `/registry/`. */
   kubernetesPrefixes: texts,
   /** Those that Kubernetes has encrypted values with: `aescbc:key1`. */
@@ -24,7 +28,7 @@ export type EtcdFacts = z.infer<typeof factsSchema>;
 export const etcdFactsOf = ({ facts }: Pick<SnapshotReport, 'facts'>): EtcdFacts =>
   factsSchema.parse(facts);
 
-const IN_MANIFEST = ['members', 'kubernetesPrefixes', 'encryptionKeys'] as const;
+const IN_MANIFEST = ['members', 'learners', 'kubernetesPrefixes', 'encryptionKeys'] as const;
 
 /** What the recovery sheet needs, which does not open the backup. */
 export function originOf(facts: EtcdFacts): Record<string, string> {
