@@ -4,7 +4,6 @@ import { copyLockSchema } from './copies/copyLock';
 import { incrementalDataSchema } from './incremental/incrementalData';
 import { maskSharePasswords } from './util/redact';
 import { inventorySchema } from './inventory';
-import { restoreNeedSchema } from './restoreNeeds';
 
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
@@ -44,6 +43,15 @@ const rehearsalSchema = verificationSchema
       )
       .optional(),
   });
+
+const restoreNeedSchema = z.object({
+  /** Also the code of its line in a plan. */
+  code: z.string(),
+  /** A noun phrase: `The key service "transit"`. Manifests are not encrypted, so it contains no secret. */
+  title: z.string(),
+  /** Why it is needed, and what to do. */
+  detail: z.string(),
+});
 
 const backupId = z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/);
 

@@ -1,18 +1,9 @@
 // What a restore needs besides the backup. The plan, the rehearsal, the recovery sheet and the page show the same list.
-import * as z from 'zod';
+import type { Manifest } from './manifest';
 import type { PlanLine } from './plan';
 import { warning } from './planLines';
 
-export const restoreNeedSchema = z.object({
-  /** Also the code of its line in a plan. */
-  code: z.string(),
-  /** A noun phrase: `The key service "transit"`. Manifests are not encrypted, so it contains no secret. */
-  title: z.string(),
-  /** Why it is needed, and what to do. */
-  detail: z.string(),
-});
-
-export type RestoreNeed = z.infer<typeof restoreNeedSchema>;
+export type RestoreNeed = NonNullable<Manifest['needs']>[number];
 
 interface WithNeeds {
   needs?: readonly RestoreNeed[] | undefined;

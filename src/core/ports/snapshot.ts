@@ -1,6 +1,5 @@
 import type { Manifest } from '../model';
 import type { Inventory } from '../inventory';
-import type { RestoreNeed } from '../restoreNeeds';
 
 /** A table row: record type, how many, how many bytes. */
 export interface RecordStat {
@@ -34,7 +33,7 @@ export interface SnapshotReport {
   /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
   leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders' | 'halfRestored'>;
   /** What a complete restore needs besides the snapshot. */
-  needs?: RestoreNeed[];
+  needs?: NonNullable<Manifest['needs']>;
   /** How much each completely stored place has, by its ID. */
   amounts?: Inventory['stored'];
   /** The data that is in repositories. The checker has not read it. */
