@@ -6,6 +6,8 @@ export const MAX_DECRYPT_CHUNK_BYTES = 1 << 18;
 /** Reads bytes from chunks of any size, and copies only when necessary. */
 export class ByteSource {
   private buffered: Buffer = Buffer.alloc(0);
+  /** Thrown at each later read, because the first reader may be a decompression that has already ended. */
+  private failure: { error: unknown } | undefined;
   private readonly chunks: AsyncIterator<Uint8Array>;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
@@ -59,8 +61,14 @@ export class ByteSource {
 
   private async fill(count: number): Promise<void> {
     while (this.buffered.length < count) {
-      const next = await this.chunks.next();
-      if (next.done === true) return;
+      let next;
+      try {
+        next = await this.chunks.next();
+      } catch (error) {
+        this.failure = { error };
+      }
+      if (this.failure !== undefined) throw this.failure.error;
+      if (next?.done !== false) return;
       const { buffer, byteOffset, byteLength } = next.value;
       const chunk = Buffer.from(buffer, byteOffset, byteLength);
       this.buffered = this.buffered.length === 0 ? chunk : Buffer.concat([this.buffered, chunk]);
