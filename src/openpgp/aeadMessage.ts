@@ -1,20 +1,23 @@
 import { ReadableStream } from 'node:stream/web';
 import { isClusterBackupError } from '../core/errors';
+import { aeadDamagedError, OCB, type AeadPacket } from './aeadPacket';
 import type { ByteSource } from './byteSource';
 import { isAes, keyFitsCipher, unsupportedCipherError } from './ciphers';
 import { decompress, LITERAL_HEAD, readContent } from './content';
 import { openpgpErrors } from './errors';
+import { decryptOcbWithGpg, hasGpgOcb } from './ocbWithGpg';
+import { decryptOcbWithNode, hasNodeOcb } from './ocbWithNode';
 import { streamPacket, Tag } from './packets';
 import type { SessionKey } from './protectedData';
 
 /*
  * Newer programs write two AEAD formats, which we only read because gpg 2.2 can't: the AEAD packet of gpg 2.4 (tag 20,
  * draft-ietf-openpgp-rfc4880bis section 5.16) and version 2 of the protected packet (RFC 9580 section 5.13.2).
- * openpgp.js decrypts them. Its OCB is written in JavaScript, so it also runs in desktop VS Code, which has none.
+ * The OCB of openpgp.js is about 100 times slower than that of Node or gpg, so it is the last choice.
  */
 
 /** EAX, OCB, GCM, and the number that openpgp.js 4 and 5 used for GCM. */
-const MODES = [1, 2, 3, 100];
+const MODES = [1, OCB, 3, 100];
 /** A chunk is decrypted in memory. gpg 2.3 wrote this size; gpg 2.4 and RFC 9580 allow 4 MiB. */
 const MAX_CHUNK_BYTES = 128 << 20;
 
@@ -30,7 +33,7 @@ export async function* readAeadContent(
   sessionKeys: readonly SessionKey[],
 ): AsyncGenerator<Buffer, void, undefined> {
   const head = await body.readExactly(4);
-  const [, cipher = 0, mode = 0, sizeCode = 0] = head;
+  const [version, cipher = 0, mode = 0, sizeCode = 0] = head;
   if (!MODES.includes(mode)) {
     throw openpgpErrors.unsupported({
       message: `The backup is encrypted in an unknown mode (number ${mode}).`,
@@ -38,9 +41,26 @@ export async function* readAeadContent(
   }
   // These session keys are already authenticated, so the first one that fits is right.
   const key = sessionKeys.find(({ data }) => keyFitsCipher(cipher, data));
-  if (key === undefined) throw damagedError();
+  if (key === undefined) throw aeadDamagedError();
   if (!isAes(cipher)) throw unsupportedCipherError(cipher);
+  const isFromGpg = tag === Tag.aeadProtected;
+  if (version !== (isFromGpg ? 1 : 2)) throw aeadDamagedError();
 
+  const chunkBytes = 2 ** (sizeCode + 6);
+  const packet = {
+    tag,
+    head,
+    key: key.data,
+    chunkBytes,
+    body: limitChunks(body.readRest(), chunkBytes),
+  };
+  if (mode === OCB && hasNodeOcb()) yield* readContent(decryptOcbWithNode(packet));
+  else if (mode === OCB && isFromGpg && (await hasGpgOcb()))
+    yield* readContent(decryptOcbWithGpg(packet));
+  else yield* readWithLibrary(packet);
+}
+
+async function* readWithLibrary({ tag, head, body, key }: AeadPacket): AsyncGenerator<Buffer> {
   // The library wraps our errors, but a failing disk must not be reported as a damaged backup.
   let ourError: unknown;
   const remember = (error: unknown) => (ourError ??= error);
@@ -56,18 +76,17 @@ export async function* readAeadContent(
     }
   }
   try {
-    const chunks = limitChunks(body.readRest(), 2 ** (sizeCode + 6));
-    const binaryMessage = toWebStream(streamPacket(tag, head, chunks), remember);
+    const binaryMessage = toWebStream(streamPacket(tag, head, body), remember);
     const message = await readMessage({ binaryMessage });
     const config = { additionalAllowedPackets: [Decompressed] };
     // The library takes the cipher from the packet, and ignores this name.
-    const sessionKeys = { data: key.data, algorithm: 'aes256' } as const;
+    const sessionKeys = { data: key, algorithm: 'aes256' } as const;
     const result = await decrypt({ message, sessionKeys, format: 'binary', config });
     for await (const bytes of result.data as ReadableStream<Uint8Array>) {
       yield Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     }
   } catch (cause) {
-    throw ourError instanceof Error ? ourError : damagedError(cause);
+    throw ourError instanceof Error ? ourError : aeadDamagedError(cause);
   }
 }
 
@@ -100,11 +119,4 @@ async function* limitChunks(body: AsyncIterable<Buffer>, chunkBytes: number) {
     }
     yield part;
   }
-}
-
-function damagedError(cause?: unknown) {
-  return openpgpErrors.damaged({
-    message: 'The encrypted file was truncated or changed after it was written.',
-    cause,
-  });
 }

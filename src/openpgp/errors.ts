@@ -7,6 +7,11 @@ export const openpgpErrors = errorTable('openpgp', {
     category: 'usage',
     next: 'Use a public key that can encrypt: gpg --export --armor KEY-ID.',
   },
+  /** The machine's `gpg`, which decrypts OCB for desktop VS Code, ended without a result. The file may be intact. */
+  gpgFailed: {
+    category: 'failed',
+    next: 'Try again. If it happens again, run "gpg --decrypt" on the file, and use the result.',
+  },
   /** None of the recipients' keys is valid now. */
   keyExpired: {
     category: 'usage',

@@ -1,4 +1,5 @@
 import { createCipheriv, randomBytes, createHash } from 'node:crypto';
+import { OCB, OCB_NONCE_BYTES } from './aeadPacket';
 import {
   AES256,
   cfbDecipher,
@@ -8,6 +9,7 @@ import {
   isSupportedCipher,
   unsupportedCipherError,
 } from './ciphers';
+import { hasNodeOcb, openOcb } from './ocbWithNode';
 import { Tag, writePacket } from './packets';
 import type { SessionKey } from './protectedData';
 import { openpgpErrors } from './errors';
@@ -61,13 +63,24 @@ export async function sessionKeyFromPassphrase(
   return likely && keyFitsCipher(session.cipher, session.data) ? session : undefined;
 }
 
-/** Versions 5 (gpg 2.4) and 6 (RFC 9580) are left to openpgp.js, which supports Argon2. */
+/** Versions 5 (gpg 2.4) and 6 (RFC 9580). All but gpg's default is left to openpgp.js, which supports Argon2. */
 async function sessionKeyFromAeadPacket(
   body: Buffer,
   passphrase: string,
 ): Promise<SessionKey | undefined> {
   const cipher = body.readUInt8(body[0] === 5 ? 1 : 2);
   if (!isAes(cipher)) throw unsupportedCipherError(cipher);
+  const found = body[0] === 5 && body[2] === OCB && hasNodeOcb() && readS2k(body.subarray(3));
+  if (found) {
+    const rest = body.subarray(3 + found.length);
+    const plain = openOcb(
+      deriveKey(found.s2k, passphrase, cipherOf(cipher).keyBytes),
+      rest.subarray(0, OCB_NONCE_BYTES),
+      Buffer.of(0xc0 | Tag.passphraseSession, ...body.subarray(0, 3)),
+      rest.subarray(OCB_NONCE_BYTES),
+    );
+    return plain && { cipher, data: Buffer.concat(plain) };
+  }
   assertArgon2WithinLimits(body.subarray(body[0] === 5 ? 3 : 5));
   const { SymEncryptedSessionKeyPacket } = await import('openpgp');
   // The library's types omit these members.

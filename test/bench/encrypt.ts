@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import crypto, { randomBytes } from 'node:crypto';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -37,14 +37,18 @@ export async function bench(): Promise<BenchRow[]> {
     );
     const newer = join(folder, 'newer');
     const ocb = join(folder, 'ocb.gpg');
-    const asOcb = ['--force-ocb', '-z', '0', '--output', ocb, '--symmetric', plain];
+    const asOcb = ['--force-ocb', '--output', ocb, '--symmetric', plain];
     await gpgRun((await ensureNewerGpg()).gpg, newer, ...asOcb);
     await stopAgent(newer);
     const decryptOcb = await sideBySide(
       () => measure(__filename, 'decrypt', encrypted),
       () => measure(__filename, 'decrypt', ocb),
     );
-    const memory = Math.max(encrypt.ours.rss, decrypt.ours.rss, decryptOcb.ours.rss);
+    const withGpg = await sideBySide(
+      () => measure(__filename, 'decrypt', encrypted),
+      () => measure(__filename, 'decryptWithoutOcb', ocb),
+    );
+    const memory = Math.max(...[encrypt, decrypt, decryptOcb, withGpg].map(({ ours }) => ours.rss));
     const against = (what: string, { floor, ours }: typeof encrypt): BenchRow => ({
       what: `${what}, ${MEGABYTES} MB`,
       floor: 'gpg, no compression',
@@ -56,8 +60,14 @@ export async function bench(): Promise<BenchRow[]> {
       against('encrypt into a backup folder', encrypt),
       against('decrypt', decrypt),
       {
-        ...against('decrypt what gpg 2.4 writes (OCB)', decryptOcb),
-        floor: 'our own messages',
+        ...against('Decrypt a file of gpg 2.4', decryptOcb),
+        floor: 'our own encryption',
+        atMost: 3,
+      },
+      {
+        ...against('Decrypt a file of gpg 2.4 as desktop VS Code does', withGpg),
+        floor: 'our own encryption',
+        atMost: 3,
       },
       { what: 'encrypt and decrypt: peak memory', ours: memory, unit: 'MB' },
     ];
@@ -134,6 +144,11 @@ async function stopAgent(folder: string): Promise<void> {
 void runMeasuredTask({
   encrypt: (plain = '', folder = '') => encrypt(plain, folder),
   decrypt: (path = '') => decrypt(path),
+  decryptWithoutOcb: (path = '') => {
+    const ciphers = crypto.getCiphers().filter((name) => !name.endsWith('-ocb'));
+    crypto.getCiphers = () => ciphers;
+    return decrypt(path);
+  },
   gpgEncrypt: (gpg = '', folder = '', plain = '') =>
     gpgRun(gpg, folder, '-z', '0', '--output', join(folder, 'gpg.gpg'), '--symmetric', plain),
   gpgDecrypt: (gpg = '', folder = '', path = '') =>
