@@ -11,8 +11,8 @@ import { BAD_FREELIST } from './snapshot/checker';
 import { etcdFactsOf, originOf } from './snapshot/facts';
 import { alarmText } from './status';
 
-/** etcd sends 32 KiB at a time. Each later step has a cost for each chunk. */
-const CHUNK_BYTES = 1 << 20;
+/** etcd sends 32 KiB at a time. Each later step has a cost for each chunk, but one of 1 MiB would make it wait for the disk. */
+const CHUNK_BYTES = 1 << 18;
 
 const V2_KEYS = {
   cause: 'v2Keys',

@@ -29,13 +29,17 @@ export async function bench(): Promise<BenchRow[]> {
         });
     const theirs = (program: string, command: string) => () =>
       measureCommand(join(programs, program), ['snapshot', command, file], etcd.env);
-    const backup = await sideBySide(theirs('etcdctl', 'save'), ours('create', 'prod'), 3);
+    const saveAndCheck = async () => {
+      const saved = await theirs('etcdctl', 'save')();
+      return { ...saved, ms: saved.ms + (await theirs('etcdutl', 'status')()).ms };
+    };
+    const backup = await sideBySide(saveAndCheck, ours('create', 'prod'), 3);
     const inspect = await sideBySide(theirs('etcdutl', 'status'), ours('inspect', file), 3);
     const what = '200,000 keys of etcd';
     return [
       {
         what: `Back up ${what}`,
-        floor: 'etcdctl snapshot save',
+        floor: 'etcdctl snapshot save, then etcdutl snapshot status',
         floorValue: backup.floor.ms,
         ours: backup.ours.ms,
         unit: 'ms',

@@ -22,6 +22,17 @@ export class ByteWindow {
     return Buffer.concat(parts);
   }
 
+  /** One character for each byte. A snapshot has millions of texts, so this avoids a Buffer for each. */
+  text(from: number, length: number): string {
+    let at = from - this.#start;
+    for (const chunk of this.#chunks) {
+      if (at < 0) break;
+      if (at + length <= chunk.length) return chunk.toString('latin1', at, at + length);
+      at -= chunk.length;
+    }
+    return this.read(from, length).toString('latin1');
+  }
+
   dropBefore(position: number): void {
     while (this.#start + (this.#chunks[0]?.length ?? Infinity) <= position)
       this.#start += this.#chunks.shift()?.length ?? 0;

@@ -7,13 +7,17 @@ import type { Meta } from './bolt/meta';
 import type { LeafValue, Page } from './bolt/pageScanner';
 import { PageTree } from './bolt/pageTree';
 import { ENCRYPTED_PREFIX } from './keyValue';
-import { readVarint } from './protobuf';
+import { readVarint, varintEnd } from './protobuf';
 
 /** Eight bytes of the revision, `_`, eight bytes of a counter, and `t` for a deletion. */
 const REVISION_KEY = /^[^]{8}_[^]{8}t?$/;
 const MAX_SETTING_BYTES = 4096;
 const KEY_TAG = 0x0a;
 const VALUE_TAG = 0x2a;
+const USUAL_KEY_BYTES = 128;
+/** Enough for the numbers, and the name of an encryption key. */
+const AFTER_KEY_BYTES = 320;
+const ENCRYPTED_START = Buffer.from('k8s:').readUInt32BE();
 
 /** One revision of a key. Texts have one character for each byte. */
 export interface Revision {
@@ -59,16 +63,20 @@ export function sumUpEntry(key: string, value: LeafValue): Entry {
 
 /** etcd writes the fields in order: the key, three numbers, and the value. */
 function readRecordStart(value: LeafValue) {
-  const [keySize, from] = readVarint(value.head(11), 1);
-  const length = Number(keySize);
-  const head = value.head(from + length + 320);
+  let head = value.head(USUAL_KEY_BYTES + AFTER_KEY_BYTES);
+  const from = varintEnd(head, 1);
+  const length = from === 2 ? head.readUInt8(1) : Number(readVarint(head, 1)[0]);
   let at = from + length;
+  if (at > USUAL_KEY_BYTES) head = value.head(at + AFTER_KEY_BYTES);
   if (head[0] !== KEY_TAG || at > head.length) return undefined;
   for (let tag = 0; tag !== VALUE_TAG && at < head.length;) {
     tag = head.readUInt8(at);
-    [, at] = readVarint(head, at + 1);
+    at = varintEnd(head, at + 1);
   }
-  const encryptedWith = ENCRYPTED_PREFIX.exec(head.toString('latin1', at))?.slice(1).join(':');
+  const mayBeEncrypted = at + 4 <= head.length && head.readUInt32BE(at) === ENCRYPTED_START;
+  const encryptedWith = mayBeEncrypted
+    ? ENCRYPTED_PREFIX.exec(head.toString('latin1', at))?.slice(1).join(':')
+    : undefined;
   return { from, length, encryptedWith };
 }
 

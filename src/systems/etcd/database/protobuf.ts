@@ -13,6 +13,12 @@ export function readVarint(bytes: Buffer, start: number): [bigint, number] {
   throw new RangeError('A number has over 64 bits.');
 }
 
+/** Skips a varint without the cost of a bigint. @throws RangeError */
+export function varintEnd(bytes: Buffer, start: number): number {
+  for (let at = start; at < start + 10; at++) if (bytes.readUInt8(at) < 0x80) return at + 1;
+  throw new RangeError('A number has over 64 bits.');
+}
+
 /** @throws RangeError if the bytes are no message */
 export function* fieldsOf(bytes: Buffer): Generator<[number, FieldValue]> {
   let at = 0;

@@ -137,7 +137,7 @@ export class PageScanner<Entry> {
   #keep(at: number, length: number): string {
     this.#keptBytes += length;
     if (this.#entries <= MAX_ENTRIES && this.#keptBytes <= MAX_KEPT_BYTES)
-      return this.#window.read(at, length).toString('latin1');
+      return this.#window.text(at, length);
     throw snapshotErrors.tooLarge({
       message: `The snapshot has over ${MAX_ENTRIES / 1e6} million revisions, or over ${MAX_KEPT_BYTES >> 20} MiB of key names.`,
       next: 'Compact the history, run "etcdctl defrag", and make a new snapshot.',
