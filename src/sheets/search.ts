@@ -60,7 +60,7 @@ export function notComparedTexts({ notCompared, valuesNotCompared = 0 }: Compari
     notCompared > 0 &&
       `${counted(notCompared, 'object')} not compared: only one side contains them, and that part was not read for the other side.`,
     valuesNotCompared > 0 &&
-      `${counted(valuesNotCompared, 'secret value')} not compared: the other side was read without values.`,
+      `${counted(valuesNotCompared, 'secret value')} not compared: at least one side was read without values, or without their key.`,
   ]);
 }
 

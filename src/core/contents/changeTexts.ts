@@ -13,6 +13,7 @@ export interface ShownVersion extends Pick<ContentsObject, 'kind' | 'size' | 'at
 const MAX_SHOWN_BYTES = 1 << 20;
 
 const MASKED_CHANGE = '(changed; the difference is masked)';
+const UNREAD_CHANGE = "(written again; the value can't be read, and may be the same)";
 
 /** Reads an object for a diff. Its secrets are masked. */
 export async function shownVersionOf(
@@ -62,6 +63,8 @@ function contentTexts(
 ): [[string, string], note?: string] {
   const oldText = textOf(before);
   const newText = textOf(after);
+  if (before.content?.unreadable ?? after.content?.unreadable)
+    return [[oldText, newText], UNREAD_CHANGE];
   const [was, is] = [before, after].map(({ content }) => content && Buffer.from(content.bytes));
   if (!was || !is || was.equals(is) || withoutSpace(oldText) !== withoutSpace(newText)) {
     return [[oldText, newText]];

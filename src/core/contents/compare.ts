@@ -20,7 +20,7 @@ export interface Comparison {
   differences: Difference[];
   /** How many objects are in only one tree, because the other does not cover them. */
   notCompared: number;
-  /** How many secrets have a value in only one tree. Absent if there are none. */
+  /** How many secrets have a value in only one tree, or were changed and have a value in neither. Absent if there are none. */
   valuesNotCompared?: number;
   next?: string;
 }
@@ -72,7 +72,8 @@ async function* differencesFrom(
     const change = changeOf(object, [left, right], [before, after]);
     if (change === 'notCovered') counts.notCompared++;
     else if (change !== 'same') yield { change, path: object.path, kind: object.kind };
-    else if (left && right && lacksValue(left) !== lacksValue(right)) {
+    const lacking = left && right ? [left, right].filter(lacksValue).length : 0;
+    if (lacking === 1 || (lacking === 2 && change === 'changed')) {
       counts.valuesNotCompared = (counts.valuesNotCompared ?? 0) + 1;
     }
     if (order <= 0) was = await step(old);

@@ -1,5 +1,6 @@
 import { coreErrors, errorTable } from '../errors';
 import type { ClusterBackupError } from '../errors';
+import type { Unreadable } from '../ports';
 import type { Notice } from '../sheet';
 
 /** Viewing the contents of a backup or a cluster. */
@@ -16,6 +17,8 @@ export const contentsErrors = errorTable('contents', {
     category: 'refused',
     next: 'You can still verify the backup, and restore all of it. To see its objects, update Cluster Backup, or restore the backup into a test cluster.',
   },
+  /** The backup is intact, but the value of an object can't be decrypted or decoded. The message says why. */
+  unreadable: { category: 'failed', next: 'Provide the key of the value, or use another backup.' },
   /** The backup's file was changed or damaged while its contents were open. */
   changed: { category: 'failed', next: 'Verify the backup, then open it again.' },
   /** The index next to the backups was changed by another program. */
@@ -42,6 +45,19 @@ export function notUnderstoodNotice(reason: string | undefined): Notice | undefi
   if (reason === undefined) return undefined;
   const { message: title, next } = notUnderstoodError(reason);
   return { tone: 'info', badge: 'Note', title, next };
+}
+
+/** @param others how many more objects can't be read */
+export function unreadableError(
+  path: string,
+  { reason, next }: Unreadable,
+  others = 0,
+): ClusterBackupError {
+  const rest = others > 0 ? ` ${others} more can't be read either.` : '';
+  return contentsErrors.unreadable({
+    message: `The value of ${JSON.stringify(path)} can't be read. ${reason}${rest}`,
+    next,
+  });
 }
 
 /** @param path as the user gave it */

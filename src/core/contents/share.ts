@@ -1,11 +1,11 @@
 import { throwIfCancelled } from '../errors';
-import type { Contents, ContentsObject, ContentsQuery, RunContext } from '../ports';
+import type { Contents, ContentsObject, ContentsQuery, RunContext, Unreadable } from '../ports';
 import { defined } from '../util/defined';
 import { MASK } from '../util/redact';
 import { inReadingOrder } from './data/lookUp';
 import { formatValue } from './formatValue';
 
-/** An object for sharing, with its text or its bytes. It has neither if it is too large. */
+/** An object for sharing, with its text or its bytes. It has neither if it is too large, or can't be read. */
 export interface SharedObject {
   path: string;
   kind: string;
@@ -15,6 +15,7 @@ export interface SharedObject {
   base64?: string;
   /** Secrets were masked. */
   masked?: true;
+  unreadable?: Unreadable;
 }
 
 /** A key with such a name is treated as a secret. */
@@ -40,14 +41,14 @@ export async function shareContents(
   let next: string | undefined;
   for await (const object of contents.walk(from)) {
     throwIfCancelled(context.signal);
-    const { path, kind, size } = object;
+    const { path, kind, size, unreadable } = object;
     if (!path.startsWith(folder)) break;
     if (objects.size === limit) {
       next = path;
       break;
     }
-    objects.set(path, { path, kind, size });
-    if (size <= MAX_SHARED_BYTES) toRead.push(object);
+    objects.set(path, { path, kind, size, ...defined({ unreadable }) });
+    if (unreadable === undefined && size <= MAX_SHARED_BYTES) toRead.push(object);
   }
   for await (const object of inReadingOrder(contents, () => toRead, context)) {
     throwIfCancelled(context.signal);

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
+import { defined } from '../util/defined';
 import { MASK } from '../util/redact';
 import { fingerprintOf } from './fingerprint';
 import { containsText } from './textSearch';
@@ -27,6 +28,7 @@ export function describeValue(object: WalkedObject): ValueRecord {
     secret: object.isSecret === true || masked !== undefined,
     fingerprint: fingerprint(object.compared ?? value),
     baseFingerprint: base && fingerprint(base),
+    unreadable: object.unreadable,
     attributes,
     facts: object.facts ?? {},
     changed,
@@ -48,6 +50,7 @@ export function valueObject(
   { model, exportObject }: WalkSummary,
 ): ContentsObject {
   const { path, kind, size, secret, fingerprint, facts, changed, valueBytes, maskedBytes } = record;
+  const unreadable = defined({ unreadable: record.unreadable });
   /** Returns undefined if all of it is hidden. */
   const visible = (secrets: boolean): Buffer | undefined => {
     if (secrets || !secret) return read(0, valueBytes);
@@ -60,6 +63,7 @@ export function valueObject(
     secret,
     fingerprint,
     baseFingerprint: record.baseFingerprint,
+    ...unreadable,
     attributes: record.attributes,
     facts,
     changed,
@@ -70,7 +74,7 @@ export function valueObject(
     },
     content(secrets) {
       const bytes = visible(secrets) ?? Buffer.from(MASK);
-      return Promise.resolve({ bytes, masked: secret && !secrets, facts });
+      return Promise.resolve({ bytes, masked: secret && !secrets, facts, ...unreadable });
     },
     original: () =>
       record.originalBytes === undefined

@@ -1,6 +1,6 @@
 import type { DataReader } from './repositories';
 import type { RunContext } from './run';
-import type { GzipPiece, ObjectFacts, WalkedContent, WalkSummary } from './walk';
+import type { GzipPiece, ObjectFacts, Unreadable, WalkedContent, WalkSummary } from './walk';
 
 /**
  * The contents of a backup or a live cluster as one tree. Each object has a unique path that can be printed and typed.
@@ -139,6 +139,8 @@ export interface ContentsObject {
   loadFingerprint?(signal: AbortSignal): Promise<void>;
   /** The fingerprint of `WalkedObject.base`. `isSameVersion` uses both. */
   readonly baseFingerprint?: string | undefined;
+  /** As in `WalkedObject`. */
+  readonly unreadable?: Unreadable | undefined;
   /**
    * Whether the content contains these bytes, with or without the escapes of JSON.
    * @param secrets also searches masked secrets
@@ -164,6 +166,8 @@ export interface Content {
   bytes: Buffer;
   /** Secrets in it were masked. */
   masked?: boolean;
+  /** The bytes are only a placeholder. */
+  unreadable?: Unreadable;
   facts: ContentsObject['facts'];
 }
 

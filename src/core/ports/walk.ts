@@ -74,12 +74,20 @@ export interface WalkedObject {
    * is not known.
    */
   base?: Buffer | undefined;
+  /** Set if the value can't be decrypted or decoded. `value` is then only a placeholder for the editor. */
+  unreadable?: Unreadable | undefined;
   /** What makes the object count as changed besides its value, such as flags. Diffs show it, and never mask it. */
   attributes?: ObjectFacts | undefined;
   /** Metadata to show. It does not count as a change. */
   facts?: ObjectFacts;
   /** When it was last changed: a time in ISO 8601, or a number that grows with time. */
   changed?: string | number | undefined;
+}
+
+/** Whole sentences. */
+export interface Unreadable {
+  reason: string;
+  next: string;
 }
 
 export type ObjectFacts = Readonly<Record<string, string | number>>;

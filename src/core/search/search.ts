@@ -30,6 +30,7 @@ export interface SearchQuery extends ContentsQuery {
 
 /** Searches a value that is not a file. */
 export function searchValue(object: ContentsObject, text: Buffer, secrets: boolean): SearchOutcome {
+  if (object.unreadable) return 'undecoded';
   if (object.contains(text, secrets)) return 'match';
   if (secrets) return lacksValue(object) ? 'noValue' : 'noMatch';
   return object.secret ? 'masked' : 'noMatch';

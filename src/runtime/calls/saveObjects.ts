@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { inReadingOrder } from '../../core/contents/data/lookUp';
+import { unreadableError } from '../../core/contents/errors';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Contents, RunContext, ContentsObject } from '../../core/ports';
 import { open, rm } from '../../backupFolder/fs/retryingFs';
@@ -43,6 +44,7 @@ export async function saveObjects(
         skipped.push({ path: object.path, reason: `a ${object.kind} can't be exported` });
         return;
       }
+      if (object.unreadable) throw unreadableError(object.path, object.unreadable);
       await mkdir(isFolder ? to : dirname(to), { recursive: true, mode: 0o700 });
       if (!isFolder) await writeObject(to, object, signal);
       saved++;

@@ -178,8 +178,14 @@ describe("A snapshot of Kubernetes' etcd @repeatable", function () {
     const cat = ['cat', backup.path, 'namespace/shop/secrets/login'];
     assert.match(await site.run(cat, 0, keysIn()), /password: "?'?\*{8}/);
     assert.ok((await site.run([...cat, '--show-secrets'], 0, keysIn())).includes(SECRET_VALUE));
-    assert.match(await site.run(cat), /aescbc key "first", which is missing/);
-    assert.match(await site.run(cat, 0, keysIn('wrong')), /does not open it/);
+    assert.match(
+      await site.run(cat, 1),
+      /aescbc key "first", which is missing[^]*Set CLUSTER_BACKUP_ENC/,
+    );
+    assert.match(await site.run(cat, 1, keysIn('wrong')), /does not open it/);
+    const all = await site.run(['cat', backup.path, 'namespace/shop', '--all'], 1);
+    assert.match(all, /secrets\/login <==\n\(can't be read\)/);
+    assert.match(all, /kind: "?Oven/);
   });
 
   it('is compared with the cluster, and gives a namespace its objects back through the API', async () => {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { pathNotFoundError } from '../../../core/contents/errors';
+import { pathNotFoundError, unreadableError } from '../../../core/contents/errors';
 import { formatValue } from '../../../core/contents/formatValue';
 import type { SharedObject } from '../../../core/contents/share';
 import { bytesText } from '../../../text/figures';
@@ -48,6 +48,8 @@ export function catCommand(program: Command, withCli: WithCli): void {
         if (objects.length === 0) throw pathNotFoundError(folder);
         cli.out.document({ source: sourceDocument(source), path: folder, things: objects });
         cli.out.text(objects.map(objectText).join('\n'));
+        const [first, ...others] = objects.filter(({ unreadable }) => unreadable);
+        if (first?.unreadable) throw unreadableError(first.path, first.unreadable, others.length);
         return;
       }
       if (options.export) {
@@ -60,6 +62,7 @@ export function catCommand(program: Command, withCli: WithCli): void {
         return;
       }
       let read = await operations.contentsRead({ session, path, secrets }, cli.context);
+      if (read.unreadable) throw unreadableError(path, read.unreadable);
       const isForProgram = cli.out.options.json || !cli.terminal.isTerminal.stdout;
       // A script that reads one key must get its value, never the mask.
       if (isForProgram && read.masked === true && read.kind === 'key') {
@@ -81,7 +84,7 @@ export function catCommand(program: Command, withCli: WithCli): void {
 }
 
 /** Formats an object with a header, as `tail` does for several files. */
-function objectText({ path, size, text, base64 }: SharedObject): string {
-  const shown = text ?? base64 ?? `(${bytesText(size)})`;
+function objectText({ path, size, text, base64, unreadable }: SharedObject): string {
+  const shown = text ?? base64 ?? `(${unreadable ? "can't be read" : bytesText(size)})`;
   return `==> ${path} <==\n${shown}${shown.endsWith('\n') ? '' : '\n'}`;
 }

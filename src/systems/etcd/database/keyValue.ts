@@ -30,8 +30,12 @@ export const keyOfPath = (path: string): Buffer => pathBytes(path.slice(KEY_FOLD
 /** The prefix of Kubernetes, and those of OpenShift. */
 export const KUBERNETES_PREFIX = /^\/(?:registry|kubernetes\.io|openshift\.io)\//;
 
-/** Starts a value that Kubernetes has encrypted, and names the provider and its key. */
-export const ENCRYPTED_PREFIX = /^k8s:enc:(\w+):v\d:([^:]*):/;
+/**
+ * Starts a value that Kubernetes has encrypted, and names the provider and its key. Nothing marks the end of a name with
+ * colons, and the encrypted bytes have colons too. So this knows the names of k3s and RKE2, which end with a time.
+ */
+export const ENCRYPTED_PREFIX =
+  /^k8s:enc:(\w+):v\d:([^:]*(?:(?<=\d{4}-\d\d-\d\dT\d\d):\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))?):/;
 
 export const ENCRYPTION_CONFIG_ADVICE =
   'Set CLUSTER_BACKUP_ENCRYPTION_CONFIG, or in the editor clusterBackup.encryptionConfig, to the EncryptionConfiguration from the time of the snapshot.';

@@ -49,11 +49,17 @@ export class EncryptionKeys {
     return new EncryptionKeys(keys);
   }
 
-  /** Decrypts with each key of that name. A wrong key gives undefined, or with `aescbc` sometimes random bytes. */
-  decrypt(provider: string, name: string, data: Buffer, etcdKey: Buffer): (Buffer | undefined)[] {
-    return this.keys
-      .filter((key) => key.provider === provider && key.name === name)
-      .map(({ secret }) => tryParse(() => decrypt(provider, secret, data, etcdKey)));
+  /**
+   * Decrypts with each key whose whole name starts the value, as Kubernetes does. A wrong key gives undefined, or with
+   * `aescbc` sometimes random bytes.
+   */
+  decrypt(value: Buffer, etcdKey: Buffer): { name: string; plain: Buffer | undefined }[] {
+    return this.keys.flatMap(({ provider, name, secret }) => {
+      const prefix = Buffer.from(`k8s:enc:${provider}:v1:${name}:`);
+      if (!prefix.equals(value.subarray(0, prefix.length))) return [];
+      const data = value.subarray(prefix.length);
+      return { name, plain: tryParse(() => decrypt(provider, secret, data, etcdKey)) };
+    });
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Unreadable } from '../../../core/ports';
 import { parseExact, stringifyExact } from '../../shared/exactJson';
 import { objectAt, omitKeys, textAt } from '../../shared/jsonValues';
 import type { ObjectRef } from '../../kubernetes/objects/paths';
@@ -11,41 +12,49 @@ import { refOfKey } from './keyRef';
 import { decodeProtobufObject, PROTOBUF_MAGIC, UnknownKindError } from './protobufObject';
 import type { DecodedObject, UnreadableObject } from '../../kubernetes/objects/objectFormat';
 
+export type UnreadableKey = UnreadableObject & Unreadable;
+
+function unreadable(ref: ObjectRef, reason: string, next: string): UnreadableKey {
+  return { ref, reason, next, problem: `${reason} ${next}` };
+}
+
 /** Returns undefined if the key is not an object of Kubernetes. */
 export function objectOfKey(
   stored: KeyValue,
   keys: EncryptionKeys,
-): DecodedObject | UnreadableObject | undefined {
+): DecodedObject | UnreadableKey | undefined {
   const { key, value, modRevision } = stored;
   const ref = refOfKey(key.toString());
   if (ref === undefined) return undefined;
   const [prefix, provider = '', name = ''] =
     ENCRYPTED_PREFIX.exec(value.toString('latin1', 0, 300)) ?? [];
   if (prefix === undefined) return decode(ref, value, modRevision);
-  const attempts = keys.decrypt(provider, name, value.subarray(prefix.length), key);
-  for (const plain of attempts) {
+  const attempts = keys.decrypt(value, key);
+  for (const { plain } of attempts) {
     const decoded = plain && decode(ref, plain, modRevision);
     if (decoded !== undefined) return decoded;
   }
   if (provider === 'kms') {
-    return {
+    return unreadable(
       ref,
-      problem: `It is encrypted by the KMS plugin "${name}". Restore the snapshot into a separate control plane with that plugin, and read it there.`,
-    };
+      `It is encrypted by the KMS plugin "${name}".`,
+      'Restore the snapshot into a separate control plane with that plugin, and read it there.',
+    );
   }
   const state =
     attempts.length > 0 ? 'but the key of that name does not open it' : 'which is missing';
-  return {
+  return unreadable(
     ref,
-    problem: `It is encrypted with the ${provider} key "${name}", ${state}. ${ENCRYPTION_CONFIG_ADVICE}`,
-  };
+    `It is encrypted with the ${provider} key "${attempts[0]?.name ?? name}", ${state}.`,
+    ENCRYPTION_CONFIG_ADVICE,
+  );
 }
 
 function decode(
   ref: ObjectRef,
   value: Buffer,
   revision: number,
-): DecodedObject | UnreadableObject | undefined {
+): DecodedObject | UnreadableKey | undefined {
   const start = value.toString('latin1', 0, 4);
   const unknownFields: string[] = [];
   try {
@@ -77,9 +86,10 @@ function decode(
       error instanceof UnknownKindError
         ? `It is a ${error.message}, which this version does not know.`
         : "Its value can't be decoded.";
-    return {
+    return unreadable(
       ref,
-      problem: `${reason} Use a newer Cluster Backup, or restore the snapshot into a separate control plane.`,
-    };
+      reason,
+      'Use a newer Cluster Backup, or restore the snapshot into a separate control plane.',
+    );
   }
 }

@@ -5,13 +5,13 @@ import { truncatedListText } from '../../../text/figures';
 import { pathOfKey } from '../database/keyValue';
 import type { KeyValue } from '../database/keyValue';
 import { EncryptionKeys } from '../kubernetes/encryptionKeys';
-import { objectOfKey } from '../kubernetes/storedObject';
+import { objectOfKey, type UnreadableKey } from '../kubernetes/storedObject';
 import type { Environment } from '../../shared/http/settings';
 import { pathOf } from '../../kubernetes/objects/paths';
 import { rawRecordOf } from '../../kubernetes/objects/rawRecord';
 import { walkedObject } from '../../kubernetes/objects/walkedObject';
 import { SECRET_PATH } from '../../shared/secretNames';
-import type { DecodedObject, UnreadableObject } from '../../kubernetes/objects/objectFormat';
+import type { DecodedObject } from '../../kubernetes/objects/objectFormat';
 
 /** The API servers keep changing these. */
 const BOOKKEEPING = /^key\/(compact_rev_key$|\/registry\/(masterleases|peerserverleases|ranges)\/)/;
@@ -39,8 +39,9 @@ export async function loadDecoder(env: Environment): Promise<(stored: KeyValue) 
 
 /** For an object of Kubernetes. What was not decoded is searched as it is stored. */
 export function rawOfKey(object: WalkedObject, { value }: KeyValue): RawRecord {
+  if (object.unreadable) return { path: object.path, value, isSecret: true, isUndecoded: true };
   const record = rawRecordOf(object);
-  if (object.original !== undefined && object.facts?.[UNKNOWN_FIELDS] === undefined) return record;
+  if (object.facts?.[UNKNOWN_FIELDS] === undefined) return record;
   return {
     path: object.path,
     value: Buffer.concat([record.value, value]),
@@ -86,11 +87,12 @@ function decoded(found: DecodedObject): WalkedObject {
   };
 }
 
-function unreadable({ ref, problem }: UnreadableObject, compared: string): WalkedObject {
+function unreadable({ ref, problem, reason, next }: UnreadableKey, compared: string): WalkedObject {
   return {
     path: pathOf(ref),
     kind: ref.resource === 'secrets' ? 'Secret' : ref.resource,
     value: Buffer.from(`# This object can't be read. ${problem}\n`),
+    unreadable: { reason, next },
     compared,
     facts: { Status: "can't be read" },
   };

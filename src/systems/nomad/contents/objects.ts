@@ -83,6 +83,14 @@ const KEY_PROBLEMS = {
   external: 'in a key service',
   usable: 'does not decrypt the variable',
 };
+const KEY_ADVICE = {
+  missing:
+    'Restore the backup into a separate cluster that has the saved server/keystore, and read the variable there.',
+  redacted: 'Use a snapshot that is not redacted.',
+  external:
+    'Restore the backup into a separate cluster with the same keyring block, and read the variable there.',
+  usable: 'Use another backup.',
+};
 
 export function recordObject({ kind, names, only }: Layout, record: RecordFields): WalkedObject {
   const json = toApiJson(record);
@@ -149,6 +157,7 @@ export function variableObject(record: RecordFields, keyring: Keyring): WalkedOb
   const names = pickKeys(json, 'Namespace', 'Path');
   // Without the key, only the time shows whether the items have changed.
   const base = Buffer.from(toJson({ ...names, ...pickKeys(json, 'ModifyTime') }));
+  const problem = Items ? undefined : keyring.find(nameAt(record, 'KeyID')).state;
   const masked = Object.fromEntries(Object.keys(Items ?? {}).map((name) => [name, MASK]));
   return {
     path: pathOf('variable', json, 'Namespace', 'Path'),
@@ -157,10 +166,14 @@ export function variableObject(record: RecordFields, keyring: Keyring): WalkedOb
       ? texts(toJson({ ...names, Items }), toJson({ ...names, Items: masked }))
       : { value: base }),
     base,
+    unreadable: problem && {
+      reason: `Its key ${problem === 'usable' ? '' : 'is '}${KEY_PROBLEMS[problem]}.`,
+      next: KEY_ADVICE[problem],
+    },
     original: Buffer.from(stringifyExact({ ...json, Items })),
     ...metadataOf(json, {
       Modified: timeOf(json['ModifyTime']),
-      Key: Items ? undefined : KEY_PROBLEMS[keyring.find(nameAt(record, 'KeyID')).state],
+      Key: problem && KEY_PROBLEMS[problem],
     }),
   };
 }

@@ -85,6 +85,7 @@ describe('A Nomad snapshot', () => {
       assert.doesNotMatch(exposes, /variable/);
       const variable = (await open(sample())).find(DOOR);
       assert.equal(variable?.facts['Key'], key);
+      assert.equal((await variable.content(true)).unreadable?.reason, `Its key is ${key}.`);
       assert.doesNotMatch(String(variable.original?.()), /Items/);
     });
   }
