@@ -5,7 +5,8 @@ import { tokensOf, valueOf, type Token } from './hclTokens';
 import { placedValues, type PlacedToken } from './hclValues';
 import { decodeFlag } from './variableFlags';
 
-export type MaskText = (text: string) => string;
+/** @param field of the API. For a value inside a block such as `Config`, it is the name of that block. */
+export type MaskText = (text: string, field?: string) => string;
 
 /** Everything in these fields and blocks is masked. */
 const SECRET_PARTS = /^(env|environment|auth|headers?|payload|mount_?flags)$/i;
@@ -15,6 +16,12 @@ const INPUT_BLOCKS = ['variable', 'variables', 'locals'];
 const NAMED_BLOCKS = ['job', 'group', 'task', 'port', 'volume'];
 const NOT_SECRET =
   /^(TokenLocality|TokenNameFormat|MaxTokenTTL|SecretsMB|success_?before_?passing)$/i;
+/** Users choose the names in these blocks. */
+const FREE_BLOCKS = /^(Config|(Canary)?Meta|GetterOptions|Parameters|Policy|TaggedAddresses)$/;
+/** These fields of a job contain a name or one of Nomad's own words. */
+const STRUCTURE =
+  /^(Cluster|Datacenters|DelayFunction|DestPath|Driver|HealthCheck|Hook|HostNetwork|Kind|LTarget|(Left|Right)Delim|\w*(Label|Mode|Name|Signal)|Namespace|NodePool|OnUpdate|Operand|ParentID|Perms|Protocol|Provider|Region|RelativeDest|Type)$/;
+const WORD = /[\p{L}\p{N}]+/gu;
 const ASSIGNMENT = /(?<![\w.-])([\w.-]+)(\\?["']?[ \t]*[=:][ \t]*| +)/g;
 /** Nomad stores sources of up to 1 MB by default. */
 const MAX_SOURCE_LENGTH = 2 << 20;
@@ -100,10 +107,20 @@ function maskValue(text: string, value: string): string {
   return masked + text.slice(end);
 }
 
-/** For a job with an unknown `-var` value: masks each text that is not a literal of the source. */
+/**
+ * For a job that may contain unknown `-var` values: Nomad may have lost or changed them, or a function has.
+ * Masks each line with a word that is not in the source.
+ */
 export function maskOfComputed(source: string, mask: MaskText): MaskText {
-  const literals = new Set(tokensOf(source.slice(0, MAX_SOURCE_LENGTH)).map(valueOf));
-  return (text) => (literals.has(text) ? mask(text) : MASK);
+  const tokens = tokensOf(source.slice(0, MAX_SOURCE_LENGTH));
+  const known = new Set(tokens.flatMap((token) => valueOf(token).match(WORD) ?? []));
+  const isKnown = (line: string) => (line.match(WORD) ?? []).every((word) => known.has(word));
+  return (text, field = '') => {
+    const masked = mask(text);
+    if (STRUCTURE.test(field)) return masked;
+    const lines = masked.split('\n');
+    return lines.map((line) => (isKnown(line) ? line : MASK)).join('\n');
+  };
 }
 
 /** Masks an object of the API. The names in an environment stay visible. */
@@ -111,18 +128,22 @@ export function maskJson(
   object: JsonObject,
   mask: MaskText = maskPasswords,
   isSecret = false,
+  block?: string,
 ): JsonObject {
-  const masked = (value: Json, isHidden: boolean): Json => {
-    if (isObject(value)) return maskJson(value, mask, isHidden);
+  const masked = (value: Json, isHidden: boolean, field: string): Json => {
+    const isFree = FREE_BLOCKS.test(field);
+    if (isObject(value)) return maskJson(value, mask, isHidden, isFree ? field : undefined);
     if (Array.isArray(value))
-      return value.map((item, at) => masked(item, isHidden || isSecretFlag(value[at - 1])));
-    if (isHidden && typeof value !== 'boolean') return MASK;
-    return typeof value === 'string' ? mask(value) : value;
+      return value.map((item, at) => masked(item, isHidden || isSecretFlag(value[at - 1]), field));
+    if (typeof value === 'boolean') return value;
+    if (isHidden) return MASK;
+    if (typeof value === 'string') return mask(value, field);
+    return isFree && value !== null && mask(String(value), field) !== String(value) ? MASK : value;
   };
   return Object.fromEntries(
     Object.entries(object).map(([name, value]) => {
       const isEnvironment = name === 'EmbeddedTmpl' && object['Envvars'] === true;
-      return [name, masked(value, isSecret || isEnvironment || isSecretPart(name))];
+      return [name, masked(value, isSecret || isEnvironment || isSecretPart(name), block ?? name)];
     }),
   );
 }

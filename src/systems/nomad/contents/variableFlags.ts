@@ -2,7 +2,7 @@
 // a second read turns a plus into a space, and empties a value with a stray percent sign.
 import { unescape } from 'node:querystring';
 import { stringifyExact } from '../../shared/exactJson';
-import { objectAt, type JsonObject } from '../../shared/jsonValues';
+import { isEmpty, objectAt, type JsonObject } from '../../shared/jsonValues';
 
 /** What Go's `url.QueryEscape` never writes. */
 const NOT_ENCODED = /[^\w.~+%-]|%(?![\dA-F]{2})/;
@@ -26,6 +26,6 @@ export function withDecodedFlags(submission: JsonObject, job: JsonObject): JsonO
   return { ...submission, VariableFlags };
 }
 
-export function mayHaveLostFlag(submission: JsonObject): boolean {
-  return Object.values(objectAt(submission, 'VariableFlags')).includes('');
+export function hasInputs(submission: JsonObject): boolean {
+  return !isEmpty(objectAt(submission, 'VariableFlags')) || Boolean(submission['Variables']);
 }

@@ -5,13 +5,13 @@ import { textAt, type JsonObject } from '../../shared/jsonValues';
 import { recordNumbering, recordText } from '../../shared/raft/recordText';
 import { WholeRecords } from '../../shared/raft/wholeRecords';
 import { Keyring } from '../snapshot/keyring';
-import { decodeRecord, snapshotReader } from '../snapshot/records';
+import { bytesAt, decodeRecord, snapshotReader } from '../snapshot/records';
 import { RecordType, recordTypeName } from '../snapshot/recordTypes';
 import { toApiJson } from './apiJson';
 import { maskOfComputed, maskOfValues, submittedValues } from './masking';
 import { jobObject, LAYOUTS, recordObject, sourceObject, variableObject } from './objects';
 import { objectPath } from './paths';
-import { mayHaveLostFlag, withDecodedFlags } from './variableFlags';
+import { hasInputs, withDecodedFlags } from './variableFlags';
 
 const MAX_KEPT_BYTES = 256 << 20;
 /** About what a buffer or a string needs besides its content. */
@@ -44,7 +44,6 @@ interface Submissions {
   newest?: { version: number; record: Buffer };
   /** Of all versions, because a job that a periodic job has started may be older than its parent. */
   values: Set<string>;
-  mayLackValues?: boolean;
 }
 
 /**
@@ -121,7 +120,6 @@ export class NomadWalker implements ObjectWalker {
       if (!all.values.has(value)) this.#reserve(value.length);
       all.values.add(value);
     }
-    if (mayHaveLostFlag(submission)) all.mayLackValues = true;
     const version = Number(submission['Version']);
     if (all.newest && all.newest.version > version) return;
     this.#keptBytes -= all.newest?.record.length ?? 0;
@@ -139,9 +137,12 @@ export class NomadWalker implements ObjectWalker {
       const mask = maskOfValues(family.flatMap((one) => [...(one?.values ?? [])]));
       const newest = family[0]?.newest;
       const submission = newest && withDecodedFlags(toApiJson(decodeRecord(newest.record)), job);
-      const jobMask = family.some((one) => one?.mayLackValues)
-        ? maskOfComputed(textAt(submission, 'Source') ?? '', mask)
-        : mask;
+      // Nomad stores no source for some versions, and a job that another has started has none of its own.
+      const isAsWritten =
+        submission !== undefined &&
+        submission['Version'] === job['Version'] &&
+        !hasInputs(submission);
+      const jobMask = isAsWritten ? mask : maskOfComputed(sourceOf(family), mask);
       const object = jobObject(job, submission, jobMask);
       yield object;
       // Nomad compresses the payload of a dispatched job.
@@ -171,6 +172,11 @@ export class NomadWalker implements ObjectWalker {
       next: 'You can still verify and restore the whole snapshot.',
     });
   }
+}
+
+function sourceOf(family: readonly (Submissions | undefined)[]): string {
+  const record = family.find((one) => one?.newest)?.newest?.record;
+  return record ? bytesAt(decodeRecord(record), 'Source').toString() : '';
 }
 
 function jobPath(record: JsonObject, id = ''): string {
