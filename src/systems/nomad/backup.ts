@@ -9,7 +9,7 @@ import { ifDenied, SNAPSHOT_PATH } from './api/client';
 import type { NomadClient } from './api/client';
 import { hasAllPermissions, readToken } from './api/token';
 import { nomadErrors } from './errors';
-import { keyRemarks, nomadFactsOf } from './snapshot/facts';
+import { nomadFactsOf } from './snapshot/facts';
 import { readStatus } from './status';
 import { licenceNeeds } from '../shared/raft/licence';
 
@@ -53,13 +53,7 @@ export async function startBackup(
     // The core reads the other members once this has returned.
     validate(report) {
       const facts = nomadFactsOf(report);
-      const remarks = keyRemarks(facts);
       Object.assign(origin, defined({ clusterId: facts.clusterId }));
-      notes.push(
-        ...remarks
-          .filter(({ code }) => code === 'nomad.externalKeys')
-          .map(({ title, detail }) => `${title}. ${detail}`),
-      );
       if (request.encryption === undefined || request.encryption.kind === 'none')
         notes.push(exposureNote(report));
       source.gaps = report.leftOut?.gaps;

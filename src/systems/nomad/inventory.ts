@@ -59,7 +59,7 @@ export async function readReadyClients(
   return items.filter(({ Status }) => Status === 'ready');
 }
 
-async function readList<T>(
+export async function readList<T>(
   client: NomadClient,
   path: string,
   item: z.ZodType<T>,

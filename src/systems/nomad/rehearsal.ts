@@ -13,10 +13,13 @@ import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolate
 import { waitOrExplainFailure } from '../shared/rehearsalProgram';
 import { NomadClient } from './api/client';
 import { nomadErrors } from './errors';
-import { compareCounts, readVariables } from './restore/check';
+import { lackingProviders } from './needs';
+import { compareCounts } from './restore/check';
+import { checkJobPlan, checkKeys } from './restore/probes';
 import { sendRestore } from './restore/send';
 import { versionLines } from './restore/versionLines';
 import { keyRemarks, nomadFactsOf } from './snapshot/facts';
+import { DEFAULT_PROVIDER } from './snapshot/keyring';
 import { readStatus } from './status';
 
 const SERVER = { title: 'Nomad', programs: ['nomad'], refuse: nomadErrors.noRehearsalServer };
@@ -98,11 +101,13 @@ async function restoreAndCompare(
     });
   }
   const counts = await compareCounts(client, report, context);
+  const facts = nomadFactsOf(report);
   // Reading variables would not show this for a key that none of them uses.
-  const lost = keyRemarks(nomadFactsOf(report)).find(({ code }) => code !== 'nomad.externalKeys');
+  const [lost] = keyRemarks(facts);
   if (lost) throw coreErrors.checkAfterRestore({ message: `${lost.title}. ${lost.detail}` });
-  const needsKeyService = nomadFactsOf(report).variablesWithExternalKey > 0;
-  const keys = needsKeyService ? [] : await readVariables(client, report, context.signal);
+  const needsKeyService = lackingProviders(facts, [DEFAULT_PROVIDER]).length > 0;
+  const keys = needsKeyService ? [] : await checkKeys(client, facts, context.signal);
+  await checkJobPlan(client, context);
   const wrong = [...counts, ...keys].find(({ expected, found = expected }) => found !== expected);
   if (wrong !== undefined) {
     throw coreErrors.checkAfterRestore({
@@ -117,7 +122,9 @@ async function restoreAndCompare(
     notes: [
       'No job was run, and ACLs were not tried.',
       ...(needsKeyService
-        ? ['No variable was decrypted, because that needs the key service.']
+        ? [
+            'Variables, writes and workload identities were not tried, because the root keys need their keyring provider.',
+          ]
         : []),
       ...(report.notUnderstood === undefined
         ? []

@@ -3,7 +3,7 @@ import { hasCode } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import { defined } from '../../core/util/defined';
 import { truncatedListText } from '../../text/figures';
-import { compareVersions } from '../shared/raft/versions';
+import { compareReleases } from '../shared/raft/versions';
 import { ifDenied } from './api/client';
 import type { NomadClient } from './api/client';
 import { connectionWarnings } from './api/fields';
@@ -56,7 +56,7 @@ export async function readStatus(client: NomadClient, signal: AbortSignal): Prom
     const voter = peers.includes(address) && nonvoter === undefined;
     return { name: Name, address, leader: address === leader, voter, healthy: Status === 'alive' };
   });
-  const [version] = members.map(({ Tags }) => Tags.build).sort(compareVersions);
+  const [version] = members.map(({ Tags }) => Tags.build).sort(compareReleases);
   const unseen =
     gossip === undefined
       ? []

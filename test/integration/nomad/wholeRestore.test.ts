@@ -70,6 +70,48 @@ describe('Nomad: restoring a whole snapshot', function () {
       assert.match(text ?? '', /Restart the Nomad agent on each client/);
   });
 
+  it('names the jobs that would run again, also without a client', async () => {
+    await addJob(nomad, 'import', { Type: 'batch' });
+    await addJob(nomad, 'nightly', { Type: 'batch', Periodic: { Spec: '0 0 1 1 *' } });
+    await addJob(nomad, 'steady');
+    const before = await site.backUp();
+    await nomad.api('DELETE', '/v1/job/web?purge=true');
+    assert.match(
+      lineOf(await site.plan(before), 'nomad.jobsRunAgain').detail ?? '',
+      /backup: default\/web\. Batch.*: default\/import\. Periodic.*: default\/nightly\./,
+    );
+  });
+
+  it('fails if the restored settings stop the scheduler, and leaves no variable behind', async () => {
+    const path = '/v1/operator/scheduler/configuration';
+    await nomad.api('PUT', path, { PauseEvalBroker: true });
+    const paused = await site.backUp();
+    const plan = await site.plan(paused);
+    assert.equal(lineOf(plan, 'nomad.schedulingStopped').severity, 'warning');
+    const { next } = await expectError(site.carryOut(paused, plan), 'core.checkAfterRestore');
+    await nomad.cli(/`nomad (.*)`/.exec(next)?.[1]?.split(' ') ?? []);
+    assert.match(JSON.stringify(await nomad.api('GET', path)), /"PauseEvalBroker":false/);
+    assert.equal((await nomad.api<unknown[]>('GET', '/v1/vars')).length, 1);
+  });
+
+  it('blocks a backup whose keyring provider the cluster lacks, in both directions', async () => {
+    const keyring = [{ aead: { name: 'other', active: true } }];
+    const other = await startNomad({ version: 'newest', acl: false, config: { keyring } });
+    try {
+      const at = await siteOf(other);
+      const own = await at.backUp();
+      assert.match(String(own.manifest.needs?.[0]?.title), /"aead\.other"/);
+      assert.equal(lineOf(await at.plan(own), 'nomad.externalKeys').severity, 'info');
+      assert.equal(lineOf(await site.plan(own), 'nomad.externalKeys').severity, 'blocker');
+      assert.match(
+        lineOf(await at.plan(backup), 'nomad.externalKeys').detail ?? '',
+        /keyring "aead" {}/,
+      );
+    } finally {
+      await other.stop();
+    }
+  });
+
   it('falls back to a stale safety backup', async () => {
     const at = await siteOf(
       await relayTo(

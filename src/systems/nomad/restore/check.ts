@@ -1,5 +1,4 @@
-import * as z from 'zod';
-import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
+import { hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
 import { fixedPauses, retry, sleepUnlessCancelled } from '../../../core/util/retry';
 import { truncatedListText } from '../../../text/figures';
@@ -8,15 +7,17 @@ import { hasAllPermissions, readToken } from '../api/token';
 import { nomadErrors } from '../errors';
 import { countObjects, readReadyClients } from '../inventory';
 import type { ClientNode } from '../inventory';
-import { keyRemarks, nomadFactsOf } from '../snapshot/facts';
-import { COPY_KEYSTORE, RESTART_CLIENTS } from './manualSteps';
+import { STICKY_CLAIMS } from '../needs';
+import { nomadFactsOf } from '../snapshot/facts';
+import { RESTART_CLIENTS } from './manualSteps';
+import { checkJobPlan, checkKeys, checkScheduling } from './probes';
 
 const PAUSE_MS = 1000;
 /** The leader restarts its work after a restore, and may lose its role. */
 const SETTLING = /^http\.(unreachable|reset|cut)$|^nomad\.(noLeader|serverError)$/;
 
 /**
- * Compares the counts with the snapshot, reads one variable for each root key, and waits for the later clients.
+ * Compares the counts with the snapshot, tries the keys and the scheduler, and waits for the later clients.
  *
  * @throws `core.checkAfterRestore`, `nomad.restoreUnchecked`
  */
@@ -28,8 +29,10 @@ export async function checkRestored(
 ): Promise<RestoreCheck[]> {
   const { signal, log } = context;
   const facts = nomadFactsOf(content);
-  if (facts.missingKeyIds.length > 0 && facts.variablesWithMissingKey === 0) {
-    log.warn(`The backup lacks its active root key, which a new cluster needs. ${COPY_KEYSTORE}.`);
+  if (facts.stickyJobs.length > 0) {
+    log.warn(
+      `These jobs have lost the claims of their sticky volumes: ${truncatedListText(facts.stickyJobs)}. ${STICKY_CLAIMS.detail}`,
+    );
   }
   if (facts.nodes.length + laterClients.length > 0) {
     log.warn(
@@ -38,8 +41,11 @@ export async function checkRestored(
   }
   try {
     const checks = await compareCounts(client, content, context);
+    checks.push(...(await checkKeys(client, facts, signal)));
+    await checkJobPlan(client, context);
     await awaitClients(client, laterClients, context);
-    return [...checks, ...(await readVariables(client, content, signal))];
+    await checkScheduling(client, signal);
+    return checks;
   } catch (cause) {
     throwIfCancelled(signal);
     if (hasCode(cause, /^(core\.checkAfterRestore|nomad\.restoreUnchecked)$/)) throw cause;
@@ -84,42 +90,6 @@ export async function compareCounts(
     const isWrittenSince = index > (content.identity.index ?? Infinity);
     return { name, expected, found: isWrittenSince && found !== expected ? undefined : found };
   });
-}
-
-/** Nomad lists variables even if it can't decrypt them. @throws `core.checkAfterRestore` */
-export async function readVariables(
-  client: NomadClient,
-  content: SnapshotReport,
-  signal: AbortSignal,
-): Promise<RestoreCheck[]> {
-  const facts = nomadFactsOf(content);
-  const [remark] = keyRemarks(facts);
-  const isUnreadable = (error: unknown) => hasCode(error, 'nomad.serverError');
-  // The servers unwrap the restored keys in the background. Keys that the snapshot lacks will not appear.
-  const isLost = remark !== undefined && remark.code !== 'nomad.externalKeys';
-  const policy = fixedPauses(isUnreadable, { attempts: isLost ? 2 : 20, pauseMs: PAUSE_MS });
-  let found = 0;
-  for (const name of facts.sampleVariables) {
-    const [namespace, ...parts] = name.split('/');
-    const request = { purpose: `decrypt the variable ${name}`, query: { namespace }, signal };
-    const read = () =>
-      client.find(`/v1/var/${encodeURIComponent(parts.join('/'))}`, z.object({}), request);
-    try {
-      if ((await retry(read, policy, signal)) !== undefined) found++;
-    } catch (cause) {
-      if (!isUnreadable(cause)) throw cause;
-      throw coreErrors.checkAfterRestore({
-        message: `The snapshot was restored, but its variables can't be read. ${messageOf(cause)}`,
-        next:
-          remark?.code === 'nomad.missingKeys'
-            ? `${COPY_KEYSTORE}.`
-            : (remark?.detail ?? 'Check the log of the Nomad servers for errors of the keyring.'),
-        cause,
-      });
-    }
-  }
-  const expected = facts.sampleVariables.length;
-  return expected === 0 ? [] : [{ name: 'Root keys that decrypt', expected, found }];
 }
 
 /** A client that the servers have lost does not always register again (hashicorp/nomad#20024). */

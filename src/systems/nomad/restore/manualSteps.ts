@@ -5,9 +5,6 @@ import { secretPrompt, tlsFileNeeds, tlsFlags } from '../../shared/raft/toolComm
 import { DEFAULT_ADDRESS } from '../api/address';
 import { nomadConnectionSchema } from '../api/fields';
 
-export const COPY_KEYSTORE =
-  'Copy the files in server/keystore from the data folder of an original server to each server, and restart the servers';
-
 /** After a restore, a client can keep its allocations, while the servers show those of the backup as running. */
 export const RESTART_CLIENTS =
   'Restart the Nomad agent on each client, and check that your services respond';
@@ -45,7 +42,7 @@ export function manualRestoreSteps({
       ],
       note:
         'To restore into another cluster, change the address. Servers that are older than those of the backup may crash. ' +
-        `Afterwards, only the tokens of the backup work. ${RESTART_CLIENTS}. Before Nomad 1.9, a new cluster also needs the keys of the variables. ${COPY_KEYSTORE}.`,
+        `Afterwards, only the tokens of the backup work. ${RESTART_CLIENTS}.`,
     },
   ];
 }

@@ -9,11 +9,14 @@ import { hasAllPermissions, readToken } from '../api/token';
 import type { TokenInUse } from '../api/token';
 import { readReadyClients } from '../inventory';
 import type { ClientNode } from '../inventory';
+import { COPY_KEYSTORE } from '../needs';
 import { keyRemarks, nomadFactsOf } from '../snapshot/facts';
 import type { NomadFacts } from '../snapshot/facts';
 import { readStatus } from '../status';
 import type { NomadStatus } from '../status';
-import { COPY_KEYSTORE, RESTART_CLIENTS } from './manualSteps';
+import { jobLines } from './jobLines';
+import { keyringLine } from './keyringLine';
+import { RESTART_CLIENTS } from './manualSteps';
 import { versionLines } from './versionLines';
 
 const TOKENS_RETURN = 'nomad.tokensReturn';
@@ -64,11 +67,13 @@ export async function planWholeRestore(
       ),
     tokenLine(content, token),
     ...keyLines(facts, await keysOnDisk(client, version, signal)),
+    await keyringLine(client, facts, signal),
+    ...(await jobLines(client, facts, signal)),
     ready.length > 0 &&
       warning(
         'nomad.workloads',
         'The clients need a restart after the restore',
-        `Allocations that were placed after the backup can stop at any time, or keep running while Nomad shows those of the backup. Jobs that were stopped since then, and batch jobs, may run again. ${RESTART_CLIENTS}.`,
+        `Allocations that were placed after the backup can stop at any time, or keep running while Nomad shows those of the backup. ${RESTART_CLIENTS}.`,
       ),
     laterClients.length > 0 &&
       warning(
@@ -149,14 +154,9 @@ function tokenLine(content: SnapshotReport, { kind, accessor = '' }: TokenInUse)
 /** Nomad restores variables without their keys, and reports success (hashicorp/nomad#16640). */
 function keyLines(facts: NomadFacts, onDisk: readonly string[]): PlanLine[] {
   return keyRemarks(facts).map(({ code, title, detail }) => {
-    if (code === 'nomad.externalKeys') return warning(code, title, detail);
     if (code === 'nomad.redactedKeys') return blocker(code, title, detail, { acceptable: true });
     if (facts.missingKeyIds.every((id) => onDisk.includes(id)))
-      return warning(
-        code,
-        title,
-        'The servers list these keys. The check afterwards reads a variable, if the backup has one.',
-      );
+      return warning(code, title, 'The servers list these keys. The check afterwards uses them.');
     const next = `${COPY_KEYSTORE}. Then accept this.`;
     return blocker(
       code,

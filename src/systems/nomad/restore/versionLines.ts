@@ -1,7 +1,7 @@
 import type { PlanLine } from '../../../core/plan';
 import { blocker, info, warning } from '../../../core/planLines';
 import type { SnapshotReport } from '../../../core/ports';
-import { compareVersions } from '../../shared/raft/versions';
+import { compareReleases, compareVersions } from '../../shared/raft/versions';
 import { nomadFactsOf } from '../snapshot/facts';
 import { firstVersionOf, isEnterpriseType } from '../snapshot/recordTypes';
 
@@ -31,15 +31,21 @@ export function versionLines(
     ];
   const types = nomadFactsOf(content).recordTypes;
   const tooNew = types.filter(
-    (name) => compareVersions(target, firstVersionOf(name) ?? target) < 0,
+    (name) => compareReleases(target, firstVersionOf(name, target) ?? target) < 0,
   );
   const needed = tooNew
-    .map((name) => firstVersionOf(name) ?? '')
-    .sort(compareVersions)
+    .map((name) => firstVersionOf(name, target) ?? '')
+    .sort(compareReleases)
     .at(-1);
   if (needed !== undefined) {
     const detail = `It does not support these record types: ${tooNew.join(', ')}. ${RISK} Upgrade all servers to ${madeBy ?? needed} or later.`;
     return [blocker('nomad.tooOld', `Nomad ${target} is too old to read the backup`, detail)];
+  }
+  // hashicorp/nomad#24412
+  if (compareReleases(target, '1.9.2') === 0 && types.includes('TimeTable')) {
+    const detail =
+      'It stops reading at the record type TimeTable, and reports success with most data missing. Upgrade all servers to 1.9.3 or later.';
+    return [blocker('nomad.tooOld', `Nomad ${target} can't read the backup`, detail)];
   }
   const isOlder = madeBy !== undefined && compareVersions(target, madeBy) < 0;
   const mayBeOlder = isOlder || madeBy === undefined;

@@ -1,5 +1,7 @@
 import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
+import { joinedNeeds } from '../../../core/restoreNeeds';
 import { identityOf } from '../../shared/raft/meta';
+import { needsOf } from '../needs';
 import { keyGaps, nomadFactsOf } from './facts';
 import { RecordFacts } from './recordFacts';
 import { snapshotReader } from './records';
@@ -36,6 +38,7 @@ export class NomadChecker implements SnapshotChecker {
       ...(notUnderstood === undefined ? { counts } : { counts: {}, notUnderstood }),
       facts,
       ...keyGaps(nomadFactsOf({ facts })),
+      ...joinedNeeds({ needs: needsOf(nomadFactsOf({ facts })) }),
       contentBytes: bytes.taken,
     };
   }

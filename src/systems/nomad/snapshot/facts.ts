@@ -3,6 +3,7 @@ import type { SnapshotReport } from '../../../core/ports';
 import { counted } from '../../../text/figures';
 
 const count = z.number().catch(0);
+const flag = z.boolean().catch(false);
 const list = z.array(z.string()).catch([]);
 
 const factsSchema = z.object({
@@ -24,10 +25,21 @@ const factsSchema = z.object({
   redactedKeyIds: list,
   /** Variables whose key only an external key service can decrypt. */
   variablesWithExternalKey: count,
-  /** The providers of those keys, such as `awskms`. */
-  keyServices: list,
+  /** See `Keyring.providerChoices`. Also of keys that no variable uses: a server needs all keys to start. */
+  keyProviders: list,
   /** `<namespace>/<path>` of one variable for each key. */
   sampleVariables: list,
+  /** See `schedulingStopsOf`. */
+  schedulingStops: list,
+  /** `<namespace>/<ID>` of the jobs that were neither stopped nor finished. System jobs count as services. */
+  serviceJobs: list,
+  batchJobs: list,
+  periodicJobs: list,
+  /** `<namespace>/<ID>` of the jobs with a sticky volume. */
+  stickyJobs: list,
+  usesVault: flag,
+  usesConsul: flag,
+  usesHostVolumes: flag,
 });
 
 /** What a restore plan needs to know of a snapshot. A list has up to `MAX_LISTED` items; `counts` is always complete. */
@@ -39,13 +51,21 @@ export function nomadFactsOf({ facts }: Pick<SnapshotReport, 'facts'>): NomadFac
   return factsSchema.parse(facts);
 }
 
+/** Returns the settings of the scheduler that keep jobs from being placed, by their flags in Nomad's own tool. */
+export function schedulingStopsOf(config: Record<string, unknown>): string[] {
+  return [
+    ...(config['PauseEvalBroker'] === true ? ['pause-eval-broker'] : []),
+    ...(config['RejectJobRegistration'] === true ? ['reject-job-registration'] : []),
+  ];
+}
+
 export interface KeyRemark {
-  code: 'nomad.missingKeys' | 'nomad.redactedKeys' | 'nomad.externalKeys';
+  code: 'nomad.missingKeys' | 'nomad.redactedKeys';
   title: string;
   detail: string;
 }
 
-/** Explains why variables can't be decrypted with the snapshot alone. */
+/** Names the root keys that the snapshot lacks. */
 export function keyRemarks(facts: NomadFacts): KeyRemark[] {
   const remarks: KeyRemark[] = [];
   if (facts.missingKeyIds.length > 0) {
@@ -54,7 +74,7 @@ export function keyRemarks(facts: NomadFacts): KeyRemark[] {
       code: 'nomad.missingKeys',
       title: `The snapshot lacks the keys for ${variables > 0 ? counted(variables, 'variable') : 'new variables and workload identities'}`,
       detail:
-        "Nomad before 1.9 stores them in server/keystore in each server's data folder. Back up that folder too: " +
+        "Before 1.9, and for some minutes after the upgrade, Nomad stores them in server/keystore in each server's data folder. Back up that folder too: " +
         "a new cluster can't use variables or workload identities without it.",
     });
   }
@@ -67,26 +87,16 @@ export function keyRemarks(facts: NomadFacts): KeyRemark[] {
         'Use the snapshot from before "nomad operator snapshot redact".',
     });
   }
-  if (facts.variablesWithExternalKey > 0) {
-    remarks.push({
-      code: 'nomad.externalKeys',
-      title: `A key service protects ${counted(facts.variablesWithExternalKey, 'variable')}: ${facts.keyServices.join(', ')}`,
-      detail:
-        'To read them after a restore, the servers need the same "keyring" block and access to that service.',
-    });
-  }
   return remarks;
 }
 
 /** Keeps a snapshot without usable keys from counting as restorable, also if it was imported. */
 export function keyGaps(facts: NomadFacts): Pick<SnapshotReport, 'leftOut'> {
-  const gaps = keyRemarks(facts)
-    .filter(({ code }) => code !== 'nomad.externalKeys')
-    .map(({ code, title, detail }) => ({
-      cause: code,
-      label: 'keys of variables missing',
-      text: `${title}.`,
-      next: detail,
-    }));
+  const gaps = keyRemarks(facts).map(({ code, title, detail }) => ({
+    cause: code,
+    label: 'keys of variables missing',
+    text: `${title}.`,
+    next: detail,
+  }));
   return gaps.length === 0 ? {} : { leftOut: { gaps } };
 }

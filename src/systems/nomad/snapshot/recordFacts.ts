@@ -3,41 +3,50 @@ import { defined } from '../../../core/util/defined';
 import type { RecordFields } from '../../shared/raft/msgpack';
 import { WholeRecords } from '../../shared/raft/wholeRecords';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { MAX_LISTED, type NomadFacts } from './facts';
-import { assertKeyCount, Keyring, type RootKey } from './keyring';
+import { MAX_LISTED, schedulingStopsOf, type NomadFacts } from './facts';
+import { JobFacts } from './jobFacts';
+import { assertKeyCount, keyIdOf, Keyring, type RootKey } from './keyring';
 import { decodeRecord, nameAt } from './records';
 import { RecordType, recordTypeName } from './recordTypes';
 
 /** Nomad accepts variables of 64 KiB. */
 const MAX_DECODED_BYTES = 4 << 20;
+const MAX_JOB_BYTES = 16 << 20;
 
-/** Counts records by type, and collects the facts for a restore plan. Jobs and allocations are not decoded. */
+/** Counts records by type, and collects the facts for a restore plan. Allocations are not decoded. */
 export class RecordFacts {
   readonly #stats = new Map<number, RecordStat>();
   readonly #keyring = new Keyring();
+  readonly #jobs = new JobFacts();
   readonly #variablesByKey = new Map<string, { count: number; sample: string }>();
   readonly #nodes: string[] = [];
   readonly #readyNodes: string[] = [];
   readonly #accessors: string[] = [];
-  /** Before Nomad 1.9, a snapshot only names this key. */
   #activeKeyId: string | undefined;
   #clusterId: string | undefined;
+  #schedulingStops: string[] = [];
+  #isInJob = false;
 
   readonly #readers = new Map<number, (record: RecordFields) => void>([
     [RecordType.Node, (record) => this.#addNode(record)],
+    [RecordType.Job, (record) => this.#jobs.add(record)],
+    [RecordType.SchedulerConfig, (record) => (this.#schedulingStops = schedulingStopsOf(record))],
     [RecordType.ACLToken, (record) => this.#addToken(record)],
     [RecordType.ClusterMetadata, (record) => (this.#clusterId = nameAt(record, 'ClusterID'))],
     [RecordType.Variables, (record) => this.#addVariable(record)],
     [RecordType.RootKeyMeta, (record) => this.#addKeyName(record)],
-    [RecordType.WrappedRootKeys, (record) => this.#keyring.add(record)],
+    [RecordType.WrappedRootKeys, (record) => this.#addKey(record)],
   ]);
 
   readonly sink = new WholeRecords(
     (type, record) => this.#readers.get(type)?.(decodeRecord(record)),
     {
-      wants: (type) => this.#readers.has(type),
+      wants: (type) => {
+        this.#isInJob = type === RecordType.Job;
+        return this.#readers.has(type);
+      },
       count: (type, size) => this.#count(type, size),
-      assertSize,
+      assertSize: (bytes) => assertSize(bytes, this.#isInJob),
     },
   );
 
@@ -55,7 +64,6 @@ export class RecordFacts {
     const keysThatAre = (state: RootKey['state']) => used.filter(({ key }) => key.state === state);
     const variablesOf = (state: RootKey['state']) =>
       keysThatAre(state).reduce((sum, { count }) => sum + count, 0);
-    const services = used.flatMap(({ key }) => (key.state === 'external' ? key.service : []));
     const needed = new Set([...this.#variablesByKey.keys(), this.#activeKeyId ?? []].flat());
     return {
       ...defined({ clusterId: this.#clusterId }),
@@ -68,7 +76,9 @@ export class RecordFacts {
       variablesWithRedactedKey: variablesOf('redacted'),
       redactedKeyIds: this.#keyring.redactedIds(),
       variablesWithExternalKey: variablesOf('external'),
-      keyServices: [...new Set(services)],
+      keyProviders: this.#keyring.providerChoices(),
+      schedulingStops: this.#schedulingStops,
+      ...this.#jobs.facts,
       sampleVariables: used.map(({ sample }) => sample),
     } satisfies NomadFacts;
   }
@@ -87,8 +97,13 @@ export class RecordFacts {
     if (nameAt(node, 'Status') === 'ready') this.#readyNodes.push(id);
   }
 
+  #addKey(key: RecordFields): void {
+    this.#keyring.add(key);
+    this.#addKeyName(key);
+  }
+
   #addKeyName(key: RecordFields): void {
-    if (nameAt(key, 'State') === 'active') this.#activeKeyId = nameAt(key, 'KeyID');
+    if (nameAt(key, 'State') === 'active') this.#activeKeyId = keyIdOf(key);
   }
 
   #addToken(token: RecordFields): void {
@@ -107,9 +122,11 @@ export class RecordFacts {
   }
 }
 
-function assertSize(bytes: number): void {
-  if (bytes <= MAX_DECODED_BYTES) return;
+function assertSize(bytes: number, isJob: boolean): void {
+  if (bytes <= (isJob ? MAX_JOB_BYTES : MAX_DECODED_BYTES)) return;
   throw snapshotErrors.badRecord({
-    message: 'A node, token, variable or key of the snapshot has more than 4 MiB.',
+    message: isJob
+      ? 'A job of the snapshot has more than 16 MiB.'
+      : 'A node, token, variable or key of the snapshot has more than 4 MiB.',
   });
 }

@@ -49,7 +49,7 @@ const FIRST_VERSIONS = new Map<string, string>([
   ['ACLAuthMethod', '1.5'],
   ['ACLBindingRule', '1.5'],
   ['NodePool', '1.6'],
-  ['JobSubmission', '1.6'],
+  ['JobSubmission', '1.6.6'],
   ['WrappedRootKeys', '1.9'],
   ['HostVolumeSnapshot', '1.10'],
 ]);
@@ -58,8 +58,13 @@ export function recordTypeName(id: number): string {
   return NAMES.get(id) ?? `Unknown(${id})`;
 }
 
-/** The first version of Nomad that reads a record type, or undefined for an unknown type. Older servers panic. */
-export function firstVersionOf(name: string): string | undefined {
+/**
+ * The first version of Nomad that reads a record type, or undefined for an unknown type. Older servers panic.
+ *
+ * @param target selects the series, because a type can come with a patch release of each (hashicorp/nomad#19605)
+ */
+export function firstVersionOf(name: string, target = ''): string | undefined {
+  if (name === 'JobSubmission' && target.startsWith('1.7.')) return '1.7.3';
   return Object.hasOwn(RecordType, name) ? (FIRST_VERSIONS.get(name) ?? '0.12') : undefined;
 }
 

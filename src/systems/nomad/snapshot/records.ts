@@ -23,6 +23,12 @@ export function bytesAt(fields: RecordFields, field: string): Buffer {
   return Buffer.isBuffer(value) ? value : Buffer.alloc(0);
 }
 
+/** Returns the items of a list, or the values of a map. */
+export function listedFields(fields: RecordFields, field: string): RecordFields[] {
+  const value = fields[field] ?? null;
+  return (Array.isArray(value) ? value : Object.values(fieldsOf(value))).map(fieldsOf);
+}
+
 /** Long names are truncated, because thousands stay in memory. */
 export function nameAt(fields: RecordFields, field: string): string {
   return bytesAt(fields, field).toString('utf8', 0, MAX_NAME_BYTES);

@@ -1,5 +1,6 @@
 import { notUnderstoodNotice } from '../../../core/contents/errors';
 import type { Description, ReadBackup, SnapshotReport } from '../../../core/ports';
+import { needTitle } from '../../../core/restoreNeeds';
 import { truncatedListText } from '../../../text/figures';
 import {
   identityFacts,
@@ -26,7 +27,11 @@ export function describeSnapshot(read: ReadBackup): Description {
       verdict: verdictNotice(read),
       notices: [
         notUnderstoodNotice(notUnderstood),
-        listNotice('warning', 'Notes on this snapshot', isComplete ? notesOf(facts) : []),
+        listNotice(
+          'warning',
+          'Notes on this snapshot',
+          isComplete ? notesOf(facts, manifest ? [] : report.needs) : [],
+        ),
       ],
       figures: [
         figure(counts['Job'], 'job'),
@@ -56,8 +61,13 @@ function exposedVariables({ counts }: SnapshotReport, facts: NomadFacts): string
   return unreadable === 0 ? 'every variable, ' : 'some variables, ';
 }
 
-function notesOf(facts: NomadFacts) {
-  const notes = keyRemarks(facts).map(({ title, detail }) => ({ title, lines: [detail] }));
+/** @param needs only of a file, because the page of a backup shows those of its manifest */
+function notesOf(facts: NomadFacts, needs: SnapshotReport['needs'] = []) {
+  const remarks = keyRemarks(facts);
+  const further = needs
+    .filter((need) => !remarks.some(({ code }) => code === need.code))
+    .map((need) => ({ ...need, title: needTitle(need) }));
+  const notes = [...remarks, ...further].map(({ title, detail }) => ({ title, lines: [detail] }));
   const unknown = facts.recordTypes.filter((name) => firstVersionOf(name) === undefined);
   if (unknown.length > 0) {
     notes.push({

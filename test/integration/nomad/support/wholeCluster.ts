@@ -19,10 +19,10 @@ export const passwordOf = (nomad: RunningNomad) =>
     async () => (await nomad.api<{ Items: { password: string } }>('GET', VARIABLE)).Items.password,
   );
 
-export function addJob(nomad: RunningNomad, ID: string) {
+export function addJob(nomad: RunningNomad, ID: string, more: object = {}) {
   const Tasks = [{ Name: 'main', Driver: 'exec', Config: { command: '/bin/true' } }];
   return nomad.api('POST', '/v1/jobs', {
-    Job: { ID, Datacenters: ['dc1'], TaskGroups: [{ Name: 'main', Tasks }] },
+    Job: { ID, Datacenters: ['dc1'], TaskGroups: [{ Name: 'main', Tasks }], ...more },
   });
 }
 

@@ -77,7 +77,7 @@ describe('A Nomad snapshot', () => {
   for (const [key, sample, note] of [
     ['not in the snapshot', () => storedNomadSnapshot('1.7.7'), /lacks the keys for 1 variable/],
     ['redacted', () => storedNomadSnapshot('redacted'), /redacted.*1 variable/],
-    ['in a key service', withKeyService, /protects 1 variable: awskms/],
+    ['in a key service', withKeyService, /needs the keyring provider ..awskms/],
   ] as const) {
     it(`names variables whose key is ${key}`, async () => {
       const { sheet, exposes = '' } = await descriptionOf(nomadFormat, await sample());
@@ -87,6 +87,53 @@ describe('A Nomad snapshot', () => {
       assert.equal(variable?.facts['Key'], key);
       assert.equal((await variable.content(true)).unreadable?.reason, `Its key is ${key}.`);
       assert.doesNotMatch(String(variable.original?.()), /Items/);
+    });
+  }
+
+  const rootKey = (more: Record<string, Value>) => ({
+    type: RecordType.WrappedRootKeys,
+    value: { KeyID: 'k', State: 'active', ...more },
+  });
+  const group = (one: Record<string, Value>) => job({ TaskGroups: [one] });
+  for (const [codes, record] of [
+    ['externalKeys', rootKey({ WrappedKeys: [{ Provider: 'transit' }] })],
+    // Right after an upgrade to 1.9.
+    ['missingKeys', rootKey({})],
+    ['stickyVolumes hostVolumes', group({ Volumes: { data: { Type: 'host', Sticky: true } } })],
+    ['vault', group({ Tasks: [{ Vault: { Role: 'r' }, Services: [{ Provider: 'nomad' }] }] })],
+    ['consul', group({ Services: [{ Provider: 'consul' }], Tasks: [{ Vault: null }] })],
+    ['csiVolumes', { type: RecordType.CSIVolume, value: { ID: 'v' } }],
+    ['schedulingStopped', { type: RecordType.SchedulerConfig, value: { PauseEvalBroker: true } }],
+  ] as const) {
+    it(`names what a restore also needs: ${codes}`, async () => {
+      const { needs = [] } = await reportOf(nomadSnapshot([record]));
+      assert.equal(needs.map(({ code }) => code.replace('nomad.', '')).join(' '), codes);
+    });
+  }
+
+  const Source = 'args = ["--plain", "--say=${upper(var.a)}"]';
+  for (const [reason, submission] of [
+    ['the job has no source', undefined],
+    ['the source is of an earlier version', { Version: 1 }],
+    ['a function has changed it', { Version: 2, VariableFlags: { a: 'hush' } }],
+    ['Nomad has emptied it', { Version: 2, VariableFlags: { a: '' } }],
+  ] as const) {
+    it(`masks a -var value if ${reason}`, async () => {
+      const Config = { args: ['--plain', '--say=HUSH'], pin: 4711, Name: 'HUSH' };
+      const records = [
+        job({ Version: 2, TaskGroups: [{ Tasks: [{ Driver: 'docker', Config }] }] }),
+        ...(submission
+          ? [
+              {
+                type: RecordType.JobSubmission,
+                value: { JobID: 'a', Namespace: 'n', Source, ...submission },
+              },
+            ]
+          : []),
+      ];
+      const text = await textOf(await open(nomadSnapshot(records)), 'job/n/a');
+      assert.doesNotMatch(text, /HUSH|4711/);
+      assert.match(text, submission ? /--plain[^]*docker/ : /docker/);
     });
   }
 
