@@ -6,6 +6,7 @@ import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './api/client';
+import { timeTransfer, withExplainedError } from './api/transferLimit';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
 import { licenceNeeds } from '../shared/raft/licence';
 
@@ -36,7 +37,10 @@ export async function startBackup(
   const stale = request.mode === 'stale';
   context.progress({ phase: 'Checking the status of the cluster' });
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
-  const { status, reply } = await sendRequest(client, context);
+  const explain = timeTransfer(context);
+  const { status, reply } = await sendRequest(client, context).catch((error: unknown) => {
+    throw explain(error);
+  });
   try {
     const notes = stale ? checkStaleness(reply, client) : assertKnownLeader(reply, target.where);
     if (status.health !== 'healthy') {
@@ -49,7 +53,7 @@ export async function startBackup(
     }
     const size = Number(reply.headers['content-length']);
     return {
-      stream: reply.body,
+      stream: withExplainedError(reply.body, explain),
       ...defined({ systemVersion: status.version }),
       needs: licenceNeeds('CONSUL', status.version),
       ...(Number.isSafeInteger(size) && size > 0 && { size }),

@@ -1,15 +1,23 @@
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { SnapshotReport, StartRehearsalSystem } from '../../core/ports';
 import { HttpClient } from '../shared/http/client';
-import { waitOrExplainFailure, startRehearsalProgram } from '../shared/rehearsalProgram';
+import { compareVersions } from '../shared/raft/versions';
+import {
+  licenceVariable,
+  waitOrExplainFailure,
+  startRehearsalProgram,
+} from '../shared/rehearsalProgram';
 import type { RehearsalProgram } from '../shared/rehearsalProgram';
 import { consulErrors } from './errors';
 import { startConsulContainer } from './rehearsalContainer';
+import { isEnterpriseVersion } from './snapshot/recordTypes';
 
 const HOST = '127.0.0.1';
 /** The timeout of one readiness check. */
@@ -27,18 +35,22 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
   const settings = serverSettings(name, report);
   const waitForStart = ({ address, ended }: Server) =>
     waitOrExplainFailure(() => isServerReady(address, name, context.signal), ended, context.signal);
+  const isEnterprise =
+    report.facts['enterpriseTypes'] !== undefined || isEnterpriseVersion(version ?? '');
   let server: Server = await startFromPath(settings, options);
   try {
     let failure = await waitForStart(server);
     if (server.ended()?.isMissing === true) {
-      server = await startConsulContainer(name, settings, version, env, context);
+      server = await startConsulContainer(name, settings, { version, isEnterprise }, env, context);
       failure = await waitForStart(server);
     }
     if (failure !== undefined) {
       const message = `The Consul of the rehearsal did not start: ${failure}`;
       throw consulErrors.noScratch({
         message,
-        next: 'Fix the problem in the message, then try again.',
+        next: /licen[sc]e/i.test(failure)
+          ? 'Set CONSUL_LICENSE_PATH to the file with a valid licence, then try again.'
+          : 'Fix the problem in the message, then try again.',
       });
     }
   } catch (error) {
@@ -60,23 +72,38 @@ async function startFromPath(
   settings: Readonly<Record<string, unknown>>,
   { folder, env }: Parameters<StartRehearsalSystem>[0],
 ): Promise<Server> {
-  const data = join(folder, 'consul');
-  await mkdir(data, { recursive: true, mode: 0o700 });
-  const [http = 0, server = 0, serf = 0] = await findFreePorts(3);
-  const ports = { http, server, serf_lan: serf, serf_wan: -1, dns: -1 };
-  const file = join(folder, 'consul.json');
-  const config = { ...settings, data_dir: data, client_addr: HOST, ports };
-  await writeFile(file, JSON.stringify(config), { mode: 0o600 });
   const { PATH = '', HOME = '', SystemRoot = '' } = env;
   // Pass a minimal environment, so that no variable redirects the server.
   const minimalEnv = { PATH, HOME, SystemRoot };
-  const program = startRehearsalProgram(
-    folder,
-    'consul',
-    ['agent', `-config-file=${file}`],
-    minimalEnv,
-  );
+  const programVersion = await readProgramVersion(minimalEnv);
+  const data = join(folder, 'consul');
+  await mkdir(data, { recursive: true, mode: 0o700 });
+  const [http = 0, server = 0, serf = 0] = await findFreePorts(3);
+  const ports = {
+    http,
+    server,
+    serf_lan: serf,
+    serf_wan: -1,
+    dns: -1,
+    // Since 1.14, a server opens port 8503 by default. Earlier versions reject this setting.
+    ...(compareVersions(programVersion, '1.14') >= 0 && { grpc_tls: -1 }),
+  };
+  const file = join(folder, 'consul.json');
+  const config = { ...settings, data_dir: data, client_addr: HOST, ports };
+  await writeFile(file, JSON.stringify(config), { mode: 0o600 });
+  const program = startRehearsalProgram(folder, 'consul', ['agent', `-config-file=${file}`], {
+    ...minimalEnv,
+
+    ...licenceVariable('CONSUL', env),
+  });
   return { ...program, address: `http://${HOST}:${http}` };
+}
+
+/** Returns an empty text if the program does not run. Starting the server then shows why. */
+async function readProgramVersion(env: Record<string, string>): Promise<string> {
+  const options = { env, timeout: 60_000, windowsHide: true };
+  const output = await promisify(execFile)('consul', ['version'], options).catch(() => undefined);
+  return /^Consul v(\S+)/m.exec(output?.stdout ?? '')?.[1] ?? '';
 }
 
 /** Configures a single server that contacts none of the hosts in the backup. */

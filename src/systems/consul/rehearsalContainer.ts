@@ -13,6 +13,7 @@ import { resolveEngineTarget } from '../docker/engine/target';
 import type { Environment } from '../docker/engine/target';
 import {
   lastOutputLine,
+  licenceVariable,
   waitOrExplainFailure,
   RUN_UNTIL_STDIN_CLOSES,
 } from '../shared/rehearsalProgram';
@@ -30,6 +31,17 @@ const FIRST_HASHICORP_IMAGE = '1.16';
 /** The version label of the official images (hashicorp/consul Dockerfile). */
 const VERSION_LABEL = 'org.opencontainers.image.version';
 
+/** The licence is the first line of standard input, because the engine stores a container's variables in a file. */
+const READ_LICENCE = `
+read -r licence
+[ -z "$licence" ] || export CONSUL_LICENSE="$(printf %b "$licence")"`;
+
+/** The Consul that made a backup. */
+interface Origin {
+  version: string | undefined;
+  isEnterprise: boolean;
+}
+
 const startedSchema = z.looseObject({
   NetworkSettings: z.looseObject({
     Ports: z.record(z.string(), z.array(z.looseObject({ HostPort: z.string() })).nullable()),
@@ -46,19 +58,19 @@ interface Image {
  * Starts a server from an image of the local Docker engine, without pulling. Its port is published only on the loopback
  * address. The container is removed when this process ends, even by a crash.
  *
- * @param version the Consul version of the backup
  * @throws `consul.noScratch`, `docker.*`
  */
 export async function startConsulContainer(
   name: string,
   settings: Readonly<Record<string, unknown>>,
-  version: string | undefined,
+  origin: Origin,
   env: Environment,
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
 ): Promise<RehearsalProgram & { address: string }> {
+  const licence = licenceVariable('CONSUL', env)['CONSUL_LICENSE'] ?? '';
   const engine = await connectLocalEngine(env, signal);
   try {
-    const image = await findImage(engine, version, signal);
+    const image = await findImage(engine, origin, signal);
     log.info(`There is no "consul" on PATH: ${image.name} at ${engine.where} is started instead.`);
     const config = {
       ...settings,
@@ -72,7 +84,7 @@ export async function startConsulContainer(
       (docker) =>
         docker.createContainer({
           Image: image.name,
-          Entrypoint: ['/bin/sh', '-c', RUN_UNTIL_STDIN_CLOSES, ''],
+          Entrypoint: ['/bin/sh', '-c', READ_LICENCE + RUN_UNTIL_STDIN_CLOSES, ''],
           Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
           AttachStdin: true,
           OpenStdin: true,
@@ -111,7 +123,7 @@ export async function startConsulContainer(
       await engine.close();
     };
     try {
-      const ended = await attachToContainer(engine, Id);
+      const ended = await attachToContainer(engine, Id, licence);
       const purpose = 'start a Consul for a rehearsal';
       await callEngine(engine, (docker) => docker.getContainer(Id).start(), { purpose, signal });
       const { NetworkSettings } = await callEngine(
@@ -136,6 +148,7 @@ export async function startConsulContainer(
 async function attachToContainer(
   engine: DockerEngine,
   id: string,
+  licence: string,
 ): Promise<RehearsalProgram['ended']> {
   const connection = await engine.attach(`/containers/${id}/attach`, {
     query: { stream: true, stdin: true, stdout: true, stderr: true },
@@ -151,6 +164,7 @@ async function attachToContainer(
     stream.on('error', () => (hasEnded = true)).on('end', () => (hasEnded = true));
   }
   connection.pipe(output);
+  connection.write(`${licence.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
   return () => (hasEnded ? { words: lastOutputLine(outputTail), isMissing: false } : undefined);
 }
 
@@ -181,10 +195,10 @@ async function connectLocalEngine(env: Environment, signal: AbortSignal): Promis
   }
 }
 
-/** Returns the oldest image that is at least as new as the backup's version. */
+/** Returns the oldest image of the backup's edition that is at least as new as its version. */
 async function findImage(
   engine: DockerEngine,
-  version: string | undefined,
+  origin: Origin,
   signal: AbortSignal,
 ): Promise<Image> {
   const listed = await callEngine(
@@ -195,25 +209,27 @@ async function findImage(
   );
   const images = listed.flatMap(({ RepoTags, Labels }) =>
     (RepoTags ?? []).flatMap((name): Image[] => {
-      const [, tag] = /(?:^|\/)consul:([^/]+)$/.exec(name) ?? [];
+      const [, tag] = /(?:^|\/)consul(?:-enterprise)?:([^/]+)$/.exec(name) ?? [];
+      if (/-enterprise:|:[^/]*-ent\b/.test(name) !== origin.isEnterprise) return [];
       const found = tag === undefined ? undefined : minorOf(Labels?.[VERSION_LABEL] ?? tag);
       return found === undefined ? [] : [{ name, version: found }];
     }),
   );
-  const wanted = minorOf(version);
+  const wanted = minorOf(origin.version);
   const [image] = images
     .filter((one) => wanted === undefined || compareVersions(one.version, wanted) >= 0)
     .sort((a, b) => compareVersions(a.version, b.version));
   if (image !== undefined) return image;
   throw consulErrors.noScratch({
-    message: `${NO_PROGRAM}, and Docker at ${engine.where} has no image of Consul${wanted === undefined ? '' : ` ${wanted} or newer`}.`,
-    next: `Run "docker pull ${officialImageName(version)}", or install the program "consul"; then rehearse again.`,
+    message: `${NO_PROGRAM}, and Docker at ${engine.where} has no image of Consul${origin.isEnterprise ? ' Enterprise' : ''}${wanted === undefined ? '' : ` ${wanted} or newer`}.`,
+    next: `Run "docker pull ${officialImageName(origin)}", or install the program "consul"; then rehearse again.`,
   });
 }
 
 /** Returns the name of the official image for a version. */
-function officialImageName(version: string | undefined): string {
+function officialImageName({ version, isEnterprise }: Origin): string {
   const [patch] = /^\d+\.\d+\.\d+/.exec(version ?? '') ?? [];
+  if (isEnterprise) return `hashicorp/consul-enterprise:${patch ?? 'VERSION'}-ent`;
   if (patch === undefined) return 'hashicorp/consul';
   return compareVersions(patch, FIRST_HASHICORP_IMAGE) < 0
     ? `consul:${patch}`

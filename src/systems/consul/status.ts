@@ -4,6 +4,7 @@ import type { ClusterBackupError } from '../../core/errors';
 import { sleepUnlessCancelled } from '../../core/util/retry';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
+import { isEnterpriseVersion } from './snapshot/recordTypes';
 import { unlessDenied } from './api/client';
 import type { ConsulClient } from './api/client';
 import {
@@ -89,7 +90,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   if (versions.size > 1)
     warnings.add(`The servers run different versions: ${[...versions].join(', ')}.`);
   const leading = health?.Servers.find((server) => server.Leader);
-  const version = leading?.Version ?? (forwarded ? undefined : agent?.Version);
+  const version = versionOf(leading?.Version, forwarded ? undefined : agent?.Version);
   return {
     ...(version !== undefined && version !== '' && { version }),
     ...(datacenter !== undefined && { datacenter, site: { kind: 'datacenter', name: datacenter } }),
@@ -103,6 +104,14 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
     serverIds,
     ...defined({ index: leading?.LastIndex }),
   };
+}
+
+/** The leader's version lacks the edition (agent/metadata/build.go). Since 1.12.1, that of the agent has it. */
+function versionOf(leader: string | undefined, agent: string | undefined): string | undefined {
+  if (!leader) return agent;
+  return isEnterpriseVersion(agent ?? '') && !isEnterpriseVersion(leader)
+    ? `${leader}+ent`
+    : leader;
 }
 
 /** Like `readStatus`, but waits a few seconds for an election and the new leader's first health check to finish. */

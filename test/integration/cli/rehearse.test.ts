@@ -43,6 +43,18 @@ async function withNewHeader(snapshot: Buffer): Promise<Buffer> {
   return snapOf(newer, { ...(JSON.parse(meta.toString()) as object), Size: newer.length });
 }
 
+const LICENCE = 'first-line\\n\nsecond-line';
+const REQUIRE_LICENCE = `[ "$CONSUL_LICENSE" = '${LICENCE}' ] || { echo 'error initializing license'; exit 1; }`;
+
+/** A script that needs a licence and the setting `grpc_tls`, and then runs this Consul without that setting. */
+const enterpriseStandIn = (program: string) => `#!/bin/sh
+[ "$1" != version ] || { echo 'Consul v1.14.0+ent'; exit; }
+${REQUIRE_LICENCE}
+grep -q '"grpc_tls":-1' "\${2#*=}" || { echo 'port 8503: address already in use'; exit 1; }
+sed -i 's/,"grpc_tls":-1//' "\${2#*=}"
+exec ${program} "$@"
+`;
+
 describe('A rehearsed restore of Consul @repeatable', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
@@ -122,6 +134,17 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     }
   });
 
+  it('gives a stand-in for Consul Enterprise 1.14 its licence, and no gRPC port', async () => {
+    const { at, id } = await backedUp('enterprise');
+    await writeFile(join(at.folder, 'consul'), enterpriseStandIn(consul.program), { mode: 0o755 });
+    await writeFile(join(at.folder, 'licence'), `${LICENCE}\n`);
+    const PATH = `${at.folder}:${env['PATH'] ?? ''}`;
+    assert.match((await at.run(['rehearse', id], { PATH })).err, /Set CONSUL_LICENSE_PATH/);
+    const CONSUL_LICENSE_PATH = join(at.folder, 'licence');
+    const { code, err } = await at.run(['rehearse', id], { PATH, CONSUL_LICENSE_PATH });
+    assert.equal(code, 0, err);
+  });
+
   it('fails for a damaged backup, and records that in its manifest', async () => {
     const { at, id, path } = await backedUp('two');
     const file = await open(path, 'r+');
@@ -150,6 +173,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
       const words = [
         ...own.map((name) => `${name}=${at.environment()[name] ?? ''}`),
         'PATH=/nowhere',
+        `CONSUL_LICENSE=${LICENCE}`,
         `DOCKER_HOST=${engine.host}`,
         `HOME=${folder.path}`,
         // Files left by a killed rehearsal are deleted with the test's folder.
@@ -171,6 +195,8 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         everyMs: 10,
         giveUp: () => (killed.ended() ? killed.output() : undefined),
       });
+      const container = await engine.docker('ps', '--quiet');
+      assert.doesNotMatch(await engine.docker('inspect', container), /second-line/);
       process.kill(pid, 'SIGKILL');
       const isGone = async () =>
         (await engine.docker('ps', '--all', '--quiet')) === '' || undefined;
@@ -200,11 +226,13 @@ describe('A rehearsed restore of Consul @repeatable', function () {
   });
 });
 
-/** Builds an image with this Consul and its libraries. */
+/** Builds an image with this Consul and its libraries. It starts only with the licence. */
 async function packConsul(engine: RunningEngine, program: string, name: string): Promise<void> {
   const root = join(engine.folder, 'image');
   await mkdir(join(root, 'bin'), { recursive: true });
-  await copyFile(program, join(root, 'bin', 'consul'));
+  await copyFile(program, join(root, 'bin', 'real'));
+  const script = `#!/bin/sh\n${REQUIRE_LICENCE}\nexec /bin/real "$@"\n`;
+  await writeFile(join(root, 'bin', 'consul'), script, { mode: 0o755 });
   const linked = await run('ldd', [program]).catch(() => '');
   const libraries = linked.match(/\/\S+(?= \()/g) ?? [];
   if (libraries.length > 0) await run('cp', ['--parents', '-L', ...libraries, root]);

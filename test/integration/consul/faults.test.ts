@@ -16,6 +16,7 @@ import {
   refused,
   save,
   uploadRequest,
+  wholeRequest,
 } from './support';
 
 const isSave = (method: string, path: string) =>
@@ -53,6 +54,41 @@ describe('Consul: over a faulty connection', function () {
     const before = sent(isRestore);
     await adapter().restore(uploadRequest(Readable.from([snapshot]), snapshot.length), context());
     assert.equal(sent(isRestore) - before, 1);
+  });
+
+  it('names Consul’s time limits if a long transfer is cut off', async () => {
+    let seconds = 0;
+    const slow = { ...context(), clock: { now: () => new Date(1000 * (seconds += 30)) } };
+    const limits = /after 30 seconds.* http_config\.read_timeout and http_config\.write_timeout/;
+    proxy.inject({ kind: 'cut', after: snapshot.length >> 1 }, { when: isSave });
+    const { stream } = await adapter().backup({ mode: 'consistent' }, slow);
+    assert.match((await refused(stream.toArray(), 'http.cut')).next, limits);
+    assert.doesNotMatch((await refused(save(adapter()), 'http.cut')).next, /http_config/);
+    proxy.inject({ kind: 'answer', status: 500, body: 'i/o timeout' }, { when: isRestore });
+    const sending = adapter().restore(uploadRequest(Readable.from(['x']), 1), slow);
+    assert.match((await refused(sending, 'consul.restoreUnconfirmed')).next, limits);
+  });
+
+  it('fails the check if the cluster accepts no write', async () => {
+    const { report } = await save(adapter());
+    const when = (_: string, path: string) => path.startsWith('/v1/txn');
+    proxy.inject({ kind: 'answer', status: 500, body: 'no space left on device' }, { when });
+    const checking = adapter().checkRestored(wholeRequest(report), {}, context());
+    const { message } = await refused(checking, 'core.checkAfterRestore');
+    assert.match(message, /accepts no writes.*no space left/);
+  });
+
+  it('understands the responses of a mock of Consul Enterprise 1.15', async () => {
+    const { report } = await save(adapter());
+    const answer = (route: string, status: number, body: string) =>
+      proxy.inject({ kind: 'answer', status, body }, { when: (_, path) => path.startsWith(route) });
+    const Config = { Datacenter: 'dc1', Version: '1.15.0+ent' };
+    await consul.waitForHealth(true);
+    answer('/v1/agent/self', 200, JSON.stringify({ Config }));
+    assert.equal((await adapter().status(context())).version, `${consul.version}+ent`);
+    answer('/v1/acl/token/self', 404, 'Supplied token does not exist');
+    const checking = adapter().checkRestored(wholeRequest(report), {}, context());
+    await refused(checking, 'consul.restoreUnchecked');
   });
 
   it('fails if the response is cut off', async () => {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { snapOf } from '../../support/snapshots/archives';
+import { caRoot, stateBin } from '../../support/snapshots/records';
 import type { WholeAdapter } from '../../../src/core/ports';
 import type { RunningConsul } from '../../programs/consul/server';
 import { startConsul } from '../../programs/consul/server';
@@ -10,6 +12,7 @@ import {
   adapterFor,
   closeAdapters,
   context,
+  refused,
   requestOk,
   save,
   wholeRequest,
@@ -22,7 +25,8 @@ describe('Consul: the state after a restore', function () {
   let consul: RunningConsul;
 
   before(async () => {
-    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+    const config = { connect: { enabled: true } };
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN }, config });
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const pem = publicKey.export({ type: 'spki', format: 'pem' });
     for (const name of ['login-one', 'login-two']) {
@@ -79,6 +83,50 @@ describe('Consul: the state after a restore', function () {
     for (const { name, expected, found: now } of checks) {
       assert.ok(now === expected || now === undefined, name);
     }
+  });
+
+  it('tests a write that goes through Raft and stores nothing', async () => {
+    const { report } = await save(adapter());
+    const logIndex = async () => {
+      const self = await requestOk(consul, 'GET', '/v1/agent/self');
+      return Number(
+        (self as { Stats: { raft: Record<string, string> } }).Stats.raft['commit_index'],
+      );
+    };
+    const before = await logIndex();
+    const checks = await adapter().checkRestored(wholeRequest(report), {}, context());
+    assert.deepEqual(checks.at(-1), { name: 'Test write', expected: 1, found: 1 });
+    assert.ok((await logIndex()) > before);
+    const { counts } = (await save(adapter())).report;
+    for (const type of ['KVS', 'Tombstone']) assert.equal(counts[type], report.counts[type]);
+  });
+
+  it('names the needs, counts newer tokens, and tests no write without the permission', async () => {
+    const { report } = await save(adapter());
+    const codes = report.needs?.map(({ code }) => code);
+    assert.deepEqual(codes, ['consul.agentTokens', 'consul.loginProviders']);
+    const line = async () =>
+      (await adapter().planRestore(wholeRequest(report), context())).items.find(
+        ({ code }) => code === 'consul.agentTokens',
+      );
+    assert.equal((await line())?.severity, 'info');
+    await requestOk(consul, 'PUT', '/v1/acl/policy', { Name: 'acl', Rules: 'acl = "write"' });
+    const token = await requestOk(consul, 'PUT', '/v1/acl/token', { Policies: [{ Name: 'acl' }] });
+    assert.match((await line())?.detail ?? '', /deletes 1 token\./);
+    const { SecretID } = token as { SecretID: string };
+    const checks = await adapter().checkRestored(
+      wholeRequest(report),
+      { token: SecretID },
+      context(),
+    );
+    assert.deepEqual(checks.at(-1), { name: 'Test write', expected: 1, found: undefined });
+  });
+
+  it('fails the check if the root of the CA has expired', async () => {
+    const { report } = await save(adapter());
+    const later = { ...context(), clock: { now: () => new Date('2200-01-01') } };
+    const checking = adapter().checkRestored(wholeRequest(report), {}, later);
+    assert.match((await refused(checking, 'core.checkAfterRestore')).message, /expired at/);
   });
 
   it('detects a changed value even if the number of keys is the same', async () => {
@@ -153,5 +201,22 @@ describe('Consul: the state after a restore', function () {
     } finally {
       await rebuilt.stop();
     }
+  });
+
+  // This comes last, because it leaves the server without a working leader.
+  it('fails if the provider of the CA can’t be reached', async () => {
+    const Config = {
+      Address: 'http://127.0.0.1:1',
+      Token: 'expired',
+      RootPKIPath: 'root',
+      IntermediatePKIPath: 'leaf',
+    };
+    const provider = { type: 15, value: { ClusterID: MASTER_TOKEN, Provider: 'vault', Config } };
+    const bytes = await snapOf(stateBin([caRoot('c6:43', true), provider]));
+    const { report } = await save(adapter());
+    const restoring = restore(adapter(), { bytes, report, notes: [], version: undefined });
+    assert.match((await refused(restoring, 'core.checkAfterRestore')).next, /ca set-config/);
+    const { counts } = (await save(adapter(), 'stale')).report;
+    assert.equal(counts['KVS'], undefined);
   });
 });

@@ -152,6 +152,8 @@ describe('Consul: backup and restore of a cluster with all record types @repeata
       'consul.version info',
       'consul.tokensStay info',
       'consul.ca info',
+      'consul.agentTokens info',
+      'consul.agentSettings info',
     ]);
   });
 

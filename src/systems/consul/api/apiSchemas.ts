@@ -65,7 +65,11 @@ export const caRootsSchema = z.object({
   ActiveRootID: z.string(),
   /** The CA's cluster id with `.consul` after it. */
   TrustDomain: z.string(),
+  Roots: z.array(z.object({ ID: z.string(), NotAfter: z.string().optional() })).nullish(),
 });
+
+/** `GET /v1/acl/tokens`. The secrets in the response are dropped. */
+export const tokensSchema = list(z.object({ AccessorID: z.string() }));
 
 /** `GET /v1/acl/token/self`. The secret in the response is dropped. */
 export const tokenSelfSchema = z.object({

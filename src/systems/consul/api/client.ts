@@ -219,7 +219,8 @@ export class ConsulClient {
     const { where } = this.target;
     const serverMessage = this.serverMessageOf(failure);
     const cause = { cause: failure };
-    if (/ACL not found/i.test(serverMessage)) {
+    // Since 1.15, the second text can come with status 404 (agent/acl_endpoint.go, ACLTokenSelf).
+    if (/ACL not found|Supplied token does not exist/i.test(serverMessage)) {
       const message = `${where} does not know this token, so it refused to ${purpose}.`;
       return consulErrors.tokenUnknown({ message, ...cause });
     }

@@ -47,7 +47,8 @@ const LAYOUTS: Readonly<Record<number, RecordLayout>> = {
     [recordValueText(AccessorID) === '' ? hashOf(SecretID) : AccessorID],
   ],
   19: ({ Name = null }) => ['acl/policy', [Name]],
-  22: ({ Kind = null, Name = null }) => ['config', [Kind, Name]],
+  // The entry `mesh` has no name, and the API names it after its kind (structs/config_entry_mesh.go, GetName).
+  22: ({ Kind = null, Name = Kind }) => ['config', [Kind, Name]],
   23: ({ Name = null }) => ['acl/role', [Name]],
   25: ({ ID = null }) => ['acl/rule', [ID]],
   27: ({ Name = null }) => ['acl/method', [Name]],

@@ -1,10 +1,11 @@
-import { isClusterBackupError } from '../../../core/errors';
+import { hasCode } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import { countClusterObjects, readTokenAccess, assertTokenValid } from '../inventory';
 import type { Counts } from '../inventory';
+import { checkMeshCa, checkWrite, TRANSIENT } from './checkWorking';
 import type { KeyValueDigests } from './keyValueDigests';
 import { readStatus } from '../status';
 import type { ConsulStatus } from '../status';
@@ -32,22 +33,11 @@ const COMPARED_TYPES = [
   'ACLAuthMethod',
 ];
 
-/** Errors that are temporary after a restore. */
-const TRANSIENT_CODES = new Set([
-  'http.unreachable',
-  'http.reset',
-  'http.cut',
-  'http.timeout',
-  'consul.noLeader',
-  'consul.serverError',
-  'consul.rateLimited',
-]);
-
 /**
- * Waits until the cluster has a leader again, then compares its contents with the snapshot.
+ * Waits until the cluster has a leader again, checks that it works, and compares its contents with the snapshot.
  *
  * @throws `consul.noLeader` or the last error if the cluster is not back within two minutes; `consul.restoreUnchecked`
- *   if the restore removed the token
+ *   if the restore removed the token; `core.checkAfterRestore`
  */
 export async function compareRestored(
   client: ConsulClient,
@@ -57,6 +47,8 @@ export async function compareRestored(
 ): Promise<RestoreCheck[]> {
   const status = await waitForLeader(client, context);
   assertTokenValid(await readTokenAccess(client, context.signal), client);
+  const write = await checkWrite(client, context);
+  await checkMeshCa(client, content, context);
   if (content.notUnderstood !== undefined) {
     context.log.warn(
       `The cluster accepted the snapshot and has a leader, but its contents were not compared with the backup. ${content.notUnderstood}`,
@@ -74,7 +66,7 @@ export async function compareRestored(
       if (same !== undefined)
         checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
     }
-    if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return checks;
+    if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return [...checks, write];
     await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
   }
 }
@@ -121,7 +113,7 @@ async function waitForLeader(client: ConsulClient, context: RunContext): Promise
         next: 'Check the logs of the Consul servers.',
       });
     } catch (error) {
-      if (!isClusterBackupError(error) || !TRANSIENT_CODES.has(error.code)) throw error;
+      if (!hasCode(error, TRANSIENT)) throw error;
       failure = error;
     }
     if (performance.now() - began > LEADER_TIMEOUT_MS) throw failure;

@@ -153,8 +153,8 @@ const transactionSchema = z.object({
 const recordSchema = z.looseObject({ ModifyIndex: z.number(), ID: z.string().optional() });
 type LiveRecord = z.infer<typeof recordSchema>;
 
-/** Entry names may contain any character. */
-function configPath({ Kind, Name }: Json): string {
+/** Entry names may contain any character. An entry without a name is named after its kind. */
+function configPath({ Kind, Name = Kind }: Json): string {
   return `/v1/config/${[Kind, Name].map((part) => encodeURIComponent(String(part))).join('/')}`;
 }
 

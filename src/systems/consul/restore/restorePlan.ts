@@ -1,3 +1,4 @@
+import { throwIfCancelled } from '../../../core/errors';
 import type { RestorePlan, RestorePlanItem } from '../../../core/plan';
 import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
@@ -7,7 +8,8 @@ import { unlessDenied, type ConsulClient } from '../api/client';
 import { readTokenAccess, type TokenAccess } from '../inventory';
 import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnapshot';
 import { readSettledStatus, type ConsulStatus } from '../status';
-import { caRootsSchema } from '../api/apiSchemas';
+import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
+import { checkedNeedLines } from '../needs';
 import { versionItems, type Versions } from './versionItems';
 
 /** The service mesh CA of a running cluster. */
@@ -22,6 +24,8 @@ export interface TargetState {
   token: TokenAccess;
   ca: MeshCa | undefined;
   live: LiveObjects;
+  /** Of all tokens of the cluster, if they could be listed. */
+  accessors?: string[] | undefined;
 }
 
 /** Reads the cluster state for a plan. Changes nothing. */
@@ -42,12 +46,18 @@ export async function readTargetState(
     activeRoot: roots.ActiveRootID,
   };
   const live = await readLiveObjects(client, content, status.version, token, { signal, query });
-  return { status, token, ca, live };
+  // Without this list, the plan has a general warning instead.
+  const tokens = token.aclEnabled
+    ? await client
+        .json('/v1/acl/tokens', tokensSchema, { purpose: 'list its tokens', query, signal })
+        .catch(() => throwIfCancelled(signal))
+    : undefined;
+  return { status, token, ca, live, accessors: tokens?.map(({ AccessorID }) => AccessorID) };
 }
 
 export function restorePlanItems(
   content: SnapshotReport,
-  { status, token, ca, live }: TargetState,
+  { status, token, ca, live, accessors }: TargetState,
   backup: Omit<Versions, 'target'> = {},
 ): RestorePlanItem[] {
   const general = [
@@ -67,6 +77,7 @@ export function restorePlanItems(
     ...general,
     ...tokenItems(content, token),
     ...meshCaItems(content, ca),
+    ...checkedNeedLines(content, { ...token, accessors, serverIds: status.serverIds }),
     ...snapshotRemarks(content).map((remark) => ({ severity: 'warning' as const, ...remark })),
     ...conflictItems(content, live),
   ];
@@ -219,7 +230,7 @@ function meshCaItems(content: SnapshotReport, ca: MeshCa | undefined): RestorePl
   }
   if (ca === undefined) {
     const title = 'The backup has a service mesh CA, but none is visible in the cluster';
-    return [info(code, title)];
+    return [info(code, title, 'To use the service mesh, set `connect.enabled` on the servers.')];
   }
   if (typeof clusterId === 'string' && clusterId !== ca.clusterId) {
     const title = "The cluster's CA is replaced by that of another cluster";

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type * as z from 'zod';
-import type { ClusterBackupError } from '../../../core/errors';
+import { coreErrors, type ClusterBackupError } from '../../../core/errors';
 import type { RestorePlanItem } from '../../../core/plan';
 import { info, warning } from '../../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
@@ -9,6 +9,8 @@ import type { HttpStatusError } from '../../shared/http/client';
 import { NOT_STARTED, REJECTED_UNCHANGED, uploadSnapshot } from '../../shared/raft/upload';
 import { consulErrors } from '../errors';
 import { unlessDenied, type ConsulClient } from '../api/client';
+import { timeTransfer } from '../api/transferLimit';
+import { REPAIR_CA } from './checkWorking';
 import { completeListTest, type TokenAccess } from '../inventory';
 import { listFact } from '../snapshot/report';
 import { nodesSchema, servicesSchema, sessionsSchema } from '../api/apiSchemas';
@@ -154,7 +156,7 @@ function splitIdAndName(entry: string): [id: string, name: string] {
  *
  * @throws the error of `stream`; `consul.restoreRejected` or `consul.restoreNotSent` if nothing was replaced;
  *   `consul.restoreUnconfirmed` if the result is unknown; `consul.denied`, `consul.noLeader` or `http.*` before the
- *   restore started
+ *   restore started; `core.checkAfterRestore`
  */
 export async function sendRestore(
   client: ConsulClient,
@@ -162,6 +164,7 @@ export async function sendRestore(
   size: number | undefined,
   context: RunContext,
 ): Promise<void> {
+  const explain = timeTransfer(context);
   await uploadSnapshot(
     {
       where: client.target.where,
@@ -176,12 +179,26 @@ export async function sendRestore(
     },
     { stream, size },
     context,
-  );
+  ).catch((error: unknown) => {
+    throw explain(error);
+  });
 }
+
+/** Before 1.9.2, a leader reports a CA that it can't start as the result of the restore (hashicorp/consul#9498). */
+const CA_FAILURE =
+  /\bCA (root|provider)|error (configuring provider|generating (CA root|intermediate))/i;
 
 function statusToRestoreError(client: ConsulClient, failure: HttpStatusError): ClusterBackupError {
   const { where } = client.target;
   const serverMessage = client.serverMessageOf(failure);
+  // This comes first, because a provider that can't be reached looks like a leader that can't be reached.
+  if (CA_FAILURE.test(serverMessage)) {
+    return coreErrors.checkAfterRestore({
+      message: `${where} restored the snapshot, but can't start its service mesh CA: ${serverMessage}.`,
+      next: `${REPAIR_CA} If the cluster keeps no leader, restart the servers with \`connect.enabled\` off.`,
+      cause: failure,
+    });
+  }
   const plain = client.toConsulError(failure, 'restore the snapshot', 'acl = "write"');
   const maybeBegun = plain.code === 'consul.noLeader' && !NOT_STARTED.test(serverMessage);
   if (plain.code !== 'consul.serverError' && !maybeBegun) return plain;

@@ -1,6 +1,7 @@
 import type { SnapshotReport } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { identityOf, type RaftMeta } from '../../shared/raft/meta';
+import { needsOf } from '../needs';
 import type { RecordFacts } from './recordFacts';
 import { isEnterpriseType } from './recordTypes';
 
@@ -76,7 +77,7 @@ export function buildSnapshotReport(
   contentBytes: number,
   notUnderstood: string | undefined,
 ): SnapshotReport {
-  return {
+  const report: SnapshotReport = {
     format: 'consul',
     identity: meta === undefined ? {} : identityOf(meta),
     servers: meta?.servers ?? [],
@@ -87,4 +88,6 @@ export function buildSnapshotReport(
     facts: facts.facts(),
     contentBytes,
   };
+  const needs = needsOf(report);
+  return needs.length === 0 ? report : { ...report, needs };
 }

@@ -21,7 +21,7 @@ const FIELDS: Readonly<Record<number, readonly string[]>> = {
   15: ['ClusterID', 'Provider'],
   17: ['AccessorID'],
   25: ['AuthMethod'],
-  27: ['Name'],
+  27: ['Name', 'Type'],
 };
 const NAMES = [...new Set(Object.values(FIELDS).flat())];
 const FIRST_FIELD_ID = 100;
@@ -48,6 +48,7 @@ export class SmallRecords {
   readonly endlessSessions = new Set<string>();
   private readonly referencedMethods = new Set<string>();
   private readonly methods = new Set<string>();
+  private readonly methodTypes = new Set<string>();
 
   fieldsOf(type: number): FieldTable | undefined {
     return type < 0 ? undefined : TABLES[type];
@@ -94,6 +95,8 @@ export class SmallRecords {
       case 27:
         if (fields['Name'] !== undefined && this.methods.size < MAX_NAMES)
           this.methods.add(fields['Name']);
+        if (fields['Type'] && this.methodTypes.size < MAX_LISTED)
+          this.methodTypes.add(fields['Type']);
         return;
       default:
     }
@@ -110,6 +113,7 @@ export class SmallRecords {
       ...(this.activeRoot !== '' && { caActiveRoot: this.activeRoot }),
       ...(this.accessors.length > 0 && { aclTokenAccessors: this.accessors }),
       ...(this.withoutAccessor > 0 && { aclTokensWithoutAccessor: this.withoutAccessor }),
+      ...(this.methodTypes.size > 0 && { authMethodTypes: [...this.methodTypes] }),
       ...(missing.length > 0 && { missingAuthMethods: missing.sort() }),
     };
   }
