@@ -14,7 +14,7 @@ export const vaultCapabilities: Capabilities = {
       description: 'From the leader, with everything written so far. Needs an unsealed cluster.',
     },
   ],
-  keyId: lazy(async () => (await import('./keyId')).readKeyId),
+  keyId: lazy(async () => (await import('./liveFacts')).readKeyId),
   recovery: {
     read: lazy(async () => (await import('./unseal/recovery')).readRecovery),
     runStep: lazy(async () => (await import('./unseal/recovery')).runRecoveryStep),

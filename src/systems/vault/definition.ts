@@ -19,7 +19,11 @@ function definitionOf(product: VaultProduct): Omit<SystemDefinition, 'title' | '
     pathFields: ['tokenFile', ...TLS_PATH_FIELDS],
     capabilities: vaultCapabilities,
     format: vaultFormatInfo,
-    countTitles: { EngineEntry: 'Entries of secrets engines', Policy: 'Policies' },
+    countTitles: {
+      EngineEntry: 'Entries of secrets engines',
+      Policy: 'Policies',
+      Namespace: 'Namespaces',
+    },
     errorLabels: {
       'hashicorpVault.sealed': 'sealed',
       'hashicorpVault.notInitialized': 'not initialized',
@@ -47,8 +51,7 @@ function definitionOf(product: VaultProduct): Omit<SystemDefinition, 'title' | '
     rehearsalNeedsRoot: true,
     rehearsalTexts: {
       done: 'restored, unsealed and read',
-      failureAdvice:
-        'Rehearse the same backup with the unseal keys from the time of the backup. If these fail too, make a new backup and rehearse again.',
+      failureAdvice: 'Make a new backup, and rehearse it with the current unseal keys.',
     },
     load: async () => (await import('./adapter')).createVaultAdapter,
   };

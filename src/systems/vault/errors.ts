@@ -5,6 +5,14 @@ import { errorTable } from '../../core/errors';
 export const KEY_SERVICE_ADVICE =
   "The key service for auto-unseal may be unreachable, or refuse this server. Check the seal's credentials and the leader's log. Do not restart a server before that, because it could stay sealed.";
 
+/** A server that can't set up any audit device seals itself during a restore, and later never becomes the leader. */
+export const AUDIT_SETUP_ADVICE =
+  'Look for "failed to create audit entry" in the log of the servers. If it names a file, run "mkdir -p FOLDER && touch FILE && chown USER FILE" on each server, with the user that runs Vault. If it names syslog, start that service.';
+
+/** Disabling a device is a request too, so the device has to work once more. */
+export const auditRequestAdvice = (program: string) =>
+  `Look for "failed to audit" in the leader's log. If it names a file, free space for it. If it names a socket or syslog, start the receiver. If that is gone, give its address to any machine, and run "socat -u TCP-LISTEN:PORT,fork,reuseaddr STDOUT" there. Then "${program} audit disable PATH" deletes the device, with a token from the time of the backup.`;
+
 /** HashiCorp Vault and OpenBao. The codes that start with `vault.` are about the backup folder. */
 export const vaultErrors = errorTable('hashicorpVault', {
   /** The configuration of the cluster is not valid: its address, its login, or a file that it names. */

@@ -6,6 +6,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
+import { temporaryFolder } from '../../programs/folders';
 import { startVault } from '../../programs/vault/server';
 import type { RunningVault } from '../../programs/vault/server';
 import { waitFor } from '../../programs/wait';
@@ -33,6 +34,7 @@ describe('a rehearsal of Vault', function () {
   let good: SiteBackup;
   let unsealable: Pick<SiteBackup, 'manifest'>;
   let env: { PATH: string; KEYS: string; TMPDIR: string };
+  let plugins: Awaited<ReturnType<typeof temporaryFolder>>;
   let connections = 0;
   let revocations = 0;
   // An Elasticsearch that refuses to delete users, so that an expired lease stays in the snapshot.
@@ -50,7 +52,13 @@ describe('a rehearsal of Vault', function () {
   const revocation = () => until('a revocation', () => Promise.resolve(revocations || undefined));
 
   before(async () => {
-    vault = await startVault({ shares: 3, threshold: 2 });
+    plugins = await temporaryFolder('vault-plugins');
+    await writeFile(join(plugins.path, 'made-up'), '', { mode: 0o700 });
+    vault = await startVault({
+      shares: 3,
+      threshold: 2,
+      config: { plugin_directory: plugins.path },
+    });
     site = await VaultSite.make(vault);
     const PATH = `${dirname(vault.program)}:${process.env['PATH'] ?? ''}`;
     env = { PATH, KEYS: vault.keys.join(), TMPDIR: join(site.folder, 't') };
@@ -59,6 +67,10 @@ describe('a rehearsal of Vault', function () {
     const url = `http://127.0.0.1:${(database.address() as AddressInfo).port}`;
     const post = (path: string, body: object) => vault.api('POST', `/v1/${path}`, body);
     await post('sys/audit/file', { type: 'file', options: { file_path: auditFile() } });
+    await post('sys/plugins/catalog/secret/made-up', {
+      command: 'made-up',
+      sha256: '0'.repeat(64),
+    });
     await post('sys/mounts/old', { type: 'kv' });
     await post('old/shop/db', { password: 'one' });
     await post('sys/mounts/db', { type: 'database' });
@@ -89,6 +101,7 @@ describe('a rehearsal of Vault', function () {
   after(async () => {
     await vault.stop();
     await site.remove();
+    await plugins.remove();
     database.close();
   });
 
@@ -97,6 +110,9 @@ describe('a rehearsal of Vault', function () {
     const { code, out, err } = await site.cli.run(withKeys(good), env);
     assert.equal(code, 0, err);
     assert.match(out, /^OK .*unsealed and read .*secret 1/);
+    const text = (out + err).replace(/\s+/g, ' ');
+    assert.ok(text.includes(`audit devices: file/ (file ${auditFile()})`), text);
+    assert.match(text, /not tested: the files, sockets .* external plugins \(made-up\)/);
     assert.equal(connections, 0);
     assert.ok(!existsSync(auditFile()));
     assert.deepEqual(await readdir(env.TMPDIR), []);
@@ -114,7 +130,7 @@ describe('a rehearsal of Vault', function () {
   it('fails for an intact snapshot that its keys do not unseal, which a restore plan then says', async () => {
     const { out, err } = await site.cli.run(withKeys(unsealable), env);
     assert.match(out, /^FAILED /, err);
-    assert.match(err, /These keys do not unseal[^]*same backup with the unseal keys from the time/);
+    assert.match(err, /These keys do not unseal the snapshot: its contents are damaged/);
     assert.ok(vault.keys.every((key) => !err.includes(key)));
 
     await vault.startServer(0);
@@ -138,6 +154,7 @@ describe('a rehearsal of Vault', function () {
         /last rehearsal of this backup failed[^]*keys are not tested/,
         plan.err,
       );
+      assert.match(plan.out, /devices that the cluster uses now[^]*plugins are registered/);
       const tooFew = await site.cli.run([...force, '--yes'], { KEYS: vault.keys[0] ?? '' });
       assert.equal(tooFew.code, 3);
       assert.match(tooFew.out, /needs 2 different unseal keys, but got only 1/);
@@ -153,6 +170,14 @@ describe('a rehearsal of Vault', function () {
         (await site.cli.run(withKeys(good), { ...env, KEYS })).err,
         /hashicorpVault\.keysNeeded/,
       );
+  });
+
+  it('does not blame the backup for a mistyped key', async () => {
+    const KEYS = [vault.keys[0], mistyped(vault.keys[1])].join();
+    const { code, err } = await site.cli.run(withKeys(good), { ...env, KEYS });
+    assert.equal(code, 1);
+    assert.match(err, /a key is mistyped[^]*hashicorpVault\.notUnsealed/);
+    assert.doesNotMatch((await site.cli.run(['show', good.manifest.id])).out, /These keys do not/);
   });
 
   it('says how to rehearse a file from elsewhere, and names the clusters after a typo', async () => {
@@ -180,17 +205,6 @@ describe('a rehearsal of Vault', function () {
       } finally {
         await unisolated.stop();
       }
-    });
-
-    it('keeps the failure after a mistyped key until the right keys are given', async () => {
-      const KEYS = [vault.keys[0], mistyped(vault.keys[1])].join();
-      const { err } = await site.cli.run(withKeys(good), { ...env, KEYS });
-      assert.match(err, /Rehearse the same backup/);
-      assert.match((await site.cli.run(['rehearse', good.manifest.id], env)).out, /^FAILED /);
-      const shown = async () => (await site.cli.run(['show', good.manifest.id])).out;
-      assert.match(await shown(), /These keys do not/);
-      assert.match((await site.cli.run(withKeys(good), env)).out, /^OK /);
-      assert.doesNotMatch(await shown(), /These keys do not/);
     });
   }
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
-import { delimiter, dirname } from 'node:path';
+import { writeFile } from 'node:fs/promises';
+import { delimiter, dirname, join } from 'node:path';
 import { vault as definition } from '../../../src/systems/vault/definition';
-import { run } from '../../programs/processes';
+import { httpRequest } from '../../programs/http';
+import { freePorts } from '../../programs/ports';
+import { run, startProcess } from '../../programs/processes';
 import { startVault } from '../../programs/vault/server';
 import type { RunningVault } from '../../programs/vault/server';
 import { ENCRYPTED, PASSPHRASE } from '../../support/clusterSite';
@@ -90,6 +93,50 @@ describe('Vault: standbys and printed commands', function () {
     const [restore = ''] = stepsFor(path, site.cluster.connected.connection);
     await run('bash', ['-ec', restore], { env: env(), input: `${three.token}\n` });
     await untilMarked(three, 'three');
+  });
+
+  it('backs up through Vault Proxy in front of a standby, but restores only into the leader', async () => {
+    const { address: upstream, token, tls } = await standby();
+    const [port = 0] = await freePorts(1);
+    const config = join(three.folder, 'proxy.json');
+    const listener = [{ tcp: { address: `127.0.0.1:${port}`, tls_disable: true } }];
+    await writeFile(
+      config,
+      JSON.stringify({
+        vault: { address: upstream, ca_cert: tls?.caFile },
+        api_proxy: {},
+        listener,
+      }),
+    );
+    const proxy = startProcess(three.program, ['proxy', '-config', config], { env: env() });
+    try {
+      const address = `http://127.0.0.1:${port}`;
+      await three.until('the proxy', () =>
+        httpRequest(`${address}/v1/sys/leader`, {}).catch(() => undefined),
+      );
+      // Only the proxy has the CA of the servers.
+      const site = await siteOf({ address, token });
+      const { manifest } = await site.backUp();
+      const { code, out, err } = await site.cli.run(['restore', manifest.id, '--yes']);
+      assert.equal(code, 3);
+      assert.match((out + err).replace(/\s+/g, ' '), /is a standby, and its leader is at https/);
+    } finally {
+      await proxy.stop();
+    }
+  });
+
+  it('stores the CA that init has used', async () => {
+    const { cli } = await siteOf(three);
+    await cli.configure({});
+    const { VAULT_TOKEN = '', ...settings } = three.env();
+    const { code, err } = await cli.run(['init', 'found', '--no-encrypt', '--system', 'vault'], {
+      ...settings,
+      VAULT_TOKEN,
+    });
+    assert.equal(code, 0, err);
+    assert.doesNotMatch(err, /These variables are not stored/);
+    const later = await cli.run(['create', 'found'], { VAULT_ADDR: three.address, VAULT_TOKEN });
+    assert.equal(later.code, 0, later.err);
   });
 
   it('uses the next address if a server is stopped or sealed, and names that server', async () => {

@@ -61,6 +61,9 @@ describe('restoring single secrets of Vault', function () {
       cas_required: true,
       delete_version_after: '100h',
     });
+    for (const password of ['hidden-first', 'hidden-second'])
+      await post('kv/data/rotated', { data: { password } });
+    await post('kv/destroy/rotated', { versions: [2] });
     const { manifest } = await site.backUp();
     for (const path of ['team/old/a%20b', 'kv/metadata/shop/db'])
       await vault.api('DELETE', `/v1/${path}`);
@@ -69,6 +72,7 @@ describe('restoring single secrets of Vault', function () {
     await post('kv/metadata/replaced', { cas_required: true, custom_metadata: { later: 'yes' } });
 
     const names = ['team/old/a b', 'kv/shop/db', 'kv/kept', 'kv/replaced', 'kv/shop/typo'];
+    names.push('kv/rotated', 'kv/rotated?version=1');
     const { out, err } = await site.cli.run(
       [
         ...['restore', manifest.id, '--yes', '--json', '--keys-env', 'KEYS'],
@@ -77,7 +81,9 @@ describe('restoring single secrets of Vault', function () {
       ],
       { PATH: `${dirname(vault.program)}:${process.env['PATH'] ?? ''}`, KEYS: vault.keys.join() },
     );
-    assert.match(out + err, /3 of 4 done; failed: secret\/kv\/shop\/typo .*It has kv\/shop\/db/);
+    assert.match(out + err, /4 of 6 done; failed: secret\/kv\/shop\/typo .*It has kv\/shop\/db/);
+    assert.match(out + err, /Version 2 was destroyed.* select 'secret:kv\/rotated\?version=1'/);
+    assert.match(await read('kv/data/rotated'), /hidden-first.*"version":3/);
     assert.match(
       out + err,
       /not restored: max_versions=2, cas_required=true, delete_version_after=100h/,

@@ -16,6 +16,8 @@ export type VaultVersion = keyof typeof vaultVersions;
 
 export interface VaultOptions extends MemberOptions {
   version?: VaultVersion;
+  /** A script that runs instead of the program. */
+  program?: string;
   /** The number of unseal keys, or of recovery keys with `transit`. Default: 1. */
   shares?: number;
   /** Default: all shares. */
@@ -69,7 +71,7 @@ export async function startVault(options: VaultOptions = {}): Promise<RunningVau
   return startMembers(
     {
       name: 'Vault',
-      program: await ensureVault(version),
+      program: options.program ?? (await ensureVault(version)),
       version: vaultVersions[version],
       serverCommand: 'server',
       probePath: '/v1/sys/seal-status',

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
 import { newDatabaseFields } from '../../../core/config/databases';
@@ -72,7 +73,7 @@ export async function runInit(
   if (hasBackupFolder(chosen.system))
     cli.out.note(`Its backups are stored in ${config.backupFolder}`);
   noteSecrets(cli, config, chosen.system);
-  noteSettingVariables(cli, chosen.system);
+  noteSettingVariables(cli, chosen.system, tested.fields);
   noteUnencrypted(cli, config, chosen.system);
   const folders = await initFolders(cli, config, chosen.system);
   await initIncremental(cli, config, chosen.system);
@@ -216,10 +217,14 @@ function noteUnencrypted({ out }: Cli, config: ClusterConfig, { capabilities }: 
 function noteSettingVariables(
   { out, terminal }: Cli,
   { settingVariables = [], addressVariables = [] }: SystemDefinition,
+  fields: Fields,
 ) {
-  const names = settingVariables.filter(
-    (name) => terminal.env[name] && !addressVariables.includes(name),
-  );
+  const isStored = (text: string) =>
+    Object.values(fields).some((value) => value === text || value === resolve(text));
+  const names = settingVariables.filter((name) => {
+    const text = terminal.env[name];
+    return text && !addressVariables.includes(name) && !isStored(text);
+  });
   if (names.length === 0) return;
   out.note(`These variables are not stored: ${names.join(', ')}.`);
   out.note(

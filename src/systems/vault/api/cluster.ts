@@ -59,8 +59,8 @@ export class VaultCluster {
   }
 
   /** Looks for the leader, again at each call. @throws like `findLeader` */
-  async leader(signal: AbortSignal): Promise<VaultClient> {
-    return (await findLeader(this, signal)).client;
+  async leader(signal: AbortSignal, options?: { isDirect: boolean }): Promise<VaultClient> {
+    return (await findLeader(this, signal, options)).client;
   }
 
   /** Makes the next request log in again: a restore voids all tokens that are newer than the snapshot. */

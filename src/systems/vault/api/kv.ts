@@ -21,9 +21,14 @@ const settingsSchema = z.object({
 const metadataSchema = z.object({
   data: settingsSchema.extend({ current_version: z.number(), custom_metadata: fields.nullish() }),
 });
-const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
+const versionsSchema = z.object({
+  data: z.object({
+    versions: z.record(z.string(), z.object({ destroyed: z.boolean() })),
+  }),
+});
+export const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
-/** The newest version of a secret. */
+/** One version of a secret. */
 export interface KvSecret {
   /** Undefined if there is none, or it is deleted. */
   data: Record<string, unknown> | undefined;
@@ -34,7 +39,7 @@ export interface KvSecret {
   version: number;
 }
 
-const urlOf = (path: string) => `/v1/${path.split('/').map(encodeURIComponent).join('/')}`;
+export const urlOf = (path: string) => `/v1/${path.split('/').map(encodeURIComponent).join('/')}`;
 
 /** One KV secrets engine. The name of a secret starts with the path of the mount. */
 export class KvMount {
@@ -61,13 +66,19 @@ export class KvMount {
     name: string,
     signal: AbortSignal,
   ): Promise<KvMount | undefined> {
-    const request = {
-      path: urlOf(`sys/internal/ui/mounts/${name}`),
-      purpose: `find the mount of ${name}`,
-      signal,
-    };
-    const reply = await client.get(request, mountAtSchema).catch(ifDenied);
-    return reply && KvMount.of(client, reply.data, signal);
+    const parts = name.split('/');
+    // The name can start with a namespace. The last two parts are at least the mount and the secret.
+    for (let depth = 0; depth <= Math.max(0, parts.length - 2); depth++) {
+      const namespace = [...parts.slice(0, depth), ''].join('/');
+      const path = urlOf(`${namespace}sys/internal/ui/mounts/${name.slice(namespace.length)}`);
+      const reply = await client
+        .get({ path, purpose: `find the mount of ${name}`, signal }, mountAtSchema)
+        .catch(ifNotFound)
+        .catch(ifDenied);
+      if (reply !== undefined)
+        return KvMount.of(client, { ...reply.data, path: namespace + reply.data.path }, signal);
+    }
+    return undefined;
   }
 
   /** The path in the API and in policies. */
@@ -75,12 +86,13 @@ export class KvMount {
     return this.isVersioned ? `${this.path}${part}/${name.slice(this.path.length)}` : name;
   }
 
-  async read(name: string): Promise<KvSecret> {
+  /** @param wanted a version of KV 2; default: the newest */
+  async read(name: string, wanted?: number): Promise<KvSecret> {
     const path = this.apiPath('data', name);
     if (!this.isVersioned)
       return { data: (await this.#get(path, valueSchema))?.data, customMetadata: {}, version: 0 };
     const metadata = (await this.#get(this.apiPath('metadata', name), metadataSchema))?.data;
-    const version = metadata?.current_version ?? 0;
+    const version = wanted ?? metadata?.current_version ?? 0;
     const value = await this.#get(path, z.object({ data: valueSchema }), `?version=${version}`);
     return {
       data: value?.data.data,
@@ -88,6 +100,15 @@ export class KvMount {
       settings: settingsSchema.parse(metadata ?? {}),
       version,
     };
+  }
+
+  /** Returns the versions that are not destroyed, newest first. A deleted one can be undeleted. */
+  async keptVersions(name: string): Promise<number[]> {
+    if (!this.isVersioned) return [];
+    const reply = await this.#get(this.apiPath('metadata', name), versionsSchema);
+    return Object.entries(reply?.data.versions ?? {})
+      .flatMap(([version, { destroyed }]) => (destroyed ? [] : Number(version)))
+      .sort((a, b) => b - a);
   }
 
   /** Returns the full names in a folder. The name of a folder ends with a slash. */

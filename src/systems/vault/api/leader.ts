@@ -5,6 +5,7 @@ import {
   messageOf,
   rewordError,
   throwIfCancelled,
+  unlessCancelled,
 } from '../../../core/errors';
 import { vaultErrors } from '../errors';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
@@ -46,21 +47,31 @@ const STORAGE_ADVICE = new Map([
 ]);
 
 /**
- * Asks the configured servers in turn, without a token, until one is the leader or leads to it.
+ * Asks the configured servers in turn, without a token, until one is the leader or leads to it. If none does, Vault
+ * Proxy in front of a standby stands in for the leader, because it follows the standby's redirects itself.
  *
+ * @param isDirect no proxy may stand in
  * @throws `hashicorpVault.sealed`, `.notInitialized`, `.noRaft`, `.noLeader`, `.leaderNotTrusted`, `.notVault`; `http.*`
  */
-export async function findLeader(servers: Servers, signal: AbortSignal): Promise<Leader> {
+export async function findLeader(
+  servers: Servers,
+  signal: AbortSignal,
+  { isDirect = false } = {},
+): Promise<Leader> {
   const failures: unknown[] = [];
+  const standbys: Leader[] = [];
   for (const client of servers.configured()) {
     try {
       const { isLeader, ...server } = await readRole(client, signal);
-      return isLeader ? server : await followToLeader(servers, server, signal);
+      if (isLeader) return server;
+      if (!isDirect && server.advertised !== '') standbys.push(server);
+      return await followToLeader(servers, server, signal);
     } catch (error) {
       throwIfCancelled(signal);
       failures.push(error);
     }
   }
+  for (const standby of standbys) if (await isVaultProxy(standby.client, signal)) return standby;
   // An unsealed server reports most about the cluster, and an unreachable one least.
   const best =
     failures.find((error) => hasCode(error, /\.(noLeader|leaderNotTrusted)$/)) ??
@@ -112,6 +123,19 @@ export async function followToLeader(
     message: `${standby} A standby responds at that address too.`,
     next: 'Try again. If that address is a load balancer, list the addresses of all servers in `address`.',
   });
+}
+
+/** Vault Proxy and Vault Agent add this header to each response that they pass on, also without a cache. */
+function isVaultProxy(client: VaultClient, signal: AbortSignal): Promise<boolean> {
+  return client
+    .stream({ path: '/v1/sys/leader', purpose: 'name its leader', open: true, signal })
+    .then(
+      ({ headers, body }) => {
+        body.on('error', () => undefined).resume();
+        return /^(HIT|MISS)$/.test(String(headers['x-cache']));
+      },
+      unlessCancelled(() => false),
+    );
 }
 
 async function readRole(

@@ -74,6 +74,14 @@ export function ifDenied(error: unknown): undefined {
   if (!hasCode(error, 'hashicorpVault.denied') || !hasHttpStatus(error, 403)) throw error;
 }
 
+/** Throws unless the server handles requests. Unlike its status, this request is audited. It needs no token. */
+export async function probeRequests(client: VaultClient, signal: AbortSignal): Promise<void> {
+  const request = { path: '/v1/sys/internal/ui/mounts', purpose: 'serve a request', open: true };
+  await client.get({ ...request, signal }, z.unknown()).catch((error: unknown) => {
+    if (!hasCode(error, /^hashicorpVault\.(denied|refused)$/)) throw error;
+  });
+}
+
 /** Returns what the token may do with a path (`root` allows all), or undefined if the token may not ask. */
 export async function readCapabilities(
   client: VaultClient,

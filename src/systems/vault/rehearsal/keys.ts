@@ -6,10 +6,6 @@ import type { VaultFacts } from '../snapshot/facts';
 /** 32 bytes, or 33 for a share, in hex or base64. */
 const UNSEAL_KEY = /^(?:(?:[0-9a-f]{2}){32,33}|[a-z0-9+/]{43}[a-z0-9+/=])$/i;
 
-export function usesAutoUnseal({ sealType = 'shamir' }: VaultFacts): boolean {
-  return sealType !== 'shamir';
-}
-
 /**
  * Asks for as many keys as the snapshot needs, and returns them in hex. Returns undefined if none is given.
  *

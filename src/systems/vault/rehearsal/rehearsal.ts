@@ -1,25 +1,20 @@
-import * as z from 'zod';
 import { coreErrors, hasCode, messageOf } from '../../../core/errors';
 import type {
   RehearsalResult,
-  RunContext,
   SelfRestoringSystem,
   StartRehearsalSystem,
 } from '../../../core/ports';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
 import { compareVersions } from '../../shared/raft/versions';
-import type { VaultClient } from '../api/client';
 import { vaultErrors } from '../errors';
-import { KvMount, mountSchema } from '../api/kv';
-import { vaultFactsOf } from '../snapshot/facts';
+import { KEYS_NEED } from '../needs';
+import { usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
 import type { VaultFacts } from '../snapshot/facts';
-import { askSnapshotKeys, usesAutoUnseal } from './keys';
+import { askSnapshotKeys } from './keys';
 import { loadSnapshot } from './loadSnapshot';
-import { openSnapshot } from './openSnapshot';
+import { isWrongKey, openSnapshot } from './openSnapshot';
+import { readBack } from './readBack';
 import { checkServerHost, TemporaryServer } from './server';
-
-const MAX_NAMES_PER_MOUNT = 1000;
-const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 
 /** @param system the ID of the cluster type */
 export function rehearsalOf(system: string): StartRehearsalSystem<SelfRestoringSystem> {
@@ -32,7 +27,9 @@ export function rehearsalOf(system: string): StartRehearsalSystem<SelfRestoringS
       const here = await loadSnapshot(server, open, context);
       if (keys === undefined) return { restored: {}, notes: [notProved(facts)], partial: true };
       try {
-        return await readBack(await openSnapshot(server, keys, context), context);
+        const opened = await openSnapshot(server, keys, context);
+        const hasNamespaces = report.counts['Namespace'] !== undefined;
+        return { ...(await readBack(opened, hasNamespaces, context)), testedNeeds: [KEYS_NEED] };
       } catch (error) {
         throw blame(error, here, version ?? facts.version);
       }
@@ -52,9 +49,10 @@ function notProved(facts: VaultFacts): string {
   return `Not proved: that the snapshot unseals, and that its secrets can be read. ${reason}`;
 }
 
-/** Only the response of a server that is new enough counts against the backup. */
+/** Only the response of a server that is new enough, and has the right keys, counts against the backup. */
 function blame(error: unknown, here: string | undefined, original: string | undefined): unknown {
   if (!hasCode(error, 'hashicorpVault.notUnsealed') && !hasHttpStatus(error, 500)) return error;
+  if (error instanceof Error && isWrongKey(error.cause)) return error;
   const message = messageOf(error);
   if (here === undefined || original === undefined || compareVersions(here, original) >= 0)
     return coreErrors.checkAfterRestore({ message });
@@ -62,38 +60,4 @@ function blame(error: unknown, here: string | undefined, original: string | unde
     message: `${message} The rehearsal used version ${here}, and the backup is from ${original}.`,
     next: `Check the keys, put version ${original} on the PATH, and rehearse again.`,
   });
-}
-
-/** The snapshot is encrypted, so there is nothing to compare with. But Vault authenticates each value that it reads. */
-async function readBack(
-  client: VaultClient,
-  { signal, progress }: RunContext,
-): Promise<RehearsalResult> {
-  progress({ phase: 'Reading the secrets' });
-  const list = async (path: string) =>
-    Object.entries(
-      (await client.get({ path, purpose: 'list its mounts', signal }, mountsSchema)).data,
-    );
-  const mounts = await list('/v1/sys/mounts');
-  const restored = {
-    mount: mounts.length,
-    'auth method': (await list('/v1/sys/auth')).length,
-    secret: 0,
-  };
-  let isSample = false;
-  for (const [path, mount] of mounts) {
-    const kv = KvMount.of(client, { ...mount, path }, signal);
-    if (kv === undefined) continue;
-    let pending = [path];
-    for (let count = 0; count < MAX_NAMES_PER_MOUNT; count++) {
-      const name = pending.pop();
-      if (name === undefined) break;
-      if (name.endsWith('/')) pending = pending.concat(await kv.list(name));
-      else if ((await kv.read(name)).data !== undefined) restored.secret++;
-    }
-    isSample ||= pending.length > 0;
-  }
-  const sample = isSample ? `, and more than ${MAX_NAMES_PER_MOUNT} names in a KV mount` : '';
-  const note = `Not tested: logins, audit devices, plugins, secrets engines other than KV${sample}.`;
-  return { restored, notes: [note] };
 }

@@ -55,6 +55,8 @@ const CONFIG = {
     tcp: {
       address: `127.0.0.1:${PORT}`,
       tls_disable: true,
+      // OpenBao's counterpart of `enable_unauthenticated_access`, since 2.5.3.
+      disable_unauthed_generate_root_endpoints: false,
       http_read_timeout: '24h',
       max_request_duration: '24h',
       max_request_size: -1,

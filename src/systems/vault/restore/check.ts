@@ -1,13 +1,13 @@
 import { advise } from '../../../core/advice';
-import { coreErrors, isCancellation, toErrorInfo, unlessCancelled } from '../../../core/errors';
+import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
-import { readCapabilities, SNAPSHOT_PATH } from '../api/sys';
-import { vaultErrors } from '../errors';
+import { AUDIT_SETUP_ADVICE, vaultErrors } from '../errors';
 import type { VaultFacts } from '../snapshot/facts';
 import { needsKeys, serverText, watchServers } from '../unseal/servers';
 import type { ServerState } from '../unseal/servers';
 import { unsealAdvice, Unsealer } from '../unseal/unsealer';
+import { checkRequests } from './checkRequests';
 import { needsRestart, sourceFacts } from './keyLines';
 import type { SentSnapshot } from './send';
 
@@ -15,7 +15,7 @@ import type { SentSnapshot } from './send';
 const FOLLOW_SECONDS = 120;
 
 /**
- * Waits until the snapshot is applied, unseals the servers if someone gives the keys, and checks each server.
+ * Waits until the snapshot is applied, unseals the servers if someone gives the keys, checks each server, and sends a request.
  *
  * @throws `hashicorpVault.restoreSealed`, `hashicorpVault.restoreUnconfirmed`, `core.checkAfterRestore`
  */
@@ -28,7 +28,7 @@ export async function checkRestored(
   await cluster.forgetLogin();
   const source = sourceFacts(request);
   try {
-    await waitUntilApplied(cluster, sent, request.content.identity.index ?? 0, context);
+    await waitUntilApplied(cluster, source, sent, request.content.identity.index ?? 0, context);
     const settled = await settleServers(cluster, source, sent, context);
     assertAllRestored(cluster, source, sent, settled);
     const count = sent.working.length;
@@ -39,8 +39,11 @@ export async function checkRestored(
       );
       untested.push('the unseal keys of the backup, which the next restart needs');
     }
-    if (!(await loginWorks(cluster, context)))
+    if (!(await checkRequests(cluster, source, context)))
       untested.push('the data, because the configured login no longer works');
+    if (source.plugins !== undefined) untested.push('the mounts of external plugins');
+    if (source.namespaceSeals !== undefined)
+      untested.push('the namespaces with a separate seal, which their owners must unseal');
     return [
       { name: 'Unsealed servers with the snapshot', expected: count, found: count },
       ...untested.map((name) => ({ name, expected: 1, found: undefined })),
@@ -57,11 +60,13 @@ export async function checkRestored(
 
 /** Vault responds before it starts to restore. Raft then continues above its own index and that of the snapshot. */
 async function waitUntilApplied(
-  { target }: VaultCluster,
-  { leader, appliedIndex, wasForced }: SentSnapshot,
+  cluster: VaultCluster,
+  { auditId }: VaultFacts,
+  { leader, appliedIndex, wasForced, seal, working }: SentSnapshot,
   snapshotIndex: number,
   { progress, signal }: RunContext,
 ): Promise<void> {
+  const { target } = cluster;
   progress({ phase: 'Waiting for the leader to apply the snapshot' });
   const isApplied = ([one]: ServerState[]) =>
     (one?.appliedIndex ?? 0) > Math.max(appliedIndex, snapshotIndex);
@@ -74,6 +79,15 @@ async function waitUntilApplied(
   );
   // With the same keys, a server seals itself only if the restore has failed.
   if (isApplied(last) || (wasForced && isSealed(last))) return;
+  if (auditId !== undefined && isSealed(last)) {
+    const unseal = seal.isAutoUnseal
+      ? 'Then restart each sealed server.'
+      : unsealAdvice(cluster, working);
+    throw vaultErrors.restoreSealed({
+      message: `${target.title} accepted the snapshot, and then sealed itself. Probably it can't set up the backup's audit devices.`,
+      next: advise`${AUDIT_SETUP_ADVICE} ${unseal} If the log names another cause, the snapshot may not be applied: correct that cause, and restore again.`,
+    });
+  }
   throw vaultErrors.restoreUnconfirmed({
     message: `${target.title} accepted the snapshot, but may not have applied it: ${last.map(serverText).join()}.`,
   });
@@ -139,17 +153,24 @@ async function settleServers(
 
 function assertAllRestored(
   { target }: VaultCluster,
-  { clusterId }: VaultFacts,
+  { clusterId, auditId }: VaultFacts,
   { absent, unchecked }: SentSnapshot,
   { leader, behind, wasSealed }: Settled,
 ): void {
   // If the servers that we see have sealed themselves, so have the others.
   const leftOut = [...behind.map(serverText), ...absent, ...(wasSealed ? unchecked : [])];
+  if (leader === undefined && !behind.some(({ seal }) => seal?.isRemoved)) {
+    const hasDevices = auditId !== undefined;
+    throw coreErrors.checkAfterRestore({
+      message: `${target.title} has the snapshot, but no leader.${hasDevices ? " The servers may be unable to set up the backup's audit devices." : ''} Servers: ${leftOut.join(', ')}.`,
+      next: `${hasDevices ? AUDIT_SETUP_ADVICE : 'Look for "post-unseal setup failed" in the log of the servers, and correct the cause.'} A leader is elected once more than half of the servers also run and are unsealed.`,
+    });
+  }
   if (leftOut.length > 0) {
     throw coreErrors.checkAfterRestore({
       message: `${target.title} has the snapshot${leader ? '' : ' and no leader'}, but some servers were left out: ${leftOut.join(', ')}.`,
       next:
-        leader === undefined && behind.some(({ seal }) => seal?.isRemoved)
+        leader === undefined
           ? 'Restore into one new server, then let the others join it with empty data folders.'
           : 'Restart and unseal these servers. A server that has missed the snapshot needs its previous keys. If it then finds no leader, remove it from the cluster, and let it join again with an empty data folder.',
     });
@@ -160,19 +181,4 @@ function assertAllRestored(
       message: `${target.title} accepted the snapshot, but has the cluster ID ${found} instead of ${clusterId}.`,
     });
   }
-}
-
-function loginWorks(cluster: VaultCluster, { signal, log }: RunContext): Promise<boolean> {
-  return cluster
-    .leader(signal)
-    .then((leader) => readCapabilities(leader, SNAPSHOT_PATH, signal))
-    .then(
-      () => true,
-      unlessCancelled((message) => {
-        log.warn(
-          `${message} Backups fail until you configure a login from the time of the backup.`,
-        );
-        return false;
-      }),
-    );
 }

@@ -2,6 +2,7 @@ import type { PlanLine } from '../../../core/plan';
 import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type { WholeRestoreRequest } from '../../../core/ports';
 import type { SealStatus } from '../api/sys';
+import { KEYS_NEED } from '../needs';
 import { vaultFactsOf } from '../snapshot/facts';
 import type { VaultFacts } from '../snapshot/facts';
 
@@ -120,7 +121,7 @@ function sealAdvice({ sealType }: VaultFacts): string {
 
 function autoUnsealLine(): PlanLine {
   return warning(
-    'hashicorpVault.keys',
+    KEYS_NEED,
     "The backup must have this cluster's auto-unseal key",
     'If it does, the servers stay unsealed, and the recovery keys from the time of the backup apply. With another key, Vault refuses the snapshot and changes nothing. Recovery keys do not help then.',
   );
@@ -138,12 +139,8 @@ function unsealKeysLine(source: VaultFacts, target: SealStatus, isForced: boolea
   const whose = origin === 'other' ? "of the backup's cluster" : 'from the time of the backup';
   const title = `The unseal keys ${whose} apply afterwards (${sharesText(source)})`;
   return isForced || origin === 'other' || needsRestart(source, target)
-    ? warning('hashicorpVault.keys', title, AFTER_FORCE[origin])
-    : info(
-        'hashicorpVault.keys',
-        title,
-        'If these are the current keys, the servers stay unsealed.',
-      );
+    ? warning(KEYS_NEED, title, AFTER_FORCE[origin])
+    : info(KEYS_NEED, title, 'If these are the current keys, the servers stay unsealed.');
 }
 
 function forceLines(source: VaultFacts, target: SealStatus): PlanLine[] {

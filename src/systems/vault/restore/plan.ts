@@ -8,6 +8,7 @@ import type { VaultCluster } from '../api/cluster';
 import { readCapabilities, SNAPSHOT_PATH } from '../api/sys';
 import { vaultFormatInfo } from '../snapshot/formatInfo';
 import { canForce, FORCE, givenKeysLine, keyLines, originOf, sourceFacts } from './keyLines';
+import { checkedNeedLines } from './needLines';
 import { surveyServers } from './survey';
 
 export const FORCE_PATH = `${SNAPSHOT_PATH}-force`;
@@ -45,8 +46,9 @@ export async function planRestore(
 async function planLines(
   cluster: VaultCluster,
   request: WholeRestoreRequest,
-  { signal, givenKeyCount }: RunContext,
+  context: RunContext,
 ): Promise<PlanLine[]> {
+  const { signal, givenKeyCount } = context;
   const { leader, seal, working, absent, unchecked } = await surveyServers(cluster, signal);
   const source = sourceFacts(request);
   const isForced = allowsForce(request);
@@ -56,6 +58,7 @@ async function planLines(
     isForced && (await permissionLine(leader, FORCE_PATH, signal)),
     ...keyLines(source, seal, isForced),
     isForced && canForce(source, seal) && givenKeysLine(source, givenKeyCount),
+    ...(await checkedNeedLines(cluster, request, context)),
     versionLine(source.version, seal.version),
     // Until there is a new leader, standbys contact the one that the snapshot names, which reports them as removed.
     working.length + others.length > 1 &&

@@ -18,7 +18,8 @@ export interface Survey {
 }
 
 export async function surveyServers(cluster: VaultCluster, signal: AbortSignal): Promise<Survey> {
-  const leader = await cluster.leader(signal);
+  // The check after a restore has to watch the leader itself.
+  const leader = await cluster.leader(signal, { isDirect: true });
   const [seal, members] = await Promise.all([
     readSealStatus(leader, signal),
     readMembers(leader, signal),

@@ -11,6 +11,8 @@ import type { SavedSecret } from './savedSecrets';
 
 /** A secret in the cluster, and what it should become. */
 export interface SecretStep {
+  /** The name as it was selected, which can include a version. */
+  selector: string;
   name: string;
   mount: KvMount;
   live: KvSecret;
@@ -46,7 +48,7 @@ export async function planSecret(
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<PlannedChange> {
-  const { name, mount, live, saved } = step;
+  const { selector: name, mount, live, saved } = step;
   const version = createHmac('sha256', [...keys].sort().join())
     .update(stringifyExact([name, live]))
     .digest('hex');
@@ -78,7 +80,7 @@ function effectOf(step: SecretStep): string {
   if (!differingParts(step).includes('data'))
     return ['Only the custom metadata is written', settingsNote(step)].filter(Boolean).join('. ');
   return [
-    saved.wasDeleted && 'In the backup, the secret is deleted or has expired',
+    saved.note,
     mount.isVersioned
       ? `It is written as version ${live.version + 1}`
       : 'KV 1 has no check-and-set, so the secret is compared again just before it is written',

@@ -11,13 +11,13 @@ import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { ifDenied, readSealStatus } from '../api/sys';
 import { vaultErrors } from '../errors';
-import { askSnapshotKeys, usesAutoUnseal } from '../rehearsal/keys';
+import { askSnapshotKeys } from '../rehearsal/keys';
 import { checkServerHost } from '../rehearsal/server';
-import { vaultFactsOf } from '../snapshot/facts';
+import { usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
 import { KvMount } from '../api/kv';
 import { differingParts, impossibleChange, planSecret } from './planSecret';
 import type { SecretStep } from './planSecret';
-import { readSavedSecrets } from './savedSecrets';
+import { readSavedSecrets, splitVersion } from './savedSecrets';
 
 const AUTO_UNSEAL = blocker(
   'hashicorpVault.secretAutoUnseal',
@@ -59,13 +59,14 @@ export function secretRestorer(
       const changes = [];
       steps.clear();
       for (const [name, saved] of savedSecrets) {
-        const now = await readLive(leader, name, signal);
+        const path = splitVersion(name).name;
+        const now = await readLive(leader, path, signal);
         if (typeof saved === 'string')
           changes.push(impossibleChange(name, choices, 'notInBackup', saved));
         else if (typeof now === 'string')
           changes.push(impossibleChange(name, choices, 'denied', now));
         else {
-          const step = { name, saved, ...now };
+          const step = { selector: name, name: path, saved, ...now };
           steps.set(name, step);
           changes.push(await planSecret(step, choices, keys, signal));
         }

@@ -3,6 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { identityOf } from '../../shared/raft/meta';
 import { SEALED_SUMS } from '../../shared/raft/product';
 import { RaftReader } from '../../shared/raft/reader';
+import { needsOf } from '../needs';
 import type { EntryList } from './entryList';
 import { EntrySummary } from './entrySummary';
 import { EntryWalker } from './entryWalker';
@@ -40,6 +41,7 @@ export class VaultChecker implements SnapshotChecker {
 
   partial(): SnapshotReport {
     const { meta, packedAt, bytes } = this.#reader;
+    const facts = this.#summary.facts();
     return {
       format: 'vault',
       identity: { ...(meta && identityOf(meta)), ...defined({ time: packedAt?.toISOString() }) },
@@ -47,7 +49,8 @@ export class VaultChecker implements SnapshotChecker {
       stats: this.#summary.stats(),
       totalSize: bytes.walked,
       counts: this.#summary.counts(),
-      facts: defined(this.#summary.facts()),
+      facts: defined(facts),
+      needs: needsOf(facts),
       contentBytes: bytes.taken,
     };
   }

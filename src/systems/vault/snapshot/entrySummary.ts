@@ -11,8 +11,15 @@ const ENTRY_TYPES = [
   ['sys/policy/', 'Policies'],
   ['sys/token/id/', 'Tokens'],
   ['sys/expire/id/', 'Leases'],
-  ['namespaces/', 'Namespaces'],
 ] as const;
+
+/** A namespace repeats the root's paths below this prefix (`NamespaceStoragePathPrefix` in OpenBao). */
+const NAMESPACE = /^namespaces\/[^/]+\//;
+export const AUDIT_TABLES = ['core/audit', 'core/local-audit'];
+/** An encrypted table has 90 bytes if it is empty, and over 250 with a device. A device's salt outlasts it, so that proves nothing. */
+const MAX_EMPTY_TABLE_BYTES = 150;
+const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([\w./+-]{1,100})$/;
+const MAX_PLUGINS = 1000;
 
 const name = z.string().max(200);
 const sealSchema = z.object({
@@ -23,6 +30,8 @@ const sealSchema = z.object({
 });
 const clusterSchema = z.object({ name, id: name }).partial();
 
+const shortHash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 16);
+
 /** Adds up the entries of a snapshot, and reads the few that Vault does not encrypt. */
 export class EntrySummary {
   readonly #stats = new Map<string, RecordStat>();
@@ -30,9 +39,15 @@ export class EntrySummary {
   #recovery: z.infer<typeof sealSchema> | undefined;
   #cluster: z.infer<typeof clusterSchema> | undefined;
   #version = '';
+  #auditId: string | undefined;
+  readonly #plugins = new Set<string>();
+  readonly #namespaces = { count: 0, seals: 0, last: '' };
 
   add(key: string, size: number, value: Buffer | undefined): void {
-    const type = ENTRY_TYPES.find(([prefix]) => key.startsWith(prefix))?.[1] ?? 'System';
+    const namespace = NAMESPACE.exec(key)?.[0] ?? '';
+    const path = key.slice(namespace.length);
+    if (namespace !== '') this.#countNamespace(namespace, path);
+    const type = ENTRY_TYPES.find(([prefix]) => path.startsWith(prefix))?.[1] ?? 'System';
     const stat = this.#stats.get(type) ?? { name: type, count: 0, sum: 0 };
     if (stat.count++ === 0) this.#stats.set(type, stat);
     stat.sum += size;
@@ -46,7 +61,11 @@ export class EntrySummary {
   /** Tokens, leases and secret IDs are left out: they expire all the time, which must not look like a loss. */
   counts(): Record<string, number> {
     const count = (type: (typeof ENTRY_TYPES)[number][1]) => this.#stats.get(type)?.count ?? 0;
-    return { EngineEntry: count('Secrets engines'), Policy: count('Policies') };
+    return {
+      EngineEntry: count('Secrets engines'),
+      Policy: count('Policies'),
+      ...(this.#namespaces.count > 0 && { Namespace: this.#namespaces.count }),
+    };
   }
 
   facts(): VaultFacts {
@@ -58,16 +77,21 @@ export class EntrySummary {
       shares: keys?.secret_shares,
       threshold: keys?.secret_threshold,
       // Vault keeps the nonce of the last rekey (`SealConfig` in vault/seal_config.go).
-      keyId:
-        keys &&
-        createHash('sha256')
-          .update(keys.nonce ?? '')
-          .digest('hex')
-          .slice(0, 16),
+      keyId: keys && shortHash(keys.nonce ?? ''),
       clusterName: this.#cluster?.name || undefined,
       clusterId: this.#cluster?.id || undefined,
       version: this.#version || undefined,
+      auditId: this.#auditId,
+      plugins: this.#plugins.size > 0 ? [...this.#plugins] : undefined,
+      namespaceSeals: this.#namespaces.seals || undefined,
     };
+  }
+
+  /** The entries are sorted by path. */
+  #countNamespace(namespace: string, path: string): void {
+    if (namespace !== this.#namespaces.last) this.#namespaces.count++;
+    this.#namespaces.last = namespace;
+    if (path === 'core/seal-config') this.#namespaces.seals++;
   }
 
   #readCore(key: string, value: Buffer | undefined): void {
@@ -76,6 +100,10 @@ export class EntrySummary {
     if (key === 'core/seal-config') this.#seal = read(sealSchema);
     if (key === 'core/recovery-config') this.#recovery = read(sealSchema);
     if (key === 'core/cluster/local/name') this.#cluster = read(clusterSchema);
+    if (AUDIT_TABLES.includes(key) && (value?.length ?? Infinity) > MAX_EMPTY_TABLE_BYTES)
+      this.#auditId = shortHash(`${this.#auditId ?? ''}${value?.toString('hex') ?? ''}`);
+    const plugin = PLUGIN.exec(key)?.[1];
+    if (plugin !== undefined && this.#plugins.size < MAX_PLUGINS) this.#plugins.add(plugin);
     const version = /^core\/versions\/(\d[\w.+-]{0,40})$/.exec(key)?.[1];
     if (version !== undefined && version.localeCompare(this.#version, 'en', { numeric: true }) > 0)
       this.#version = version;

@@ -16,11 +16,21 @@ const factsSchema = z
     clusterId: z.string(),
     /** The newest version that has run on this data. */
     version: z.string(),
+    /** Set if audit devices are enabled. Their tables are encrypted, but equal IDs mean equal devices. */
+    auditId: z.string(),
+    /** The names of the registered external plugins. */
+    plugins: z.array(z.string()),
+    /** The number of OpenBao's namespaces that have unseal keys of their own. */
+    namespaceSeals: z.number(),
   })
   .partial();
 
 /** What a snapshot shows without keys. Any of it may be missing. */
 export type VaultFacts = z.infer<typeof factsSchema>;
+
+export function usesAutoUnseal({ sealType = 'shamir' }: VaultFacts): boolean {
+  return sealType !== 'shamir';
+}
 
 export function vaultFactsOf({ facts }: Pick<SnapshotReport, 'facts'>): VaultFacts {
   return factsSchema.parse(facts);

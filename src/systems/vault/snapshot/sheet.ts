@@ -41,6 +41,7 @@ export function describeSnapshot({ list }: VaultChecker, read: ReadBackup): Desc
           'entries of secrets engines',
         ),
         figure(report.counts['Policy'], 'policy', 'policies'),
+        figure(report.counts['Namespace'], 'namespace', 'namespaces'),
       ],
       facts: [
         ['Seal', isAuto ? `Auto-unseal (${sealType})` : sealType && 'Shamir'],

@@ -1,8 +1,8 @@
 import { coreErrors, unlessCancelled } from '../../../core/errors';
 import type { RunContext, Recovery, RecoveryStep } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
-import { readMembers } from '../api/sys';
-import { vaultErrors } from '../errors';
+import { probeRequests, readMembers } from '../api/sys';
+import { AUDIT_SETUP_ADVICE, vaultErrors } from '../errors';
 import { needsKeys, readServers, serverText, stateText, watchServers } from './servers';
 import type { ServerState } from './servers';
 import { SERVERS_FIELD, UNSEAL_STEP, unsealAdvice, Unsealer } from './unsealer';
@@ -53,7 +53,7 @@ export async function runRecoveryStep(
   if (hasLeader(servers)) return recoveryOf(cluster, servers, signal);
   throw vaultErrors.noLeader({
     message: `${cluster.target.title} has no leader yet. Servers: ${servers.map(serverText).join(', ')}.`,
-    next: `Start and unseal more than half of the servers. To unseal servers that are not listed here, repeat this step with their addresses: --answer ${SERVERS_FIELD}=ADDRESS,ADDRESS.`,
+    next: `Start and unseal more than half of the servers. To unseal servers that are not listed here, repeat this step with their addresses: --answer ${SERVERS_FIELD}=ADDRESS,ADDRESS. If enough servers are unsealed, their audit devices may fail. ${AUDIT_SETUP_ADVICE}`,
   });
 }
 
@@ -71,6 +71,14 @@ async function recoveryOf(
           summary: 'There is no leader. Start and unseal more than half of the servers.',
           steps,
         };
+  }
+  const problem = await cluster
+    .leader(signal)
+    .then((leader) => probeRequests(leader, signal).catch(unlessCancelled((message) => message)))
+    .catch(unlessCancelled(() => undefined));
+  if (typeof problem === 'string') {
+    const summary = `${problem} Check its audit devices in the leader's log.`;
+    return { state: 'degraded', summary, steps };
   }
   // After a restore, the configured token may no longer be valid.
   const members = await cluster

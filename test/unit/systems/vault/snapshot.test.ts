@@ -67,6 +67,31 @@ describe('A Vault snapshot', () => {
     });
   });
 
+  it('counts the namespaces of a made-up OpenBao snapshot, and needs their keys', async () => {
+    const paths = ['a/core/seal-config', 'a/logical/m/x', 'b/logical/m/x', 'b/sys/policy/p'];
+    const { counts, needs = [] } = await check(
+      vaultSnapshot([FIRST, ...paths.map((path) => vaultEntry(`namespaces/${path}`, 'encrypted'))]),
+    );
+    assert.deepEqual(counts, { EngineEntry: 2, Policy: 1, Namespace: 2 });
+    assert.match(needs[1]?.title ?? '', /unseal keys of 1 namespace /);
+  });
+
+  it('needs its keys or its key service, and no audit device that was disabled', async () => {
+    const titlesOf = async (bytes: Buffer | Promise<Buffer>) =>
+      (await check(bytes)).needs?.map(({ title }) => title);
+    assert.deepEqual(await titlesOf(SAMPLE), [
+      'The unseal keys from the time of the backup (2 of 3)',
+    ]);
+    const entries = [
+      vaultEntry('audit/id/salt', 'encrypted'),
+      vaultEntry('core/audit', 'x'.repeat(90)),
+      vaultEntry('core/seal-config', '{"type":"transit","secret_shares":1,"secret_threshold":1}'),
+    ];
+    assert.deepEqual(await titlesOf(vaultSnapshot(entries)), [
+      'The auto-unseal key in the key service "transit"',
+    ]);
+  });
+
   it('names the first entry that is not framed correctly', async () => {
     for (const hex of [
       '00',

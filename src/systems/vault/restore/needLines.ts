@@ -1,0 +1,49 @@
+import { unlessCancelled } from '../../../core/errors';
+import type { PlanLine } from '../../../core/plan';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import type { RunContext, WholeRestoreRequest } from '../../../core/ports';
+import type { VaultCluster } from '../api/cluster';
+import { readLiveFacts } from '../liveFacts';
+import { AUDIT_NEED, PLUGINS_NEED } from '../needs';
+import { vaultFactsOf } from '../snapshot/facts';
+import type { VaultFacts } from '../snapshot/facts';
+
+/** Compares audit devices and plugins with the cluster's. Its snapshot shows them without the "sudo" that their APIs need. */
+export async function checkedNeedLines(
+  cluster: VaultCluster,
+  { content, choices }: WholeRestoreRequest,
+  context: RunContext,
+): Promise<PlanLine[]> {
+  const source = vaultFactsOf(content);
+  if (source.auditId === undefined && source.plugins === undefined) return [];
+  const live = await readLiveFacts(cluster, context).catch(unlessCancelled((message) => message));
+  const registered = typeof live === 'string' ? [] : (live.plugins ?? []);
+  return applicableLines(
+    source.auditId !== undefined &&
+      auditLine(source, live, choices.accept?.includes(AUDIT_NEED) === true),
+    source.plugins?.every((name) => registered.includes(name)) &&
+      info(
+        PLUGINS_NEED,
+        "The backup's external plugins are registered in the cluster too",
+        'Their checksums are not compared. If a file was replaced since the backup, register the plugin again afterwards.',
+      ),
+  );
+}
+
+/** @param live a text says why the cluster's devices are not known */
+function auditLine(source: VaultFacts, live: VaultFacts | string, isAccepted: boolean): PlanLine {
+  if (typeof live !== 'string' && live.auditId === source.auditId)
+    return info(AUDIT_NEED, 'The backup has the audit devices that the cluster uses now');
+  const finding =
+    typeof live === 'string'
+      ? `The cluster's devices are not known. ${live}`
+      : live.auditId === undefined
+        ? 'The cluster has none.'
+        : "The cluster's devices were set up separately, or have changed since the backup.";
+  return (isAccepted ? warning : blocker)(
+    AUDIT_NEED,
+    'The backup has audit devices that may not work in this cluster',
+    `${finding} If none of the backup's devices works, Vault serves no request after the restore, and can't restore the safety backup either. Check that each server can write to their files, sockets or syslog. A rehearsal with the unseal keys names them.`,
+    { acceptable: true },
+  );
+}
