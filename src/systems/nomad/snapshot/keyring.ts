@@ -81,7 +81,7 @@ function unwrap(record: RecordFields): RootKey {
   return services.length === 0 ? { state: 'redacted' } : { state: 'external', providers: services };
 }
 
-export const isKeyService = (provider: string) => provider.split('.', 1)[0] !== DEFAULT_PROVIDER;
+const isKeyService = (provider: string) => provider.split('.', 1)[0] !== DEFAULT_PROVIDER;
 
 function decrypt(key: Buffer, sealed: Buffer, additionalData?: Buffer): Buffer | undefined {
   if (key.length !== KEY_BYTES || sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
