@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { aeadDamagedError, OCB, OCB_NONCE_BYTES, TAG_BYTES, type AeadPacket } from './aeadPacket';
+import { MAX_DECRYPT_CHUNK_BYTES } from './byteSource';
 import { openpgpErrors } from './errors';
 import { streamPacket, Tag } from './packets';
 
@@ -86,10 +87,8 @@ export async function* decryptOcbWithGpg(
       held.push(part);
       received += part.length;
       const authentic = Math.floor((received - HELD_BYTES) / chunkBytes) * chunkBytes;
-      while (held[0] !== undefined && released + held[0].length <= authentic) {
-        released += held[0].length;
-        yield* held.splice(0, 1);
-      }
+      for (; released + MAX_DECRYPT_CHUNK_BYTES <= authentic; released += MAX_DECRYPT_CHUNK_BYTES)
+        yield take(held, MAX_DECRYPT_CHUNK_BYTES);
     }
     const code = await ended;
     if (readError instanceof Error) throw readError;
@@ -103,4 +102,13 @@ export async function* decryptOcbWithGpg(
   } finally {
     gpg.kill();
   }
+}
+
+/** Removes the first bytes. gpg writes small pieces, and each later step has a cost for each piece. */
+function take(parts: Buffer[], count: number): Buffer {
+  let bytes = 0;
+  const taken = parts.splice(0, parts.findIndex(({ length }) => (bytes += length) >= count) + 1);
+  const last = taken.at(-1);
+  if (last !== undefined && bytes > count) parts.unshift(last.subarray(count - bytes));
+  return Buffer.concat(taken, count);
 }
