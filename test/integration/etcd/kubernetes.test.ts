@@ -184,7 +184,7 @@ describe("A snapshot of Kubernetes' etcd @repeatable", function () {
     );
     assert.match(await site.run(cat, 1, keysIn('wrong')), /does not open it/);
     const all = await site.run(['cat', backup.path, 'namespace/shop', '--all'], 1);
-    assert.match(all, /secrets\/login <==\n\(can't be read\)/);
+    assert.match(all, /secrets\/login <==\s\(can't be read\)/);
     assert.match(all, /kind: "?Oven/);
   });
 
