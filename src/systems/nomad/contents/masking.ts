@@ -108,8 +108,8 @@ function maskValue(text: string, value: string): string {
 }
 
 /**
- * For a job that may contain unknown `-var` values: Nomad may have lost or changed them, or a function has.
- * Masks each line with a word that is not in the source.
+ * Masks each line with a word that is not in the source, because any job may contain unknown `-var` values. A function
+ * or Nomad can change them, and `nomad job start` stores the first version's source and values with the newest job.
  */
 export function maskOfComputed(source: string, mask: MaskText): MaskText {
   const tokens = tokensOf(source.slice(0, MAX_SOURCE_LENGTH));

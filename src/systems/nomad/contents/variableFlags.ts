@@ -2,7 +2,7 @@
 // a second read turns a plus into a space, and empties a value with a stray percent sign.
 import { unescape } from 'node:querystring';
 import { stringifyExact } from '../../shared/exactJson';
-import { isEmpty, objectAt, type JsonObject } from '../../shared/jsonValues';
+import { objectAt, type JsonObject } from '../../shared/jsonValues';
 
 /** What Go's `url.QueryEscape` never writes. */
 const NOT_ENCODED = /[^\w.~+%-]|%(?![\dA-F]{2})/;
@@ -24,8 +24,4 @@ export function withDecodedFlags(submission: JsonObject, job: JsonObject): JsonO
     flags.map(([name, value]) => [name, typeof value === 'string' ? typed(value) : value]),
   );
   return { ...submission, VariableFlags };
-}
-
-export function hasInputs(submission: JsonObject): boolean {
-  return !isEmpty(objectAt(submission, 'VariableFlags')) || Boolean(submission['Variables']);
 }

@@ -11,7 +11,7 @@ import { toApiJson } from './apiJson';
 import { maskOfComputed, maskOfValues, submittedValues } from './masking';
 import { jobObject, LAYOUTS, recordObject, sourceObject, variableObject } from './objects';
 import { objectPath } from './paths';
-import { hasInputs, withDecodedFlags } from './variableFlags';
+import { withDecodedFlags } from './variableFlags';
 
 const MAX_KEPT_BYTES = 256 << 20;
 /** About what a buffer or a string needs besides its content. */
@@ -137,13 +137,7 @@ export class NomadWalker implements ObjectWalker {
       const mask = maskOfValues(family.flatMap((one) => [...(one?.values ?? [])]));
       const newest = family[0]?.newest;
       const submission = newest && withDecodedFlags(toApiJson(decodeRecord(newest.record)), job);
-      // Nomad stores no source for some versions, and a job that another has started has none of its own.
-      const isAsWritten =
-        submission !== undefined &&
-        submission['Version'] === job['Version'] &&
-        !hasInputs(submission);
-      const jobMask = isAsWritten ? mask : maskOfComputed(sourceOf(family), mask);
-      const object = jobObject(job, submission, jobMask);
+      const object = jobObject(job, submission, maskOfComputed(sourceOf(family), mask));
       yield object;
       // Nomad compresses the payload of a dispatched job.
       const isUndecoded = Boolean(job['Payload']);

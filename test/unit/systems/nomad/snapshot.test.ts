@@ -115,6 +115,7 @@ describe('A Nomad snapshot', () => {
   for (const [reason, submission] of [
     ['the job has no source', undefined],
     ['the source is of an earlier version', { Version: 1 }],
+    ['Nomad has stored the source of another version with the job', { Version: 2 }],
     ['a function has changed it', { Version: 2, VariableFlags: { a: 'hush' } }],
     ['Nomad has emptied it', { Version: 2, VariableFlags: { a: '' } }],
   ] as const) {
