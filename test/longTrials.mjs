@@ -85,6 +85,7 @@ const longTrials = [
     'cli/copies/oneList',
     'docker/agentUnit',
     'vault/rehearsal',
+    'vault/restore/auditDevices',
     'compose/images',
     'compose/projectFiles',
     'agent/readiness',

@@ -42,6 +42,7 @@ function describes(
   { fields, explicitFields = fields }: FoundCluster,
   connection: ClusterConfig['connection'],
 ): boolean {
-  const entries = Object.entries(explicitFields);
-  return entries.length > 0 && entries.every(([field, value]) => connection[field] === value);
+  return [fields, explicitFields]
+    .map((one) => Object.entries(one))
+    .some((all) => all.length > 0 && all.every(([field, value]) => connection[field] === value));
 }

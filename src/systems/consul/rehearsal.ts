@@ -93,8 +93,7 @@ async function startFromPath(
   await writeFile(file, JSON.stringify(config), { mode: 0o600 });
   const program = startRehearsalProgram(folder, 'consul', ['agent', `-config-file=${file}`], {
     ...minimalEnv,
-
-    ...licenceVariable('CONSUL', env),
+    ...(await licenceVariable('CONSUL', env)),
   });
   return { ...program, address: `http://${HOST}:${http}` };
 }

@@ -67,7 +67,7 @@ export async function startConsulContainer(
   env: Environment,
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
 ): Promise<RehearsalProgram & { address: string }> {
-  const licence = licenceVariable('CONSUL', env)['CONSUL_LICENSE'] ?? '';
+  const licence = (await licenceVariable('CONSUL', env))['CONSUL_LICENSE'] ?? '';
   const engine = await connectLocalEngine(env, signal);
   try {
     const image = await findImage(engine, origin, signal);

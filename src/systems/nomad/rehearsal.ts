@@ -10,7 +10,7 @@ import type {
 import { succeeds } from '../../core/util/catchErrors';
 import type { Environment } from '../shared/http/settings';
 import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolatedProgram';
-import { waitOrExplainFailure } from '../shared/rehearsalProgram';
+import { waitOrExplainFailure, licenceVariable } from '../shared/rehearsalProgram';
 import { NomadClient } from './api/client';
 import { nomadErrors } from './errors';
 import { lackingProviders } from './needs';
@@ -50,17 +50,14 @@ export const startRehearsalSystem: StartRehearsalSystem<SelfRestoringSystem> = a
   const { folder, env } = options;
   const { signal } = context;
   await checkRehearsal(env);
+  const licence = await licenceVariable('NOMAD', env);
   const connection = { address: `unix://${isolatedSocket(SERVER, folder)}` };
   const client = await NomadClient.open(
     { name: 'rehearsal', system: 'nomad', connection, secrets: {} },
     {},
   );
   await writeFile(join(folder, 'nomad.json'), JSON.stringify(SETTINGS));
-  const program = startIsolated(
-    folder,
-    { script: START_SCRIPT, port: 4646, licence: 'NOMAD' },
-    env,
-  );
+  const program = startIsolated(folder, { script: START_SCRIPT, port: 4646, licence }, env);
   const stop = () => client.close().finally(program.stop);
   try {
     // Only a leader that has finished its start responds to a consistent read.

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { succeeds } from '../../core/util/catchErrors';
 import { listText } from '../../text/figures';
 import type { Environment } from './http/settings';
-import { lastOutputLine, startRehearsalProgram, licenceVariable } from './rehearsalProgram';
+import { lastOutputLine, startRehearsalProgram } from './rehearsalProgram';
 import type { LocalProgram } from './rehearsalProgram';
 
 const ISOLATION_PROGRAMS = ['unshare', 'mount', 'ip'];
@@ -83,8 +83,8 @@ interface IsolatedScript {
   script: string;
   args?: readonly string[];
   port: number;
-  /** The prefix of the variables that have the licence of an Enterprise edition. */
-  licence?: string;
+  /** From `licenceVariable`. */
+  licence?: Record<string, string>;
 }
 
 /**
@@ -106,7 +106,7 @@ ELECTRON_RUN_AS_NODE=1 "$0" -e '${relayTo(port)}' &
 ${script}`;
   return startRehearsalProgram(folder, 'unshare', [...isolated(whole), process.execPath, ...args], {
     ...programEnvironment(env),
-    ...(licence !== undefined && licenceVariable(licence, env)),
+    ...licence,
     HOME: folder,
   });
 }

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled, coreErrors, messageOf } from '../../core/errors';
 import type { Environment } from './http/settings';
+import { readSmallText } from '../../backupFolder/fs/smallFile';
 
 /** How long a rehearsal system may take until it responds. */
 const START_TIMEOUT_MS = 60_000;
@@ -88,13 +88,16 @@ export function startRehearsalProgram(
  *
  * @param prefix of the product's environment variables
  */
-export function licenceVariable(prefix: string, env: Environment): Record<string, string> {
+export async function licenceVariable(
+  prefix: string,
+  env: Environment,
+): Promise<Record<string, string>> {
   const name = `${prefix}_LICENSE`;
   const path = env[`${name}_PATH`];
   if (env[name]) return { [name]: env[name] };
   if (!path) return {};
   try {
-    return { [name]: readFileSync(path, 'utf8').trim() };
+    return { [name]: (await readSmallText(path)).trim() };
   } catch (cause) {
     throw coreErrors.unsupported({
       message: `The licence in ${name}_PATH can't be read: ${messageOf(cause)}`,

@@ -27,6 +27,8 @@ const factsSchema = z.object({
   variablesWithExternalKey: count,
   /** See `Keyring.providerChoices`. Also of keys that no variable uses: a server needs all keys to start. */
   keyProviders: list,
+  /** The providers other than the default. Only programs that read the JSON use it. */
+  keyServices: list,
   /** `<namespace>/<path>` of one variable for each key. */
   sampleVariables: list,
   /** See `schedulingStopsOf`. */

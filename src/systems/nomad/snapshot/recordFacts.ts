@@ -5,7 +5,7 @@ import { WholeRecords } from '../../shared/raft/wholeRecords';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { MAX_LISTED, schedulingStopsOf, type NomadFacts } from './facts';
 import { JobFacts } from './jobFacts';
-import { assertKeyCount, keyIdOf, Keyring, type RootKey } from './keyring';
+import { assertKeyCount, keyIdOf, Keyring, type RootKey, DEFAULT_PROVIDER } from './keyring';
 import { decodeRecord, nameAt } from './records';
 import { RecordType, recordTypeName } from './recordTypes';
 
@@ -65,6 +65,7 @@ export class RecordFacts {
     const variablesOf = (state: RootKey['state']) =>
       keysThatAre(state).reduce((sum, { count }) => sum + count, 0);
     const needed = new Set([...this.#variablesByKey.keys(), this.#activeKeyId ?? []].flat());
+    const keyProviders = this.#keyring.providerChoices();
     return {
       ...defined({ clusterId: this.#clusterId }),
       recordTypes: this.stats().map(({ name }) => name),
@@ -76,7 +77,10 @@ export class RecordFacts {
       variablesWithRedactedKey: variablesOf('redacted'),
       redactedKeyIds: this.#keyring.redactedIds(),
       variablesWithExternalKey: variablesOf('external'),
-      keyProviders: this.#keyring.providerChoices(),
+      keyProviders,
+      keyServices: [...new Set(keyProviders.flatMap((one) => one.split(',')))].filter(
+        (provider) => provider !== DEFAULT_PROVIDER,
+      ),
       schedulingStops: this.#schedulingStops,
       ...this.#jobs.facts,
       sampleVariables: used.map(({ sample }) => sample),

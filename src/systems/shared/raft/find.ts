@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { coreErrors } from '../../../core/errors';
 import type { FoundCluster } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
@@ -11,6 +12,7 @@ import { readTls, tlsWithEnvironment } from '../http/tlsFiles';
 import { PRODUCT_TITLES } from './product';
 import type { RaftProduct } from './product';
 import { respondsLike } from './serverProduct';
+import { defined } from '../../../core/util/defined';
 
 /** Short, because a nearby server responds immediately. */
 const PROBE_SECONDS = 2;
@@ -47,9 +49,21 @@ export async function findServer(
     const address = normalizeAddress(url);
     if (!(await probe(address, search, env))) continue;
     const from = named ? addressVariable : 'running on this machine';
-    return [{ label: `${PRODUCT_TITLES[product]} at ${address}`, from, fields: { address } }];
+    const tls = address.startsWith('https:') ? tlsFieldsFrom(search.tlsVariables, env) : {};
+    const label = `${PRODUCT_TITLES[product]} at ${address}`;
+    const explicit = Object.keys(tls).length > 0 && { explicitFields: { address, ...tls } };
+    return [{ label, from, fields: { address }, ...explicit }];
   }
   return [];
+}
+
+/** Cron and the agent lack the shell's variables. Skipping verification is never made permanent. */
+function tlsFieldsFrom(variables: TlsVariables, env: Environment) {
+  const { tlsServerName, ...files } = tlsWithEnvironment({}, variables, env);
+  const paths = Object.entries(files).flatMap(([field, path]) =>
+    path === undefined ? [] : [[field, resolve(path)] as const],
+  );
+  return { ...Object.fromEntries(paths), ...defined({ tlsServerName }) };
 }
 
 async function probeServer(

@@ -5,7 +5,7 @@ import { succeeds } from '../../../core/util/catchErrors';
 import type { Environment } from '../../shared/http/settings';
 import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
 import type { IsolatedServer } from '../../shared/isolatedProgram';
-import { waitOrExplainFailure } from '../../shared/rehearsalProgram';
+import { waitOrExplainFailure, licenceVariable } from '../../shared/rehearsalProgram';
 import type { LocalProgram } from '../../shared/rehearsalProgram';
 import type { VaultClient } from '../api/client';
 import { VaultCluster } from '../api/cluster';
@@ -106,7 +106,7 @@ export class TemporaryServer {
     const args = [programOf(this.host.system)];
     this.#program = startIsolated(
       this.folder,
-      { script: SCRIPT, args, port: PORT, licence: 'VAULT' },
+      { script: SCRIPT, args, port: PORT, licence: await licenceVariable('VAULT', this.host.env) },
       this.host.env,
     );
   }

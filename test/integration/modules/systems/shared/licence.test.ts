@@ -18,11 +18,11 @@ describe('The licence of an Enterprise edition', () => {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-licence-'));
     const env = { NOMAD_LICENSE_PATH: join(folder, 'nomad.hclic'), VAULT_LICENSE: 'other' };
     try {
-      assert.throws(() => licenceVariable('NOMAD', env), /NOMAD_LICENSE_PATH can't be read/);
+      await assert.rejects(licenceVariable('NOMAD', env), /NOMAD_LICENSE_PATH can't be read/);
       await writeFile(env.NOMAD_LICENSE_PATH, '02MV4\r\n');
-      assert.deepEqual(licenceVariable('NOMAD', env), { NOMAD_LICENSE: '02MV4' });
-      assert.deepEqual(licenceVariable('VAULT', env), { VAULT_LICENSE: 'other' });
-      assert.deepEqual(licenceVariable('CONSUL', env), {});
+      assert.deepEqual(await licenceVariable('NOMAD', env), { NOMAD_LICENSE: '02MV4' });
+      assert.deepEqual(await licenceVariable('VAULT', env), { VAULT_LICENSE: 'other' });
+      assert.deepEqual(await licenceVariable('CONSUL', env), {});
     } finally {
       await rm(folder, { recursive: true });
     }
