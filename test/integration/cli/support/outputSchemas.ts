@@ -52,6 +52,9 @@ const report = z.strictObject({
   counts: z.record(z.string(), z.number()),
   facts: z.record(z.string(), z.unknown()),
   contentBytes: z.number(),
+  needs: z
+    .array(z.strictObject({ code: z.string(), title: z.string(), detail: z.string() }))
+    .optional(),
 });
 
 const plan = z.strictObject({
