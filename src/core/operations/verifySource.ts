@@ -37,6 +37,10 @@ export const verifyErrors = errorTable('verify', {
   },
 });
 
+/** Decryption has authenticated such a file, so someone who has the passphrase or a public key has replaced it. */
+const ENCRYPTED_AGAIN =
+  'The file was replaced, and its contents are intact. If you have encrypted it again yourself, delete its manifest (the .manifest.json next to it): the file is then imported. Otherwise use another backup.';
+
 export interface VerifyResult {
   verification: Verification;
   /** What was read; for a damaged file, what could still be read. */
@@ -73,7 +77,8 @@ export async function verifySource(
         await checker.push(chunk);
       }
       report = await checker.finish();
-      assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
+      const next = plain.encryption.kind === 'none' ? undefined : ENCRYPTED_AGAIN;
+      assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes(), next);
     } catch (error) {
       throwIfCancelled(context.signal);
       damage = await damageBehind(error, source, context);
@@ -170,13 +175,15 @@ export function assertMatchesManifest(
   source: Pick<StoredSource, 'name' | 'backup'>,
   sha256: string,
   bytes: number,
+  next?: string,
 ): void {
   const manifest = source.backup?.manifest;
   if (manifest === undefined) return;
-  if (bytes !== manifest.bytes) throw storedSizeError(source.name, bytes, manifest.bytes);
+  if (bytes !== manifest.bytes) throw storedSizeError(source.name, bytes, manifest.bytes, next);
   if (sha256 !== manifest.sha256.stored) {
     throw verifyErrors.storedHash({
       message: `The SHA-256 of ${source.name} does not match its manifest.`,
+      ...defined({ next }),
     });
   }
 }
@@ -223,9 +230,10 @@ export function damagedVerification(
 }
 
 /** A file is longer or shorter than what was written. */
-export function storedSizeError(file: string, bytes: number, written: number) {
+export function storedSizeError(file: string, bytes: number, written: number, next?: string) {
   return verifyErrors.storedSize({
     message: `${file} has ${bytes} bytes, but should have ${written}.`,
+    ...defined({ next }),
   });
 }
 

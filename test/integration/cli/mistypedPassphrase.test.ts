@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { createMessage, decrypt, encrypt, readMessage } from 'openpgp';
 import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
@@ -45,6 +46,30 @@ describe('A passphrase from the environment', function () {
       assert.equal((await create('changed', [], 'right')).code, 0);
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);
+    } finally {
+      await folder.remove();
+    }
+  });
+
+  it('opens a backup that was encrypted again by hand, after the step that the error names', async () => {
+    const [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('byHand')]);
+    try {
+      const at = new CliWorkspace(folder.path);
+      const encryption = { passphrase: { env: 'KEY' } };
+      await at.configure({ prod: { system: 'consul', address: consul.address, encryption } });
+      const run = (...args: string[]) => at.run(args, { KEY: 'open sesame' });
+      await run('create', 'prod');
+      const file = /^.*\.snap\.gpg$/m.exec((await run('show', 'prod')).out.replace(/^File +/m, ''));
+      const path = file?.[0] ?? assert.fail();
+      const passwords = ['open sesame'];
+      const message = await readMessage({ binaryMessage: await readFile(path) });
+      const { data: binary } = await decrypt({ message, passwords, format: 'binary' });
+      const plain = await createMessage({ binary });
+      await writeFile(path, await encrypt({ message: plain, passwords, format: 'binary' }));
+      const refused = await run('verify', path);
+      assert.match(refused.out + refused.err, /contents are intact.*delete its manifest/s);
+      await rm(`${path}.manifest.json`);
+      assert.equal((await run('verify', path)).code, 0);
     } finally {
       await folder.remove();
     }
