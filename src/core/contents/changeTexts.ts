@@ -50,7 +50,7 @@ export function changeTexts(
   const lines = (values: typeof was) =>
     names.map((name) => `(${name}: ${values.get(name) ?? 'none'})`);
   const [texts, note] = contentTexts(before, after);
-  const isHidden = texts[0] === texts[1] && names.length === 0;
+  const isHidden = note === undefined && texts[0] === texts[1] && names.length === 0;
   const hidden = before.content && after.content ? MASKED_CHANGE : '(changed)';
   const notes = applicableEntries([note, isHidden && hidden]);
   return [withLines(texts[0], lines(was)), withLines(texts[1], [...lines(is), ...notes])];

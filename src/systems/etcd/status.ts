@@ -4,7 +4,7 @@ import { applicableEntries } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { listText } from '../../text/figures';
 import { listMembers } from './api/cluster';
-import type { EtcdCluster } from './api/cluster';
+import type { EtcdCluster, Member } from './api/cluster';
 import { livenessByMetrics, probeLiveness } from './api/liveness';
 import { readPage } from './api/pages';
 
@@ -16,6 +16,21 @@ export function alarmText(alarm: string, revision: number): string {
   return alarm === 'NOSPACE'
     ? `Alarm NOSPACE: etcd refuses writes. ${freeSpaceAdvice(revision)}, and then "etcdctl alarm disarm".`
     : `Alarm ${alarm}: the data of a member may be damaged. "etcdctl alarm list" names it.`;
+}
+
+/** A member does not read its revision and its index at the same moment. */
+const REVISION_TOLERANCE = 100_000;
+
+/** An entry of the log raises the revision by at most 1, so a delay does not explain a larger gap. */
+export function divergenceText(
+  members: readonly Pick<Member, 'revision' | 'appliedIndex'>[],
+): string | undefined {
+  const spread = (values: number[]) => Math.max(...values) - Math.min(...values);
+  const revisions = members.map(({ revision }) => revision);
+  const delay = spread(members.map(({ appliedIndex }) => appliedIndex));
+  return spread(revisions) > delay + REVISION_TOLERANCE
+    ? `The members disagree on the revision: ${listText(revisions.map(String))}. Restore all members together.`
+    : undefined;
 }
 
 export async function readStatus(
@@ -49,9 +64,13 @@ export async function readStatus(
   const stated =
     best.quota ?? Number(/^etcd_server_quota_backend_bytes (\S+)/m.exec(metrics ?? '')?.[1]);
   const quota = stated > 0 ? stated : undefined;
+  const faults = applicableEntries([
+    ...best.alarms.map((alarm) => alarmText(alarm, best.revision)),
+    divergenceText(survey.members),
+  ]);
   const reasons = applicableEntries([
     best.leaderId === 0n && 'There is no leader.',
-    ...best.alarms.map((alarm) => alarmText(alarm, best.revision)),
+    ...faults,
     down.length > 0 && `Not connected: ${listText(down)}.`,
   ]);
   return {
@@ -69,10 +88,12 @@ export async function readStatus(
     },
     storage: { bytes: best.size, ...defined({ quota }) },
     warnings: applicableEntries([
+      ...faults,
       ...failures.map(messageOf),
       unchecked.length > 0 &&
         `Not checked, because the advertised addresses can't be reached from here: ${listText(unchecked)}. List all members in \`address\`.`,
-      best.size > NEARLY_FULL * (quota ?? Infinity) &&
+      !best.alarms.includes('NOSPACE') &&
+        best.size > NEARLY_FULL * (quota ?? Infinity) &&
         `The database is near its quota. ${freeSpaceAdvice(best.revision)}.`,
     ]),
   };

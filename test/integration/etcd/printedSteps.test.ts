@@ -13,12 +13,18 @@ describe('The printed steps for a full etcd with alarms and a learner', () => {
   let etcd: RunningEtcd;
   let site: EtcdSite;
   let backup: SiteBackup;
+  let number = '';
   const shell = (lines: string[], path = '') =>
     run('sh', [], {
       cwd: etcd.homeOf(0),
       env: { PATH: path + etcd.env['PATH'] },
-      input: lines.join('\n'),
+      input: [`number=${number}`, ...lines].join('\n'),
     });
+  const restore = async (steps: string[]) => {
+    const output = await shell(steps);
+    number = /number=(\d+)/.exec(output)?.[1] ?? '';
+    return output;
+  };
   const plan = async () => {
     const { items } = await planRestore(site, backup);
     return {
@@ -45,6 +51,10 @@ describe('The printed steps for a full etcd with alarms and a learner', () => {
   });
   after(() => Promise.all([etcd.stop(), site.remove()]));
 
+  it('follow a status that names the alarm', async () => {
+    assert.match((await site.status()).warnings.join(), /NOSPACE.*alarm disarm/);
+  });
+
   it('are rehearsed up to a write', async () => {
     const output = await site.run(['rehearse', backup.manifest.id], 0, etcd.env);
     for (const alarm of ['NOSPACE', 'CORRUPT'])
@@ -57,17 +67,29 @@ describe('The printed steps for a full etcd with alarms and a learner', () => {
     await assert.rejects(shell(steps), /Stop etcd/);
     await etcd.stopMembers();
     assert.match((await plan()).text, /Learners are left out/);
-    await shell(steps);
+    await restore(steps);
+    await assert.rejects(shell(check), /does not respond/);
     await etcd.start();
-    assert.match(await shell(check), /etcd accepts writes/);
+    assert.match(await shell(check), /^(Finished.*\n|compacted.*\n)*All members .* accepts writes/);
     assert.equal((await etcd.listing()).length, 1);
     await assert.rejects(etcd.etcdctl(['get', 'a', '--rev=1000']), /compacted/);
   });
 
-  it('never let the revision go back in a second restore', async () => {
-    assert.ok((await plan()).steps.includes('bump=2000000000 &&'));
+  it('fail their check if etcd runs with other data', async () => {
+    const first = number;
+    await site.configure({ dataDir: 'other' });
+    const { steps, check } = await plan();
+    assert.match(await restore(steps), /No previous data in other/);
+    await assert.rejects(shell(check), /Not running with the restored data: m0/);
+    await site.configure({});
+    number = first;
+  });
+
+  it('never let the revision go back, and use a number only once', async () => {
     await etcd.stopMembers();
-    await assert.rejects(shell((await plan()).steps), /would go back. Use bump=2000000002 /);
+    const steps = (await plan()).steps.slice(1);
+    await assert.rejects(shell(steps), /already restored/);
+    await assert.rejects(shell(['number=1000000000', ...steps]), /would go back/);
   });
 
   it('fail their check while the keys alone exceed the quota', async () => {

@@ -81,21 +81,24 @@ for (const version of ETCD_VERSIONS) {
       });
       assert.deepEqual(
         [possible, steps.length, sheet?.map(({ commands }) => commands)],
-        [false, 3, [...steps, check]],
+        [false, 2, [...steps, check]],
       );
       assert.match(items.map(({ title }) => title).join(), /CAs of Kubernetes.*aescbc:first/);
       assert.equal(sheet?.[0]?.note?.includes('The revision goes back'), !isK3s);
-      for (const [member, step] of steps.entries()) {
+      const [first = '', step = ''] = steps;
+      const on = (member: number, script: string) =>
+        run('bash', ['-c', script], { cwd: etcd.homeOf(member), env: { PATH: etcd.env['PATH'] } });
+      const number = /number=\d+/.exec(await on(0, first))?.[0] ?? '';
+      await assert.rejects(on(0, `${number}\n${step}`), /Set member/);
+      for (const member of [0, 1, 2]) {
         const cwd = etcd.homeOf(member);
         await copyFile(path, join(cwd, 'snapshot.db'));
-        await run('bash', ['-c', step], { cwd, env: { PATH: etcd.env['PATH'] } });
-        assert.match((await readdir(join(cwd, 'data'))).join(), /^member,previous-\d+$/);
+        await on(member, `${number} member=m${member}\n${step}`);
+        assert.match((await readdir(join(cwd, 'data'))).join(), /^member,previous-\d+,restore-/);
       }
+      await assert.rejects(on(0, `${number} member=m1\n${step}`), /already restored/);
       await etcd.start();
-      assert.match(
-        await run('bash', ['-c', check], { env: { PATH: etcd.env['PATH'] } }),
-        /etcd accepts writes/,
-      );
+      assert.match(await on(0, `${number}\n${check}`), /etcd accepts writes/);
       assert.deepEqual(await etcd.listing(), saved);
       assert.equal((await statusWhen('healthy')).quorum?.alive, 3);
       assert.equal(((await site.backUp()).manifest.snapshot?.index ?? 0) > 1e9, isK3s);

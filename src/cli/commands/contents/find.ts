@@ -74,7 +74,9 @@ export function findCommand(program: Command, withCli: WithCli): void {
       if (skippedText !== '') cli.out.note(`Not searched: ${skippedText}.`);
       if (undecoded.length > 0) {
         const parts = notSearchedText({ reason: 'undecoded', paths: undecoded });
-        cli.out.note(`Not searched: ${parts} (${truncatedListText(undecoded, 3)}).`);
+        cli.out.note(
+          `Not searched: ${parts} (${truncatedListText(undecoded, 3)}). If a key is missing, "cluster-backup cat" of the part says how to give it.`,
+        );
       }
       if (secretsLeft > 0) cli.out.note(secretsLeftText(secretsLeft, secrets));
     }),

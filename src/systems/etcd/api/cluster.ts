@@ -17,6 +17,7 @@ export interface Member {
   /** 0 without a leader. */
   leaderId: bigint;
   revision: number;
+  appliedIndex: number;
   version: string;
   size: number;
   /** Reported since etcd 3.6. */
@@ -123,6 +124,7 @@ export class EtcdCluster {
       clusterId: header.integer(1),
       id: header.integer(2),
       revision: header.number(3),
+      appliedIndex: status.number(7),
       version: status.text(2),
       size: status.number(3),
       leaderId: status.integer(4),

@@ -40,7 +40,7 @@ export async function planSteps(
     { ...facts, ...live, version },
     FILE,
     entry,
-    live && { ahead: live.revision - content.identity.index },
+    live !== undefined,
   );
   const prepare = applicableEntries([
     `Save a copy of ${manifest?.file ?? 'the file'} as ${FILE}.`,
@@ -72,7 +72,7 @@ export async function planSteps(
 /** Returns undefined if the cluster is down, which is usual before a restore. */
 async function readTarget(cluster: EtcdCluster, signal: AbortSignal) {
   try {
-    const { client, version, revision } = await cluster.connect(signal, { needsLeader: false });
+    const { client, version } = await cluster.connect(signal, { needsLeader: false });
     const listed = await listMembers(client, signal);
     const members = listed
       .filter(({ name, isLearner }) => !isLearner && name !== '')
@@ -80,7 +80,7 @@ async function readTarget(cluster: EtcdCluster, signal: AbortSignal) {
     const learners = listed.flatMap(({ name, peerUrls, isLearner }) =>
       isLearner ? name || peerUrls : [],
     );
-    return { version, revision, members: members.sort(), learners: learners.sort() };
+    return { version, members: members.sort(), learners: learners.sort() };
   } catch {
     throwIfCancelled(signal);
     return undefined;

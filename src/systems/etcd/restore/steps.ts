@@ -4,10 +4,8 @@ import { listText } from '../../../text/figures';
 import type { EtcdEntry } from '../api/fields';
 import { isOpenShift } from '../needs';
 import type { EtcdFacts } from '../snapshot/facts';
-import { memberCommands, writeCheckCommands } from './commands';
+import { memberCommands, NUMBER_COMMANDS, writeCheckCommands } from './commands';
 
-/** More than a week of 1,500 writes a second, as etcd's documentation suggests. */
-const REVISION_BUMP = 1_000_000_000;
 /** --bump-revision came with 3.4.27 and 3.5.10. */
 const WITHOUT_BUMP = /^3\.([0-3]\b|4\.(1?\d|2[0-6])\b|5\.\d\b)/;
 const UNKNOWN_MEMBERS = ['NAME=https://HOST:2380'];
@@ -23,13 +21,13 @@ interface RestoreSteps {
  * Returns the steps of a complete restore, for the plan and the recovery sheet.
  *
  * @param file the decrypted snapshot
- * @param live set if the members are those that the cluster has now; `ahead` counts its revisions since the snapshot
+ * @param isLive true if the members are those that the cluster has now
  */
 export function restoreSteps(
   facts: EtcdFacts,
   file: string,
   entry: EtcdEntry,
-  live?: { ahead: number },
+  isLive = false,
 ): RestoreSteps {
   if (isOpenShift(facts)) return { steps: [openShiftStep(file)] };
   const { version = '', hasHash, learners } = facts;
@@ -37,30 +35,26 @@ export function restoreSteps(
   const tool = /^3\.[0-4]\b/.test(version) ? 'etcdctl' : 'etcdutl';
   const members = facts.members.length > 0 ? facts.members : UNKNOWN_MEMBERS;
   const names = [...new Set(members.map((member) => member.replace(/=.*/s, '')))];
-  // Rounded, so that two plans print the same number.
-  const bump = WITHOUT_BUMP.test(version)
-    ? undefined
-    : REVISION_BUMP * (1 + Math.round(Math.max(0, live?.ahead ?? 0) / REVISION_BUMP));
+  const canRaiseRevision = !WITHOUT_BUMP.test(version);
+  // The sheet prints a note below its commands, so each note prepares the next step.
   const before = applicableEntries([
     isKubernetes &&
       "For k3s, RKE2 and Talos, give the file to the distribution's own restore instead.",
-    `First stop ${isKubernetes ? 'all API servers, and then ' : ''}etcd on all members, and copy ${file} to each.`,
-    'Run the commands as root. They keep the previous data in the data folder.',
-    entry.walDir === undefined &&
-      'If etcd runs with --wal-dir, set `walDir` first, and print the steps again.',
+    `Copy ${file} to each member. In a shell of root there, set \`number\` to the same value${names.length > 1 ? `, and \`member\` to its own name (${listText(names)})` : ''}.`,
+    `The next step replaces the data in ${entry.dataDir}, and keeps the previous data there.`,
+    `If etcd has another --data-dir, or ${entry.walDir === undefined ? 'a' : 'another'} --wal-dir, set \`dataDir\` and \`walDir\`, and print the steps again.`,
     members === UNKNOWN_MEMBERS
       ? 'Fill in the name and the peer address of each member.'
-      : live
+      : isLive
         ? 'The names and addresses are those that the cluster has now.'
         : 'The names and addresses are those in the backup. For another cluster, or if they have changed, replace them.',
-    bump === undefined
+    !canRaiseRevision
       ? `The revision goes back, because etcd ${version} can't raise it. Stop all clients too, or their watches miss changes without an error.`
       : 'If the tool is older than 3.4.27 or 3.5.10, leave `bump=` empty on all members.',
   ]);
+  const between =
+    'When all members are restored, start etcd on each. With authentication, export ETCDCTL_USER=root:PASSWORD. The next step needs addresses and certificates of the restored cluster. It disarms alarms, and frees space if etcd needs it.';
   const after = applicableEntries([
-    'When all members are restored, start etcd on each.',
-    'Run the commands once, with addresses and certificates of the restored cluster. They disarm alarms, and free space if etcd needs it.',
-    'With authentication, first export ETCDCTL_USER=root:PASSWORD.',
     isKubernetes
       ? 'Then start the API servers, and restart the controller managers, schedulers and kubelets.'
       : 'Then restart all clients that watch or cache keys.',
@@ -71,13 +65,21 @@ export function restoreSteps(
     `On each member: ${tool} in the version of etcd, and the member's settings and certificates.`,
   ];
   return {
-    steps: names.map((name, at) => ({
-      title: `Restore the member ${name}, while all members are stopped`,
-      commands: memberCommands(name, { tool, file, members, hasHash, bump }, entry),
-      ...(at === 0 && { note: before.join(' '), needs }),
-    })),
+    steps: [
+      {
+        title: `Stop ${isKubernetes ? 'all API servers, and then ' : ''}etcd on all members. Then, only once, choose a number for this restore`,
+        commands: NUMBER_COMMANDS,
+        note: before.join(' '),
+        needs,
+      },
+      {
+        title: 'On each member, as root: restore its data',
+        commands: memberCommands({ tool, file, members, names, hasHash, canRaiseRevision }, entry),
+        note: between,
+      },
+    ],
     check: {
-      title: 'Start etcd, and check that it accepts writes',
+      title: 'On one member, when all have started: check the restored cluster',
       commands: writeCheckCommands(entry),
       note: after.join(' '),
     },

@@ -98,5 +98,6 @@ describe('A value that Kubernetes has encrypted', () => {
     assert.deepEqual([compared.differences.length, compared.valuesNotCompared], [1, 1]);
     const [, text] = changeTexts(await shownVersionOf(was.object), await shownVersionOf(is.object));
     assert.match(text, /may be the same/);
+    assert.doesNotMatch(text, /difference is masked/);
   });
 });
