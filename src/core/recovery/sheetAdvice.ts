@@ -34,7 +34,7 @@ export function needsText(
     '## What you need',
     'Keep the secrets and files of this list where you can get them if these machines are lost. One location of each cluster is enough.',
     needs.map((need) => `- ${need}`).join('\n'),
-    'Run the commands in one bash, from top to bottom. If a command fails, stop and read what it says.',
+    'Run the commands in one bash, from top to bottom, unless a step names another machine. If a command fails, stop and read what it says.',
   ].join('\n\n');
 }
 
