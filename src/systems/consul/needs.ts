@@ -41,7 +41,10 @@ export function needsOf({ facts, counts, servers = [] }: Found): RestoreNeed[] {
       title: `The provider of the service mesh CA (${CA_PROVIDERS.get(String(caProvider)) ?? 'external'})`,
       detail:
         'It has the private key. Consul goes back to the address and the credentials from the time of the backup, and signs no certificate if they fail. ' +
-        'Make sure that they still work, or replace them afterwards with "consul connect ca set-config".',
+        'Make sure that they still work, or replace them afterwards with "consul connect ca set-config".' +
+        (caProvider === 'vault'
+          ? " Vault's PKI mounts need their own backup: if they are lost, restore Vault first."
+          : ''),
     },
     count('ACLToken') > 0 && {
       code: AGENT_TOKENS,

@@ -3,10 +3,10 @@ import type { Environment } from '../shared/http/settings';
 import { NomadClient } from './api/client';
 import { startBackup, testSnapshotAccess } from './backup';
 import { readInventory } from './inventory';
-import type { ClientNode } from './inventory';
 import { planObjects, restoreObjects } from './objects/restoreObjects';
 import { checkRestored } from './restore/check';
 import { planWholeRestore } from './restore/plan';
+import type { BeforeRestore } from './restore/plan';
 import { sendRestore } from './restore/send';
 import { readStatus } from './status';
 
@@ -24,7 +24,7 @@ export const createNomadAdapter = (cluster: ConnectedCluster, env: Environment):
 class NomadAdapter implements WholeAdapter, ItemisedAdapter {
   readonly connections: NomadConnections;
   /** From the plan, for the check after the restore. */
-  #laterClients: readonly ClientNode[] = [];
+  #before: BeforeRestore = {};
   #opened: Promise<NomadClient> | undefined;
 
   constructor(
@@ -44,12 +44,12 @@ class NomadAdapter implements WholeAdapter, ItemisedAdapter {
     readInventory(await this.#client(), signal);
 
   readonly planRestore: WholeAdapter['planRestore'] = async (request, { signal }) => {
-    const { laterClients = [], ...plan } = await planWholeRestore(
+    const { laterClients, reminders, ...plan } = await planWholeRestore(
       await this.#client(),
       request,
       signal,
     );
-    this.#laterClients = laterClients;
+    this.#before = { laterClients, reminders };
     return plan;
   };
 
@@ -59,9 +59,7 @@ class NomadAdapter implements WholeAdapter, ItemisedAdapter {
   readonly checkRestored: WholeAdapter['checkRestored'] = async ({ content }, given, context) => {
     const secrets = { ...this.cluster.secrets, ...given };
     const client = await NomadClient.open({ ...this.cluster, secrets }, this.env);
-    return checkRestored(client, content, this.#laterClients, context).finally(() =>
-      client.close(),
-    );
+    return checkRestored(client, content, this.#before, context).finally(() => client.close());
   };
 
   readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>

@@ -64,10 +64,11 @@ export async function readList<T>(
   path: string,
   item: z.ZodType<T>,
   signal: AbortSignal,
+  filter: Record<string, string> = {},
 ) {
   const pages: T[][] = [];
   for (let next: string | undefined; ;) {
-    const query = { namespace: '*', per_page: PAGE_SIZE, next_token: next };
+    const query = { ...filter, namespace: '*', per_page: PAGE_SIZE, next_token: next };
     const request = { purpose: `list ${path}`, query, signal };
     const { text, headers } = await client.text(path, request);
     pages.push(client.parse(text, z.array(item).nullable(), request) ?? []);

@@ -14,8 +14,15 @@ export const STICKY_CLAIMS: RestoreNeed = {
   detail:
     "Nomad's snapshot lacks the claims, so a replaced allocation can start on another node's empty volume. " +
     'Right after the restore, give each such group a constraint on `${node.unique.id}` for the node with its data, and run the job. ' +
-    '`nomad job allocs JOB` shows the node. Keep the constraint until `nomad volume claim list` shows the claim again.',
+    '`nomad job allocs JOB` shows the node. Only a new allocation brings the claim back: `nomad alloc stop ALLOC` replaces one. ' +
+    'Keep the constraint until `nomad volume claim list` shows the claim.',
 };
+
+/** Nomad deletes the claims of a job when the job is purged. */
+export const CLAIMS_OF_NEW_JOB =
+  "The job has no claim of its sticky volumes, so it may start on another node's empty volume. " +
+  'Check the node with `nomad job allocs JOB`. If the data is on another node, delete the new claim with `nomad volume claim delete`, ' +
+  'and run the job with a constraint on `${node.unique.id}`.';
 
 const TRUST =
   'If you restore into another cluster, set its address for signing keys (JWKS) in the auth method.';

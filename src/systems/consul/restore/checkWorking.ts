@@ -23,6 +23,12 @@ export const REPAIR_CA =
   'The data is restored: do not repeat the restore. Check the log of the leader. Make the provider of the CA reachable, ' +
   'or give Consul working settings with "consul connect ca set-config".';
 
+/** With the same paths, Consul accepts the settings, but signs no certificate. */
+export const REPLACE_LOST_ROOT =
+  'The data is restored, but the provider of the CA no longer has the root of the backup. ' +
+  'With Vault, restore Vault with its PKI mounts, and then repeat this restore. ' +
+  'Or create a new root: run "consul connect ca set-config" with a new RootPKIPath and a new IntermediatePKIPath, and again if the CA is still initializing.';
+
 /**
  * Sends a check-and-set for a key that does not exist. Consul compares the index only after Raft has committed the
  * request (agent/consul/state/kvs.go, kvsSetCASTxn), so the refusal proves that writes work.

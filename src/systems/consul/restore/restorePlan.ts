@@ -179,8 +179,9 @@ function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanIte
   if (!token.aclEnabled) {
     if (tokenCount === 0) return [];
     const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
-    const detail = 'They are restored, but have no effect until ACLs are enabled.';
-    return [info('consul.tokensAsleep', title, detail)];
+    const detail =
+      'Everyone who reaches the cluster can read the restored data. The tokens have no effect until ACLs are enabled.';
+    return [warning('consul.tokensAsleep', title, detail)];
   }
   const accessors = content.facts['aclTokenAccessors'];
   const stays =
@@ -202,7 +203,7 @@ function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanIte
       tokenCount === 0
         ? 'The backup has no ACL tokens. The token in use may stop working'
         : TOKENS_RETURN_TITLE,
-      detail + TOKEN_FOR_CHECK,
+      detail + (tokenCount === 0 ? NEW_TOKEN : TOKEN_FOR_CHECK),
     ),
   ];
 }
@@ -210,6 +211,7 @@ function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanIte
 const TOKENS_RETURN_CODE = 'consul.tokensReturn';
 const TOKENS_RETURN_TITLE =
   'The ACL tokens are replaced by those in the backup. The token in use may stop working';
+const NEW_TOKEN = 'If the token stops working, run "consul acl bootstrap" right after the restore.';
 const TOKEN_FOR_CHECK = 'To check the restore, you need a token that is in the backup.';
 
 /** Asks for a token to check the restore with, if the plan says that the one in use may stop working. */

@@ -10,7 +10,7 @@ import { NOT_STARTED, REJECTED_UNCHANGED, uploadSnapshot } from '../../shared/ra
 import { consulErrors } from '../errors';
 import { unlessDenied, type ConsulClient } from '../api/client';
 import { timeTransfer } from '../api/transferLimit';
-import { REPAIR_CA } from './checkWorking';
+import { REPAIR_CA, REPLACE_LOST_ROOT } from './checkWorking';
 import { completeListTest, type TokenAccess } from '../inventory';
 import { listFact } from '../snapshot/report';
 import { nodesSchema, servicesSchema, sessionsSchema } from '../api/apiSchemas';
@@ -195,7 +195,7 @@ function statusToRestoreError(client: ConsulClient, failure: HttpStatusError): C
   if (CA_FAILURE.test(serverMessage)) {
     return coreErrors.checkAfterRestore({
       message: `${where} restored the snapshot, but can't start its service mesh CA: ${serverMessage}.`,
-      next: `${REPAIR_CA} If the cluster keeps no leader, restart the servers with \`connect.enabled\` off.`,
+      next: `${serverMessage.includes('is not the active root') ? REPLACE_LOST_ROOT : REPAIR_CA} If the cluster keeps no leader, restart the servers with \`connect.enabled\` off.`,
       cause: failure,
     });
   }

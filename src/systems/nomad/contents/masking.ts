@@ -1,6 +1,6 @@
 import { MASK, maskSharePasswords } from '../../../core/util/redact';
 import { isObject, objectAt, textAt, type Json, type JsonObject } from '../../shared/jsonValues';
-import { isSecretName } from '../../shared/secretNames';
+import { isSecretName, SECRET_NAME } from '../../shared/secretNames';
 import { tokensOf, valueOf, type Token } from './hclTokens';
 import { placedValues, type PlacedToken } from './hclValues';
 import { decodeFlag } from './variableFlags';
@@ -21,6 +21,14 @@ const FREE_BLOCKS = /^(Config|(Canary)?Meta|GetterOptions|Parameters|Policy|Tagg
 /** These fields of a job contain a name or one of Nomad's own words. */
 const STRUCTURE =
   /^(Cluster|Datacenters|DelayFunction|DestPath|Driver|HealthCheck|Hook|HostNetwork|Kind|LTarget|(Left|Right)Delim|\w*(Label|Mode|Name|Signal)|Namespace|NodePool|OnUpdate|Operand|ParentID|Perms|Protocol|Provider|Region|RelativeDest|Type)$/;
+/** Values that Nomad adds to a job, as `field=value`. */
+const ADDED_BY_NOMAD = /^(Audience=nomadproject\.io|RTarget=(true|>= \d+\.\d+\.\d+))$/;
+/** Besides the names of secrets: other words, and `user:password` before an `@`. */
+const SECRET_HINT = /auth(?!ors?\b)|bearer|crypt|identified by|:[^\s:@]{1,256}@(?!sha256:)/i;
+/** These directives of nginx are in most of its files. */
+const FORWARDING = /\b(proxy|fastcgi|uwsgi|grpc)_pass /g;
+/** The password in `curl -u user:password` and in `user:password@tcp(host)`. */
+const LOGIN = /((?:^|\s)(?:-u|--user)[ =]?[^\s:]{1,256}:)\S+|(:)[^\s:]{1,256}(?=@(?:tcp|unix)\()/g;
 const WORD = /[\p{L}\p{N}]+/gu;
 const ASSIGNMENT = /(?<![\w.-])([\w.-]+)(\\?["']?[ \t]*[=:][ \t]*| +)/g;
 /** Nomad stores sources of up to 1 MB by default. */
@@ -32,6 +40,12 @@ const MIN_PART_LENGTH = 4;
 
 function isSecretPart(name: string): boolean {
   return SECRET_PARTS.test(name) || (isSecretName(name) && !NOT_SECRET.test(name));
+}
+
+/** A template can have any syntax, so one hint at a secret masks all of it. */
+function suggestsSecret(template: string): boolean {
+  const text = template.replace(FORWARDING, '');
+  return SECRET_NAME.test(text) || SECRET_HINT.test(text) || text.search(LOGIN) >= 0;
 }
 
 /** Such as `--password`, whose value is the next argument. */
@@ -47,12 +61,12 @@ function maskPasswords(text: string): string {
       const isSecret =
         sign.trim() === ''
           ? isSecretFlag(name)
-          : isSecretName(name) || /^authorization$/i.test(name);
+          : isSecretName(name) || /^authorization$|(basic|digest)[._-]?auth/i.test(name);
       if (isSecret) return line.slice(0, index + all.length) + MASK;
     }
     return line;
   });
-  return maskSharePasswords(lines.join('\n'));
+  return maskSharePasswords(lines.join('\n').replace(LOGIN, `$1$2${MASK}`));
 }
 
 /** The values of `-var` and `-var-file`, and the defaults and locals that are named like a secret. */
@@ -113,9 +127,17 @@ function maskValue(text: string, value: string): string {
  */
 export function maskOfComputed(source: string, mask: MaskText): MaskText {
   const tokens = tokensOf(source.slice(0, MAX_SOURCE_LENGTH));
-  const known = new Set(tokens.flatMap((token) => valueOf(token).match(WORD) ?? []));
+  // What the source masks, such as a default, must not show in the job.
+  const hidden = new Set(
+    placedValues(tokens)
+      .filter(isSecretPlace)
+      .map(({ token }) => token),
+  );
+  const shown = tokens.filter((token) => !hidden.has(token));
+  const known = new Set(shown.flatMap((token) => valueOf(token).match(WORD) ?? []));
   const isKnown = (line: string) => (line.match(WORD) ?? []).every((word) => known.has(word));
   return (text, field = '') => {
+    if (ADDED_BY_NOMAD.test(`${field}=${text}`)) return text;
     const masked = mask(text);
     if (STRUCTURE.test(field)) return masked;
     const lines = masked.split('\n');
@@ -142,8 +164,13 @@ export function maskJson(
   };
   return Object.fromEntries(
     Object.entries(object).map(([name, value]) => {
-      const isEnvironment = name === 'EmbeddedTmpl' && object['Envvars'] === true;
-      return [name, masked(value, isSecret || isEnvironment || isSecretPart(name), block ?? name)];
+      const isSecretTemplate =
+        name === 'EmbeddedTmpl' &&
+        (object['Envvars'] === true || suggestsSecret(textAt(object, name) ?? ''));
+      return [
+        name,
+        masked(value, isSecret || isSecretTemplate || isSecretPart(name), block ?? name),
+      ];
     }),
   );
 }
@@ -166,10 +193,11 @@ function isInput([block = '', , attribute]: string[]): boolean {
   return INPUT_BLOCKS.includes(block) && !(block === 'variable' && attribute === 'description');
 }
 
-function isSecretPlace({ path, flags }: PlacedToken): boolean {
+function isSecretPlace({ token, path, flags }: PlacedToken): boolean {
   if (path === undefined || isInput(path)) return true;
   const isTemplate = /^(data|EmbeddedTmpl)$/i.test(path.at(-1) ?? '');
-  if (isTemplate && (flags.has('env') || flags.has('envvars'))) return true;
+  if (isTemplate && (flags.has('env') || flags.has('envvars') || suggestsSecret(valueOf(token))))
+    return true;
   let isLabel = false;
   return path.some((name) => {
     const isSecret = !isLabel && isSecretPart(name);

@@ -5,6 +5,7 @@ import { applicableLines, info, warning } from '../../../core/planLines';
 import type { SnapshotReport } from '../../../core/ports';
 import { ifDenied } from '../api/client';
 import { objectPath } from '../contents/paths';
+import { CLAIMS_OF_NEW_JOB, STICKY_CLAIMS } from '../needs';
 import { otherClusterLines } from '../restore/plan';
 import { readStatus } from '../status';
 import { MISSING } from './object';
@@ -15,10 +16,12 @@ export interface CheckedObject extends LiveObject {
   cannot: boolean;
   /** The path of its namespace, if that must be created first. */
   missingNamespace?: string | undefined;
+  /** It is a missing job with a sticky volume. */
+  lacksClaims?: boolean | undefined;
 }
 
 /** A write or a deletion of a plan. */
-export interface PlannedWrite extends Pick<LiveObject, 'unplaced'> {
+export interface PlannedWrite extends Pick<CheckedObject, 'unplaced' | 'lacksClaims'> {
   path: string;
   kind: string;
   isDeleted?: boolean;
@@ -37,9 +40,13 @@ export class ObjectChecks {
   /** @throws `nomad.denied`, so that a plan does not promise what the token may not do */
   async check(object: NomadObject): Promise<CheckedObject> {
     const missingNamespace = await this.#missingNamespace(object);
-    const live = await object
+    const compared = await object
       .compare(this.access, missingNamespace === undefined)
       .catch((error: unknown) => asObstacle(error, object));
+    const live = {
+      ...compared,
+      ...(object.hasStickyVolumes && { lacksClaims: compared.index === 0 }),
+    };
     const { obstacle } = live;
     if (obstacle === undefined) return { ...live, missingNamespace, cannot: false };
     if (obstacle.code === undefined || !this.accepted.includes(obstacle.code))
@@ -91,6 +98,11 @@ function writeLines(writes: readonly PlannedWrite[]): PlanLine[] {
           `Nomad can't place all allocations of ${path} now`,
           `${unplaced.join(' ')} The job is still registered, and waits for a suitable node.`,
         ),
+    ),
+    ...writes.map(
+      ({ path, lacksClaims = false }) =>
+        lacksClaims &&
+        warning(STICKY_CLAIMS.code, `${path} may start without its data`, CLAIMS_OF_NEW_JOB),
     ),
     has('policy', 'namespace') &&
       info('nomad.readAgain', 'ACL policies and namespaces have no check-and-set', readAgain),

@@ -12,6 +12,11 @@ const liveSchema = z.looseObject({
   JobModifyIndex: z.number(),
   Stop: z.boolean().default(false),
 });
+const groupsSchema = z.array(
+  z.object({
+    Volumes: z.record(z.string(), z.object({ Sticky: z.boolean().optional() })).nullish(),
+  }),
+);
 const sourceSchema = z.looseObject({ Source: z.string().default('') });
 
 export const storedJobSchema = z.object({
@@ -23,6 +28,7 @@ export const storedJobSchema = z.object({
 export class Job implements NomadObject {
   readonly namespace: string;
   readonly index: number;
+  readonly hasStickyVolumes: boolean;
   readonly deletion = {
     reason: 'Its allocations are stopped, and it is purged with all its versions.',
   };
@@ -37,6 +43,9 @@ export class Job implements NomadObject {
     this.#path = `/v1/job/${encodeURIComponent(spec.ID)}`;
     this.namespace = spec.Namespace;
     this.index = spec.JobModifyIndex;
+    this.hasStickyVolumes = (groupsSchema.safeParse(stored.Job['TaskGroups']).data ?? []).some(
+      ({ Volumes }) => Object.values(Volumes ?? {}).some(({ Sticky }) => Sticky),
+    );
   }
 
   async compare(access: Access, hasNamespace: boolean): Promise<LiveObject> {

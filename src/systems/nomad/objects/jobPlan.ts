@@ -34,7 +34,11 @@ export const jobPlanSchema = z.object({
   FailedTGAllocs: z
     .record(
       z.string(),
-      z.object({ NodesEvaluated: z.number(), DimensionExhausted: counts.nullish() }),
+      z.object({
+        NodesEvaluated: z.number(),
+        DimensionExhausted: counts.nullish(),
+        ConstraintFiltered: counts.nullish(),
+      }),
     )
     .nullish(),
 });
@@ -74,11 +78,19 @@ export function allocationsText({ Annotations }: JobPlan): string {
   return effects.length === 0 ? 'No allocation changes.' : `Allocations: ${effects.join(', ')}.`;
 }
 
-/** Constraints are not quoted, because they can contain the values of `-var`. */
+/** Nomad's own reasons (scheduler/feasible.go). */
+const OWN_REASON =
+  /^missing (compatible host volumes|drivers|devices|(host )?network|CSI (plugin|Volume))/;
+
+/** A job's own constraints are not quoted, because they can contain the values of `-var`. */
 export function unplacedGroups({ FailedTGAllocs }: JobPlan): string[] {
   return Object.entries(FailedTGAllocs ?? {}).map(([group, metrics]) => {
     const exhausted = Object.keys(metrics.DimensionExhausted ?? {});
     if (exhausted.length > 0) return `Group "${group}" lacks resources: ${exhausted.join(', ')}.`;
+    const reasons = Object.keys(metrics.ConstraintFiltered ?? {}).flatMap(
+      (reason) => OWN_REASON.exec(reason)?.[0] ?? [],
+    );
+    if (reasons.length > 0) return `Group "${group}" has no suitable node: ${reasons.join(', ')}.`;
     return metrics.NodesEvaluated === 0
       ? `Group "${group}" has no ready node in its datacenters and node pool.`
       : `Group "${group}" has no node that meets its constraints.`;

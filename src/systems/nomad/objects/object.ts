@@ -24,6 +24,8 @@ export interface NomadObject {
   namespace?: string;
   /** Its index in the snapshot, as check-and-set uses it. */
   index: number;
+  /** Whether it is a job that loses its claims when it is purged. */
+  hasStickyVolumes?: boolean;
   /** Changes nothing. @param hasNamespace false if the namespace is yet to be created */
   compare(access: Access, hasNamespace: boolean): Promise<LiveObject>;
   /** @returns false if the object in the cluster does not have this index; 0 means that it must not exist */

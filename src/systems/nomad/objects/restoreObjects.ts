@@ -50,7 +50,13 @@ export async function planObjects(
       const reason = 'Selected objects need it.';
       changes.set(namespace, plannedChange(namespace, { ...MISSING, reason }, choices));
     }
-    if (isActiveChange(change)) writes.push({ path, kind, unplaced: checked?.unplaced ?? [] });
+    if (isActiveChange(change))
+      writes.push({
+        path,
+        kind,
+        unplaced: checked?.unplaced ?? [],
+        lacksClaims: checked?.lacksClaims,
+      });
   }
   return {
     changes: [...changes.values()].sort((a, b) => rankOf(a.kind) - rankOf(b.kind)),

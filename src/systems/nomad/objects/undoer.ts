@@ -77,11 +77,12 @@ async function prepare(access: Access, request: UndoRequest): Promise<PreparedUn
           report({ ...namespace, path });
           continue;
         }
-        const { warning, ...outcome } = await (isDeleted
+        const { warning, problem, ...outcome } = await (isDeleted
           ? writer.delete(path, object)
           : writer.write(path, object, index));
-        if (warning !== undefined) log.warn(`${path}: ${warning}`);
-        report({ ...outcome, ...defined({ message: warning }) });
+        const message = [problem, warning].filter(Boolean).join(' ') || undefined;
+        if (message !== undefined) log.warn(`${path}: ${message}`);
+        report({ ...outcome, ...defined({ message }) });
       }
     },
   };

@@ -3,6 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { truncatedListText } from '../../../text/figures';
 import type { WriteOutcome } from '../../shared/objects/changes';
 import { failureOf, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
+import { CLAIMS_OF_NEW_JOB } from '../needs';
 import type { Access, NomadObject } from './object';
 
 /** Writes and deletes objects for a restore and for an undo. It sends nothing more once Nomad is unreachable. */
@@ -17,7 +18,7 @@ export class ObjectWriter {
     if (outcome.message !== undefined && object.mask)
       outcome.message = object.mask(outcome.message);
     if (outcome.result !== 'done') return outcome;
-    return { ...outcome, ...defined({ warning: await this.#compare(object) }) };
+    return { ...outcome, ...defined(await this.#compare(object, index === 0)) };
   }
 
   delete(path: string, object: NomadObject): Promise<WriteOutcome> {
@@ -34,16 +35,24 @@ export class ObjectWriter {
     }
   }
 
-  async #compare(object: NomadObject): Promise<string | undefined> {
+  async #compare(
+    object: NomadObject,
+    isNew: boolean,
+  ): Promise<{ warning?: string | undefined; problem?: string | undefined }> {
+    const claims = isNew && object.hasStickyVolumes ? [CLAIMS_OF_NEW_JOB] : [];
     try {
       const { index, differences, unplaced = [] } = await object.compare(this.access, true);
-      if (index === 0) return 'It was written, but no longer exists.';
+      if (index === 0) return { warning: 'It was written, but no longer exists.' };
       const all = [...differences, ...(object.missingParts?.() ?? [])];
       const differs =
         all.length === 0 ? [] : [`It differs from the backup: ${truncatedListText(all)}.`];
-      return [...differs, ...unplaced].join(' ') || undefined;
+      return {
+        warning: [...differs, ...claims].join(' ') || undefined,
+        problem: unplaced.join(' ') || undefined,
+      };
     } catch (error) {
-      return `It was written, but not compared with the backup. ${toErrorInfo(error).message}`;
+      const failure = `It was written, but not compared with the backup. ${toErrorInfo(error).message}`;
+      return { warning: [failure, ...claims].join(' ') };
     }
   }
 }

@@ -10,6 +10,7 @@ import type { ClientNode } from '../inventory';
 import { STICKY_CLAIMS } from '../needs';
 import { nomadFactsOf } from '../snapshot/facts';
 import { RESTART_CLIENTS } from './manualSteps';
+import type { BeforeRestore } from './plan';
 import { checkJobPlan, checkKeys, checkScheduling } from './probes';
 
 const PAUSE_MS = 1000;
@@ -24,11 +25,12 @@ const SETTLING = /^http\.(unreachable|reset|cut)$|^nomad\.(noLeader|serverError)
 export async function checkRestored(
   client: NomadClient,
   content: SnapshotReport,
-  laterClients: readonly ClientNode[],
+  { laterClients = [], reminders = [] }: BeforeRestore,
   context: RunContext,
 ): Promise<RestoreCheck[]> {
   const { signal, log } = context;
   const facts = nomadFactsOf(content);
+  for (const { title, detail = '' } of reminders) log.warn(`${title}. ${detail}`);
   if (facts.stickyJobs.length > 0) {
     log.warn(
       `These jobs have lost the claims of their sticky volumes: ${truncatedListText(facts.stickyJobs)}. ${STICKY_CLAIMS.detail}`,

@@ -15,16 +15,22 @@ import type { NomadFacts } from '../snapshot/facts';
 import { readStatus } from '../status';
 import type { NomadStatus } from '../status';
 import { jobLines } from './jobLines';
-import { keyringLine } from './keyringLine';
+import { KEYRING_UNCHECKED, keyringLines } from './keyringLines';
 import { RESTART_CLIENTS } from './manualSteps';
 import { versionLines } from './versionLines';
+import { VOLUMES_GONE, volumeLine } from './volumeLine';
 
 const TOKENS_RETURN = 'nomad.tokensReturn';
 
-export interface NomadPlan extends WholeRestorePlan {
+/** What the check afterwards needs from the time before the restore. */
+export interface BeforeRestore {
   /** The clients that are ready now, but are not in the backup. */
-  laterClients?: ClientNode[];
+  laterClients?: ClientNode[] | undefined;
+  /** The lines of the plan that the result repeats. */
+  reminders?: PlanLine[] | undefined;
 }
+
+export type NomadPlan = WholeRestorePlan & BeforeRestore;
 
 /** Plans the restore of a whole snapshot. Titles contain no names of clients, because plans are compared by title. */
 export async function planWholeRestore(
@@ -33,7 +39,7 @@ export async function planWholeRestore(
   signal: AbortSignal,
 ): Promise<NomadPlan> {
   const target = await readStatus(client, signal);
-  const { health, reason = '', version } = target.status;
+  const { health, reason = '', version, servers } = target.status;
   if (health === 'noLeader') {
     const detail = `${reason} Start enough servers to elect a leader, or restore into a new cluster.`;
     return { items: [blocker('nomad.health', 'The cluster has no leader', detail)] };
@@ -67,7 +73,13 @@ export async function planWholeRestore(
       ),
     tokenLine(content, token),
     ...keyLines(facts, await keysOnDisk(client, version, signal)),
-    await keyringLine(client, facts, signal),
+    ...(await keyringLines(
+      client,
+      facts,
+      servers.map(({ name }) => name),
+      signal,
+    )),
+    await volumeLine(client, facts, version, signal),
     ...(await jobLines(client, facts, signal)),
     ready.length > 0 &&
       warning(
@@ -87,7 +99,13 @@ export async function planWholeRestore(
       : line,
   );
   const asking = items.find(({ code }) => code === TOKENS_RETURN);
-  return { items, laterClients, asksForSecret: asking && { field: 'token', reason: asking.title } };
+  const reminders = items.filter(({ code }) => code === KEYRING_UNCHECKED || code === VOLUMES_GONE);
+  return {
+    items,
+    laterClients,
+    reminders,
+    asksForSecret: asking && { field: 'token', reason: asking.title },
+  };
 }
 
 /** Nomad's API does not show the cluster's ID, so the servers are compared. */

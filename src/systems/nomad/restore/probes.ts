@@ -9,7 +9,7 @@ import type { NomadClient } from '../api/client';
 import { COPY_KEYSTORE, keyringNeed, lackingProviders, resumeScheduling } from '../needs';
 import { keyRemarks, schedulingStopsOf, type NomadFacts } from '../snapshot/facts';
 import { DEFAULT_PROVIDER } from '../snapshot/keyring';
-import { keyringLine } from './keyringLine';
+import { keyringLines } from './keyringLines';
 
 const NAME = 'cluster-backup-check';
 /** No object has this index, so Raft commits the write, and the servers then reject it. */
@@ -73,7 +73,7 @@ export async function checkKeys(
 async function keyAdvice(client: NomadClient, facts: NomadFacts, signal: AbortSignal) {
   const [remark] = keyRemarks(facts);
   if (remark) return remark.code === 'nomad.missingKeys' ? `${COPY_KEYSTORE}.` : remark.detail;
-  const line = await keyringLine(client, facts, signal);
+  const [line] = await keyringLines(client, facts, [], signal);
   if (line?.severity === 'blocker') return `${line.title}. ${line.detail ?? ''}`;
   const services = lackingProviders(facts, [DEFAULT_PROVIDER]);
   if (services.length === 0) return 'Check the log of the Nomad servers for errors of the keyring.';

@@ -39,6 +39,8 @@ const factsSchema = z.object({
   periodicJobs: list,
   /** `<namespace>/<ID>` of the jobs with a sticky volume. */
   stickyJobs: list,
+  /** `<ID> <namespace>/<name>` of the dynamic host volumes. */
+  hostVolumes: list,
   usesVault: flag,
   usesConsul: flag,
   usesHostVolumes: flag,

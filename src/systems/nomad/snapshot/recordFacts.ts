@@ -22,6 +22,7 @@ export class RecordFacts {
   readonly #nodes: string[] = [];
   readonly #readyNodes: string[] = [];
   readonly #accessors: string[] = [];
+  readonly #hostVolumes: string[] = [];
   #activeKeyId: string | undefined;
   #clusterId: string | undefined;
   #schedulingStops: string[] = [];
@@ -33,6 +34,7 @@ export class RecordFacts {
     [RecordType.SchedulerConfig, (record) => (this.#schedulingStops = schedulingStopsOf(record))],
     [RecordType.ACLToken, (record) => this.#addToken(record)],
     [RecordType.ClusterMetadata, (record) => (this.#clusterId = nameAt(record, 'ClusterID'))],
+    [RecordType.HostVolumeSnapshot, (record) => this.#addHostVolume(record)],
     [RecordType.Variables, (record) => this.#addVariable(record)],
     [RecordType.RootKeyMeta, (record) => this.#addKeyName(record)],
     [RecordType.WrappedRootKeys, (record) => this.#addKey(record)],
@@ -82,6 +84,7 @@ export class RecordFacts {
         (provider) => provider !== DEFAULT_PROVIDER,
       ),
       schedulingStops: this.#schedulingStops,
+      hostVolumes: this.#hostVolumes,
       ...this.#jobs.facts,
       sampleVariables: used.map(({ sample }) => sample),
     } satisfies NomadFacts;
@@ -99,6 +102,13 @@ export class RecordFacts {
     const id = nameAt(node, 'ID');
     this.#nodes.push(`${id} ${nameAt(node, 'Name')}`);
     if (nameAt(node, 'Status') === 'ready') this.#readyNodes.push(id);
+  }
+
+  #addHostVolume(volume: RecordFields): void {
+    if (this.#hostVolumes.length === MAX_LISTED) return;
+    this.#hostVolumes.push(
+      `${nameAt(volume, 'ID')} ${nameAt(volume, 'Namespace')}/${nameAt(volume, 'Name')}`,
+    );
   }
 
   #addKey(key: RecordFields): void {

@@ -47,8 +47,8 @@ export function plannedChange(
     : { ...change, action: 'conflict', differences };
 }
 
-/** `warning`: what the comparison afterwards found. */
-export type WriteOutcome = UndoOutcome & Pick<ChangeResult, 'warning'>;
+/** `warning` and `problem`: what the comparison afterwards found. */
+export type WriteOutcome = UndoOutcome & Pick<ChangeResult, 'warning' | 'problem'>;
 
 /** Writes the chosen changes in order. */
 export async function writeChanges<T>(
@@ -67,7 +67,7 @@ export async function writeChanges<T>(
     }
     throwIfCancelled(context.signal);
     context.progress({ phase: `Writing ${id}`, done: results.length, total: changes.length });
-    const { result, message, warning } = await write(object, change);
+    const { result, message, warning, problem } = await write(object, change);
     if (result === 'failed') throwIfCancelled(context.signal);
     results.push(
       result === 'conflict'
@@ -76,7 +76,7 @@ export async function writeChanges<T>(
             result: 'failed',
             message: 'not restored, because it was changed after the plan was made',
           }
-        : { id, result, ...defined({ message, warning }) },
+        : { id, result, ...defined({ message, warning, problem }) },
     );
   }
   return results;

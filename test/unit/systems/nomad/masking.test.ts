@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   maskJson,
+  maskOfComputed,
   maskOfValues,
   maskSource,
   submittedValues,
@@ -31,6 +32,40 @@ describe('Masking a Nomad job', () => {
       assert.match(masked, /\nimage = "web"$/);
     });
   }
+
+  for (const text of [
+    'secret: |\n  hush',
+    '- name: DB_PASSWORD\n  value: hush',
+    '<password>hush</password>',
+    'requirepass hush',
+    'Authorization "Bearer hush"',
+    'root:hush@tcp(db)',
+    'curl -u admin:hush',
+    'encrypt = "hush"',
+  ]) {
+    it(`hides a template with ${JSON.stringify(text)}`, () => {
+      assert.deepEqual(maskJson({ EmbeddedTmpl: text }), { EmbeddedTmpl: '********' });
+      const source = `template { data = <<E\n${text}\nE\n}`;
+      assert.doesNotMatch(maskSource(source, maskOfValues([])), /hush/);
+    });
+  }
+
+  it('hides logins in tags and arguments, and shows a template without a secret', () => {
+    const Tags = ['a.basicauth.users=u:hush', 'curl -u admin:hush', 'root:hush@tcp(db)'];
+    assert.doesNotMatch(JSON.stringify(maskJson({ Tags })), /hush/);
+    const plain = { EmbeddedTmpl: 'listen 80;\nproxy_pass http://web:80;' };
+    assert.deepEqual(maskJson(plain), plain);
+  });
+
+  it('hides defaults and locals in the job, and shows what Nomad adds', () => {
+    const source = 'variable "a" { default = "hush" }\nlocals { b = "psst" }\nargs = ["go"]';
+    const added = { RTarget: '>= 1.8.0', Audience: ['nomadproject.io'] };
+    const mask = maskOfComputed(source, maskOfValues(['1']));
+    assert.deepEqual(maskJson({ args: ['go', 'hush', 'psst'], ...added }, mask), {
+      args: ['go', '********', '********'],
+      ...added,
+    });
+  });
 
   it('hides the rest of a source that is cut off or nested too deeply', () => {
     for (const source of [

@@ -172,7 +172,7 @@ describe('the Consul part of a restore plan', () => {
     [
       'tokens, and a cluster without ACLs',
       [report(), healthy, { ...manager, aclEnabled: false }, ca],
-      { 'consul.tokensAsleep': 'info' },
+      { 'consul.tokensAsleep': 'warning' },
     ],
     [
       'the CA of another cluster',
