@@ -78,6 +78,7 @@ describe('Test records of a newer Consul', () => {
       ],
     );
     assert.match(JSON.stringify(needs), /\(HashiCorp Vault\).*\(Kubernetes\)/);
+    assert.match(JSON.stringify(needs), /PKI mounts need their own backup/);
     assert.doesNotMatch(JSON.stringify(needs), /private(?! key)/);
   });
 });
