@@ -56,5 +56,15 @@ export function manualRestoreSteps(
         'Wait until the server has sealed itself. Run this once for each key, then set `server` to the next server. ' +
         'If the right keys are refused, restart the server first. A server that stays unsealed needs these keys at its next start.',
     },
+    {
+      title: 'Check that the cluster serves requests',
+      commands: [
+        secretPrompt('Token from the time of the backup', `${prefix}_TOKEN`),
+        `${call('read', 'server')} -field=policies auth/token/lookup-self`,
+      ].join('\n'),
+      note:
+        "This must print the token's policies. If it fails with status 500 or finds no leader, look for failed audit devices in the log of the servers. " +
+        'Also send a request to each mount of an external plugin.',
+    },
   ];
 }

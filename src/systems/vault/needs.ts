@@ -15,8 +15,7 @@ export function needsOf(facts: VaultFacts): RestoreNeed[] {
     auditId !== undefined && {
       code: AUDIT_NEED,
       title: 'The files, sockets or syslog of its audit devices',
-      detail:
-        'Vault serves no request unless an audit device works, so each server must be able to write to them. A rehearsal with the unseal keys names the devices.',
+      detail: `Vault serves no request unless an audit device works, so each server must be able to write to them. ${auditNamesAdvice(facts)}`,
     },
     plugins !== undefined && {
       code: PLUGINS_NEED,
@@ -31,6 +30,13 @@ export function needsOf(facts: VaultFacts): RestoreNeed[] {
         "The cluster's keys do not open such a namespace. Its owners must keep their keys from the time of the backup, and unseal it after a restore.",
     },
   ].filter((need) => need !== false);
+}
+
+/** The devices are encrypted, and a rehearsal can't open a snapshot with auto-unseal. */
+export function auditNamesAdvice(facts: VaultFacts): string {
+  return usesAutoUnseal(facts)
+    ? `Only the backup's own cluster names the devices: keep the output of "vault audit list -detailed".`
+    : 'A rehearsal with the unseal keys names the devices.';
 }
 
 function keysNeed(facts: VaultFacts): RestoreNeed {

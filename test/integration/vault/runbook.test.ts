@@ -71,12 +71,15 @@ describe('Vault: standbys and printed commands', function () {
     });
     assert.match(err, /--new-cluster/);
 
-    const [restore = '', force = '', unseal = ''] = stepsFor(own.path, { address });
+    const [restore = '', force = '', unseal = '', check = ''] = stepsFor(own.path, { address });
     await run('bash', ['-c', `${restore}\n${force}`], { env: env(), input: `${three.token}\n` });
     await single.until(
       'Vault to seal itself',
       async () => (await single.sealStatus()).sealed || undefined,
     );
+    const runCheck = () =>
+      run('bash', ['-ec', check], { env: { ...env(), server: address }, input: `${token}\n` });
+    await assert.rejects(runCheck());
     // Vault reads a key only from a terminal.
     await run('script', ['-qec', unseal, '/dev/null'], {
       env: { ...env(), server: address },
@@ -84,6 +87,7 @@ describe('Vault: standbys and printed commands', function () {
     });
     single.token = token;
     await untilMarked(single, 'single');
+    await runCheck();
   });
 
   it("stores the leader's snapshot with a standby's address, and the sheet restores it there", async () => {

@@ -147,7 +147,7 @@ async function askCheckSecrets(
   yes: boolean | undefined,
 ): Promise<Record<string, string> | undefined> {
   const { asksForSecret } = plan;
-  if (asksForSecret === undefined) return undefined;
+  if (asksForSecret === undefined) return given ? { token: given } : undefined;
   const { field, reason } = asksForSecret;
   let value = given;
   if (value === undefined && !yes) {

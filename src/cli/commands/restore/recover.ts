@@ -74,7 +74,7 @@ function findRunnableStep({ steps }: Recovery, id: string): RecoveryStep {
   if (!automatic) {
     throw coreErrors.unsupported({
       message: `"${title}" can only be done by hand.`,
-      ...(commands.length > 0 && { next: `Run: ${commands.join('; ')}` }),
+      next: commands.length > 0 ? `Run: ${commands.join('; ')}` : step.detail,
     });
   }
   if (state === 'blocked' || state === 'waiting') {

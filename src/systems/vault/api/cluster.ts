@@ -32,6 +32,13 @@ export class VaultCluster {
     return (this.#target ??= resolveTarget(this.connected, this.env));
   }
 
+  /** The same servers with another login. The caller closes it. */
+  withToken(token: string): VaultCluster {
+    const other = new VaultCluster(this.connected, this.env);
+    other.#target = { ...this.target, login: { kind: 'token', token } };
+    return other;
+  }
+
   configured(): VaultClient[] {
     return this.target.addresses.map((address) => this.member(address));
   }

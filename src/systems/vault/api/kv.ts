@@ -3,10 +3,11 @@ import { ifNotFound } from '../../shared/http/jsonApi';
 import type { VaultClient } from './client';
 import { ifDenied } from './sys';
 
-export const mountSchema = z.object({
+const mountSchema = z.object({
   type: z.string(),
   options: z.object({ version: z.string().optional() }).nullish(),
 });
+const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
 /** `z.record` would drop a field with the name `__proto__`. */
 const fields = z.custom<Record<string, unknown>>(
@@ -40,6 +41,12 @@ export interface KvSecret {
 }
 
 export const urlOf = (path: string) => `/v1/${path.split('/').map(encodeURIComponent).join('/')}`;
+
+/** @param path `sys/mounts` or `sys/auth`, after any namespace */
+export async function listMounts(client: VaultClient, path: string, signal: AbortSignal) {
+  const request = { path: urlOf(path), purpose: `list ${path}`, signal };
+  return Object.entries((await client.get(request, mountsSchema)).data);
+}
 
 /** One KV secrets engine. The name of a secret starts with the path of the mount. */
 export class KvMount {

@@ -30,9 +30,14 @@ export interface OpenSnapshot {
   auditDevices: string[];
 }
 
-/** The keys open one small entry with the root key, which opens everything else. Vault reports the two steps differently. */
+/**
+ * The keys open one small entry with the root key, which opens everything else. They are wrong only if they can't be
+ * combined, have another length, or fail to decrypt that entry.
+ */
 export function isWrongKey(error: unknown): boolean {
-  return /unable to authenticate|failed to compute/.test(messageOf(error));
+  return /unable to authenticate.*(message authentication failed|invalid key size [1-9])|failed to compute/s.test(
+    messageOf(error),
+  );
 }
 
 /**

@@ -1,14 +1,11 @@
-import * as z from 'zod';
 import type { RehearsalResult, RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
-import type { VaultClient } from '../api/client';
-import { KvMount, mountSchema, urlOf } from '../api/kv';
+import { KvMount, listMounts } from '../api/kv';
 import { isClosedNamespace, listNamespaces } from '../api/namespaces';
 import type { OpenSnapshot } from './openSnapshot';
 
 const MAX_NAMES_PER_MOUNT = 1000;
 const MAX_NAMES_IN_NOTE = 20;
-const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 
 /** The snapshot is encrypted, so there is nothing to compare with. But Vault authenticates each value that it reads. */
 export async function readBack(
@@ -52,11 +49,6 @@ export async function readBack(
       ...named('The backup has these audit devices', auditDevices),
     ],
   };
-}
-
-async function listMounts(client: VaultClient, path: string, signal: AbortSignal) {
-  const request = { path: urlOf(path), purpose: `list ${path}`, signal };
-  return Object.entries((await client.get(request, mountsSchema)).data);
 }
 
 async function readSecrets(kv: KvMount): Promise<{ count: number; isSample: boolean }> {

@@ -7,7 +7,7 @@ import type { VaultFacts } from '../snapshot/facts';
 import { needsKeys, serverText, watchServers } from '../unseal/servers';
 import type { ServerState } from '../unseal/servers';
 import { unsealAdvice, Unsealer } from '../unseal/unsealer';
-import { checkRequests } from './checkRequests';
+import { checkWorking, untestedSetup } from './checkWorking';
 import { needsRestart, sourceFacts } from './keyLines';
 import type { SentSnapshot } from './send';
 
@@ -17,6 +17,7 @@ const FOLLOW_SECONDS = 120;
 /**
  * Waits until the snapshot is applied, unseals the servers if someone gives the keys, checks each server, and sends a request.
  *
+ * @param token for the check, if the configured login may not work afterwards
  * @throws `hashicorpVault.restoreSealed`, `hashicorpVault.restoreUnconfirmed`, `core.checkAfterRestore`
  */
 export async function checkRestored(
@@ -24,6 +25,7 @@ export async function checkRestored(
   request: WholeRestoreRequest,
   sent: SentSnapshot,
   context: RunContext,
+  token?: string,
 ): Promise<RestoreCheck[]> {
   await cluster.forgetLogin();
   const source = sourceFacts(request);
@@ -39,9 +41,10 @@ export async function checkRestored(
       );
       untested.push('the unseal keys of the backup, which the next restart needs');
     }
-    if (!(await checkRequests(cluster, source, context)))
-      untested.push('the data, because the configured login no longer works');
-    if (source.plugins !== undefined) untested.push('the mounts of external plugins');
+    untested.push(
+      ...(await checkWorking(cluster, source, token, context)),
+      ...untestedSetup(cluster, source, sent, context),
+    );
     if (source.namespaceSeals !== undefined)
       untested.push('the namespaces with a separate seal, which their owners must unseal');
     return [

@@ -11,14 +11,16 @@ const ELECTION_WAIT = { attempts: 6, pauseMs: 2000 };
 const LOST_LOGIN = /^hashicorpVault\.(tokenInvalid|loginRefused|denied|badConnection)$/;
 
 /**
- * Tests that the restored cluster serves requests. Returns whether the configured login still works.
+ * Tests that the restored cluster serves requests. Returns whether the login works.
  *
+ * @param ifLost completes the warning about a login that does not work
  * @throws `core.checkAfterRestore`
  */
 export async function checkRequests(
   cluster: VaultCluster,
   { auditId }: VaultFacts,
   { signal, log }: RunContext,
+  ifLost = 'Backups fail until you configure a login from the time of the backup.',
 ): Promise<boolean> {
   const attempt = async () => {
     const leader = await cluster.leader(signal);
@@ -36,7 +38,7 @@ export async function checkRequests(
     throwIfCancelled(signal);
     const message = messageOf(cause);
     if (hasCode(cause, LOST_LOGIN)) {
-      log.warn(`${message} Backups fail until you configure a login from the time of the backup.`);
+      log.warn(`${message} ${ifLost}`);
       return false;
     }
     const { title, product } = cluster.target;

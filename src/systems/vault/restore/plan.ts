@@ -6,6 +6,7 @@ import { compareVersions } from '../../shared/raft/versions';
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { readCapabilities, SNAPSHOT_PATH } from '../api/sys';
+import { NO_ROOT_KEY, vaultFactsOf } from '../snapshot/facts';
 import { vaultFormatInfo } from '../snapshot/formatInfo';
 import { canForce, FORCE, givenKeysLine, keyLines, originOf, sourceFacts } from './keyLines';
 import { checkedNeedLines } from './needLines';
@@ -36,7 +37,11 @@ export async function planRestore(
     };
   }
   try {
-    return { items: await planLines(cluster, request, context) };
+    const items = await planLines(cluster, request, context);
+    if (vaultFactsOf(request.content).plugins === undefined) return { items };
+    const reason =
+      'Testing the mounts of external plugins needs a token from the time of the backup, with "read" on sys/mounts and sys/auth';
+    return { items, asksForSecret: { field: 'token', reason } };
   } catch (error) {
     throwIfCancelled(context.signal);
     return { items: [blockerOf(error)] };
@@ -56,6 +61,8 @@ async function planLines(
   return applicableLines(
     await permissionLine(leader, SNAPSHOT_PATH, signal),
     isForced && (await permissionLine(leader, FORCE_PATH, signal)),
+    source.lacksRootKey &&
+      blocker('hashicorpVault.noRootKey', NO_ROOT_KEY, 'Use an earlier backup.'),
     ...keyLines(source, seal, isForced),
     isForced && canForce(source, seal) && givenKeysLine(source, givenKeyCount),
     ...(await checkedNeedLines(cluster, request, context)),

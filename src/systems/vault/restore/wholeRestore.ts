@@ -15,9 +15,9 @@ export function wholeRestore(
     restore: async (request, context) => {
       sent = await sendSnapshot(cluster, request, context);
     },
-    checkRestored: async (request, _secrets, context) => {
+    checkRestored: async (request, { token }, context) => {
       if (sent === undefined) throw new Error('No snapshot was sent.');
-      return checkRestored(cluster, request, sent, context);
+      return checkRestored(cluster, request, sent, context, token);
     },
   };
 }

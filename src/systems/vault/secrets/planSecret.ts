@@ -80,10 +80,10 @@ function effectOf(step: SecretStep): string {
   if (!differingParts(step).includes('data'))
     return ['Only the custom metadata is written', settingsNote(step)].filter(Boolean).join('. ');
   return [
-    saved.note,
     mount.isVersioned
       ? `It is written as version ${live.version + 1}`
       : 'KV 1 has no check-and-set, so the secret is compared again just before it is written',
+    saved.note,
     !mount.isVersioned && hasMetadata(saved) && "KV 1 can't store its custom metadata",
     settingsNote(step),
   ]

@@ -70,7 +70,7 @@ async function readSaved(
   const others = kept.filter((one) => one !== secret.version).map(String);
   const offer =
     others[0] &&
-    `The backup also has these versions: ${truncatedListText(others, 10)}. To restore one, select ${shellWord(`secret:${name}?version=${others[0]}`)}`;
+    `The backup also has these versions: ${truncatedListText(others, 10)}. To restore one of them instead, select ${shellWord(`secret:${name}?version=${others[0]}`)}`;
   if (!kept.includes(secret.version))
     return `Version ${secret.version} was destroyed before the backup, or never existed. ${offer ?? 'Use an older backup'}`;
   // With delete_version_after, a version also expires inside a backup.
@@ -78,7 +78,7 @@ async function readSaved(
   const undeleted = await mount.read(name, version);
   if (undeleted.data === undefined)
     return `Version ${secret.version} has expired, and can't be undeleted. ${offer ?? 'Use an older backup'}`;
-  const note = `In the backup, version ${secret.version} is deleted or has expired`;
+  const note = `In the backup, version ${secret.version} is deleted or has expired, but its value is still stored. That value is restored`;
   return { ...undeleted, note: offer ? `${note}. ${offer}` : note };
 }
 

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { RecordStat } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
+import { ROOT_KEY_PATH } from './facts';
 import type { VaultFacts } from './facts';
 
 /** By the start of an entry's path. The first match counts. */
@@ -26,6 +27,7 @@ const sealSchema = z.object({
   type: name,
   secret_shares: z.int(),
   secret_threshold: z.int(),
+  stored_shares: z.int().nullish(),
   nonce: name.nullish(),
 });
 const clusterSchema = z.object({ name, id: name }).partial();
@@ -39,6 +41,7 @@ export class EntrySummary {
   #recovery: z.infer<typeof sealSchema> | undefined;
   #cluster: z.infer<typeof clusterSchema> | undefined;
   #version = '';
+  #hasRootKey = false;
   #auditId: string | undefined;
   readonly #plugins = new Set<string>();
   readonly #namespaces = { count: 0, seals: 0, last: '' };
@@ -83,6 +86,8 @@ export class EntrySummary {
       version: this.#version || undefined,
       auditId: this.#auditId,
       plugins: this.#plugins.size > 0 ? [...this.#plugins] : undefined,
+      // Unseal keys from before Vault 1.3 are shares of the root key itself, so their seal stores none.
+      lacksRootKey: (Boolean(this.#seal?.stored_shares) && !this.#hasRootKey) || undefined,
       namespaceSeals: this.#namespaces.seals || undefined,
     };
   }
@@ -97,6 +102,7 @@ export class EntrySummary {
   #readCore(key: string, value: Buffer | undefined): void {
     const read = <T>(schema: z.ZodType<T>) =>
       tryParse(() => schema.parse(JSON.parse(value?.toString() ?? '')));
+    if (key === ROOT_KEY_PATH) this.#hasRootKey = true;
     if (key === 'core/seal-config') this.#seal = read(sealSchema);
     if (key === 'core/recovery-config') this.#recovery = read(sealSchema);
     if (key === 'core/cluster/local/name') this.#cluster = read(clusterSchema);

@@ -109,6 +109,11 @@ function unsealStep(servers: readonly ServerState[]): RecoveryStep {
     facts: servers.map((server) => [server.client.address, stateText(server)]),
   } satisfies Partial<RecoveryStep>;
   if (!servers.some(needsKeys) && servers.some(({ seal }) => seal?.isAutoUnseal)) {
+    if (!servers.some(({ seal }) => seal?.sealed)) {
+      const detail =
+        'These servers use auto-unseal, and none is sealed. This step only checks them.';
+      return { ...common, automatic: true, detail };
+    }
     const detail =
       'These servers use auto-unseal. Check that a sealed server can reach its key service, then restart the server.';
     return { ...common, automatic: false, detail };

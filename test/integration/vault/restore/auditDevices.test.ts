@@ -58,7 +58,7 @@ describe('Restoring Vault with audit devices', function () {
     const restore = await site.backUp(vault);
     assert.match(
       await site.run(0, [...restore, '--dry-run']),
-      /audit devices that the cluster uses now/,
+      /audit devices that the cluster uses now.*opens their files again/,
     );
     await vault.api('DELETE', '/v1/sys/audit/old');
     receiver.close();
@@ -67,7 +67,10 @@ describe('Restoring Vault with audit devices', function () {
 
     const refused = await site.run(3, [...restore, '--yes']);
     assert.match(refused, /may not work in this cluster.*The cluster has none/);
-    assert.ok(refused.includes(ACCEPT.join(' ')), refused);
+    assert.match(
+      refused,
+      /Next: Check that each server .* add --accept hashicorpVault\.auditDevices/,
+    );
 
     // This login is newer than the backup.
     const { auth } = await vault.api<{ auth: { client_token: string } }>(
@@ -125,6 +128,7 @@ describe('Restoring Vault with audit devices', function () {
       await breakFolder();
       const text = await site.run(1, restore);
       assert.match(text, /then sealed itself.*audit devices/);
+      assert.match(text, /In a script, add --yes, and --keys-file/);
       await repair(text, vault);
       const unseal = printed(text, 'cluster-backup recover').split(' ').slice(1);
       await site.run(0, [...unseal, '--yes', ...WITH_KEYS], vault.keys);

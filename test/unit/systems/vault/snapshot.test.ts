@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { applicableEntries } from '../../../../src/core/sheet';
 import { EntryWalker } from '../../../../src/systems/vault/snapshot/entryWalker';
+import { isWrongKey } from '../../../../src/systems/vault/rehearsal/openSnapshot';
+import { vaultFactsOf } from '../../../../src/systems/vault/snapshot/facts';
 import { vaultFormat } from '../../../../src/systems/vault/snapshot/format';
 import { expectError } from '../../../support/expectError';
 import { descriptionOf } from '../../../support/snapshots/describe';
@@ -90,6 +92,24 @@ describe('A Vault snapshot', () => {
     assert.deepEqual(await titlesOf(vaultSnapshot(entries)), [
       'The auto-unseal key in the key service "transit"',
     ]);
+  });
+
+  it('lacks the root key only if its seal stores one', async () => {
+    const lacks = async (stored_shares: number, ...entries: Buffer[]) => {
+      const seal = { type: 'shamir', secret_shares: 1, secret_threshold: 1, stored_shares };
+      const config = vaultEntry('core/seal-config', JSON.stringify(seal));
+      return vaultFactsOf(await check(vaultSnapshot([...entries, config]))).lacksRootKey;
+    };
+    assert.equal(await lacks(1), true);
+    assert.equal(await lacks(1, vaultEntry('core/hsm/barrier-unseal-keys', 'x')), undefined);
+    assert.equal(await lacks(0), undefined);
+  });
+
+  it('is at fault, and not the keys, if its root key cannot be found', () => {
+    const refusal = (cause: string) =>
+      new Error(`unable to authenticate: unable to retrieve stored keys: ${cause}`);
+    assert.ok(!isWrongKey(refusal('expected exactly one stored key, got 0')));
+    assert.ok(isWrongKey(refusal('cipher: message authentication failed')));
   });
 
   it('names the first entry that is not framed correctly', async () => {

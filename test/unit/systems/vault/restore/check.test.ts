@@ -4,7 +4,7 @@ import type { RunContext, WholeRestoreRequest } from '../../../../../src/core/po
 import type { VaultCluster } from '../../../../../src/systems/vault/api/cluster';
 import { checkRestored } from '../../../../../src/systems/vault/restore/check';
 import { surveyServers } from '../../../../../src/systems/vault/restore/survey';
-import { runRecoveryStep } from '../../../../../src/systems/vault/unseal/recovery';
+import { readRecovery, runRecoveryStep } from '../../../../../src/systems/vault/unseal/recovery';
 import { expectError } from '../../../../support/expectError';
 
 const ignore = () => undefined;
@@ -20,6 +20,8 @@ const request = { content: { facts: {}, identity: { index: 20 } } } as WholeRest
 /** Servers that the leader `a` names. Only `untrusted` may not be contacted, and `foreign` is in another cluster. */
 async function surveyed(...addresses: string[]) {
   const gotKeys: string[] = [];
+  const gotTokens: string[] = [];
+  const plugin = { error: '' };
   const servers = addresses.map((address) => {
     const state = {
       sealed: false,
@@ -39,6 +41,11 @@ async function surveyed(...addresses: string[]) {
       nodes: addresses.map((id) => ({ api_address: id, cluster_address: `//${id}` })),
     };
     const respond = ({ path }: { path: string }, schema: z.ZodType) => {
+      if (path === '/v1/sys/mounts')
+        return schema.parseAsync({ data: { 'pay/': { type: 'acme' } } });
+      if (path === '/v1/sys/auth') return schema.parseAsync({ data: {} });
+      if (path === '/v1/pay/?help=1' && plugin.error)
+        return Promise.reject(new Error(plugin.error));
       if (path === '/v1/sys/unseal') {
         gotKeys.push(address);
         state.sealed = false;
@@ -56,18 +63,39 @@ async function surveyed(...addresses: string[]) {
     return { address, state, get: respond, send: respond };
   });
   const cluster = {
-    target: { name: 'prod', title: 'Vault', addresses: ['a'], timeouts: { apply: 0 } },
+    target: {
+      name: 'prod',
+      title: 'Vault',
+      product: { program: 'vault' },
+      addresses: ['a'],
+      timeouts: { apply: 0 },
+    },
     leader: () => Promise.resolve(servers[0]),
     configured: () => servers.slice(0, 1),
     mayContact: (address: string) => address !== 'untrusted',
     member: (address: string) => servers.find((one) => one.address === address),
     forgetLogin: ignore,
+    close: ignore,
+    withToken: (token: string): unknown => gotTokens.push(token) && cluster,
   } as unknown as VaultCluster;
   const survey = await surveyServers(cluster, context.signal);
   return {
     cluster,
     gotKeys,
+    gotTokens,
+    plugin,
     servers,
+    async untested(facts: object, token?: string) {
+      const withFacts = { content: { ...request.content, facts } } as WholeRestoreRequest;
+      const checks = await checkRestored(
+        cluster,
+        withFacts,
+        { ...survey, wasForced: false },
+        context,
+        token,
+      );
+      return checks.flatMap(({ name, found }) => (found === undefined ? name : [])).join('; ');
+    },
     apply(sealed: boolean, count = servers.length) {
       for (const { state } of servers.slice(0, count))
         Object.assign(state, { sealed, raft_applied_index: 21 });
@@ -83,6 +111,28 @@ describe('The check after a Vault restore', () => {
     await expectError(vault.check(false), 'hashicorpVault.restoreUnconfirmed');
     vault.apply(false);
     assert.equal((await vault.check(false))[0]?.found, 1);
+  });
+
+  it("fails if a plugin's mount does not work, and uses the token for the check", async () => {
+    const vault = await surveyed('a');
+    vault.apply(false);
+    const facts = { plugins: ['acme/v1.0.0'] };
+    assert.equal(await vault.untested(facts, 'earlier'), '');
+    assert.deepEqual(vault.gotTokens, ['earlier']);
+    assert.match(await vault.untested({ plugins: ['acme', 'db'] }), /for databases.*\(db\)$/);
+    vault.plugin.error = 'unsupported operation';
+    assert.match(await vault.untested(facts), /the mount pay\//);
+    vault.plugin.error = 'route entry found, but backend is nil.';
+    const { message, next } = await expectError(vault.untested(facts), 'core.checkAfterRestore');
+    assert.match(`${message} ${next}`, /pay\/ \(plugin acme\).*vault plugin reload/);
+  });
+
+  it('names the audit devices that a request to the leader does not test', async () => {
+    const [one, three] = [await surveyed('a'), await surveyed('a', 'b', 'c')];
+    for (const vault of [one, three]) vault.apply(false);
+    assert.match(await one.untested({ auditId: 'x' }), /^each audit device[^;]*$/);
+    assert.match(await three.untested({ auditId: 'x' }), /audit devices on the standbys/);
+    assert.equal(await three.untested({}), '');
   });
 
   it('does not unseal a leader that has sealed itself without force', async () => {
@@ -132,6 +182,14 @@ describe('The check after a Vault restore', () => {
 });
 
 describe('Unsealing Vault', () => {
+  it('only checks unsealed servers with auto-unseal', async () => {
+    const { cluster, servers, gotKeys } = await surveyed('a');
+    for (const { state } of servers) Object.assign(state, { recovery_seal: true });
+    assert.equal((await readRecovery(cluster, context)).steps[0]?.automatic, true);
+    assert.equal((await runRecoveryStep(cluster, 'unseal', {}, context)).state, 'healthy');
+    assert.deepEqual(gotKeys, []);
+  });
+
   it('says how to name further servers if there is no leader', async () => {
     const { cluster, servers } = await surveyed('a');
     for (const server of servers) server.get = () => Promise.reject(new Error('stopped'));
