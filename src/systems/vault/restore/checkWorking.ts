@@ -53,7 +53,7 @@ export function untestedSetup(
   if (parts !== '' && working.length + unchecked.length > 1) {
     untested.push(`the ${parts} on the standbys`);
     log.warn(
-      `A standby sets up its ${parts} only when it becomes the leader, so the next failover can fail. To test that while all servers run, repeat "${target.product.program} operator step-down" until each has been the leader and served a request. If a server never does, check its log.`,
+      `A standby sets up its ${parts} only when it becomes the leader, so the next failover can fail. To test that while all servers run, repeat "${target.product.program} operator step-down" until each has been the leader and served a request. Requests pause at each change. If a server never becomes the leader, check its log.`,
     );
   }
   return untested;
