@@ -287,7 +287,7 @@ export function replacedContentsSheet(
 ): Pick<Sheet, 'sections' | 'tables'> {
   if (isHostedPlan(plan) || isUndoPlan(plan) || plan.changes) return {};
   const table = contentsTable(plan);
-  const uncounted = table ? '' : ' The current contents could not be counted.';
+  const uncounted = table || plan.differences ? '' : ' The current contents could not be counted.';
   return {
     sections: [
       {

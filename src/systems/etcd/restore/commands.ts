@@ -156,7 +156,7 @@ export function writeCheckCommands(entry: EtcdEntry): string {
       `missing=$(while read -r one id; do echo "$running" | grep -q ", $id," || printf ' %s' "$one"; done < ${RECORD})`,
       demand(
         '[ -z "$missing" ]',
-        `Not running with the restored data:$missing. Start them, and repeat this step. If they run, check dataDir and walDir, and ${START_AGAIN}.`,
+        `Not running with the restored data:$missing. Restore those that you have left out, start them, and repeat this step. If all were restored and run, check dataDir and walDir, and ${START_AGAIN}.`,
       ),
       demand(
         'try_write 2>/dev/null || { ! etcdctl alarm list | grep -q NOSPACE || free_space; try_write; }',

@@ -23,8 +23,9 @@ const STRUCTURE =
   /^(Cluster|Datacenters|DelayFunction|DestPath|Driver|HealthCheck|Hook|HostNetwork|Kind|LTarget|(Left|Right)Delim|\w*(Label|Mode|Name|Signal)|Namespace|NodePool|OnUpdate|Operand|ParentID|Perms|Protocol|Provider|Region|RelativeDest|Type)$/;
 /** Values that Nomad adds to a job, as `field=value`. */
 const ADDED_BY_NOMAD = /^(Audience=nomadproject\.io|RTarget=(true|>= \d+\.\d+\.\d+))$/;
-/** Besides the names of secrets: other words, and `user:password` before an `@`. */
-const SECRET_HINT = /auth(?!ors?\b)|bearer|crypt|identified by|:[^\s:@]{1,256}@(?!sha256:)/i;
+/** Besides the names of secrets: other words, MySQL's `-p`, hashes of passwords, and `user:password` before an `@`. */
+const SECRET_HINT =
+  /auth(?!ors?\b)|bearer|crypt|identified by|pw\b|psk|hook|\s-p\S|:\$\w{1,8}\$|:[^\s:@]{1,256}@(?!sha256:)/i;
 /** These directives of nginx are in most of its files. */
 const FORWARDING = /\b(proxy|fastcgi|uwsgi|grpc)_pass /g;
 /** The password in `curl -u user:password` and in `user:password@tcp(host)`. */

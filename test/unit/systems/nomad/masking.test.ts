@@ -42,6 +42,11 @@ describe('Masking a Nomad job', () => {
     'root:hush@tcp(db)',
     'curl -u admin:hush',
     'encrypt = "hush"',
+    'mysql -phush',
+    'bindpw hush',
+    'psk=hush',
+    'bob:$apr1$hush',
+    'webhook: https://example.com/hush',
   ]) {
     it(`hides a template with ${JSON.stringify(text)}`, () => {
       assert.deepEqual(maskJson({ EmbeddedTmpl: text }), { EmbeddedTmpl: '********' });
