@@ -23,13 +23,15 @@ import { openPlain } from './storedSource';
 import { isOtherFileCode, isUnsupportedFileCode } from '../backups/otherFiles';
 import type { PlainSource, StoredSource } from './storedSource';
 
-/** A file in the backup folder has changed since it was written. */
+/** A file has changed since it was written, or could never be restored. */
 export const verifyErrors = errorTable('verify', {
   /** The file's SHA-256 is not the one in its manifest. */
   storedHash: {
     category: 'refused',
     next: 'The file changed after it was written. Use another backup, and check the disk or share.',
   },
+  /** The file is complete, but lacks something without which no cluster can open it. */
+  unusable: { category: 'refused', next: 'Use an earlier backup.' },
   /** The file's size is not the one in its manifest. */
   storedSize: {
     category: 'refused',

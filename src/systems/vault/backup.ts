@@ -8,7 +8,7 @@ import type { Leader } from './api/leader';
 import { originOfSeal, readCapabilities, SNAPSHOT_PATH } from './api/sys';
 import { KEY_SERVICE_ADVICE, vaultErrors } from './errors';
 import { tokenWarnings } from './tokenExpiry';
-import { NO_ROOT_KEY, vaultFactsOf } from './snapshot/facts';
+import { vaultFactsOf } from './snapshot/facts';
 import { licenceNeeds } from '../shared/raft/licence';
 
 /** With Vault's default timing, an election takes up to 10 seconds. */
@@ -69,8 +69,7 @@ async function requestSnapshot(
       : "Check the leader's log and the limits of any proxy, then back up again.",
     origin,
     validate: (report) => {
-      const { keyId, lacksRootKey } = vaultFactsOf(report);
-      if (lacksRootKey) throw vaultErrors.noRootKey({ message: `${NO_ROOT_KEY}.` });
+      const { keyId } = vaultFactsOf(report);
       Object.assign(origin, defined({ keyId }));
     },
     isSameCluster: ({ clusterId: earlier }) =>

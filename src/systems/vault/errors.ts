@@ -60,11 +60,6 @@ export const vaultErrors = errorTable('hashicorpVault', {
     category: 'refused',
     next: 'Back up the storage with its own tools, or move to Raft storage with "vault operator migrate".',
   },
-  /** The cluster's storage has lost the root key. It works until it is sealed, but no key can unseal it or its snapshots. */
-  noRootKey: {
-    category: 'failed',
-    next: 'Do not restart or seal a server, because it would stay sealed. Copy the secrets that are newer than the last backup, then restore that backup without a safety backup.',
-  },
   /** Vault refused a snapshot from another cluster, or from before a rekey. Nothing was changed. */
   otherKeys: {
     category: 'refused',

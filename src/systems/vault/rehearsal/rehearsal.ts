@@ -8,7 +8,7 @@ import { hasHttpStatus } from '../../shared/http/jsonApi';
 import { compareVersions } from '../../shared/raft/versions';
 import { vaultErrors } from '../errors';
 import { KEYS_NEED } from '../needs';
-import { NO_ROOT_KEY, usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
+import { usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
 import type { VaultFacts } from '../snapshot/facts';
 import { askSnapshotKeys } from './keys';
 import { loadSnapshot } from './loadSnapshot';
@@ -24,7 +24,6 @@ export function rehearsalOf(system: string): StartRehearsalSystem<SelfRestoringS
     const facts = vaultFactsOf(report);
     const keys = usesAutoUnseal(facts) ? undefined : await askSnapshotKeys(facts, context);
     const restoreAndCompare = async (): Promise<RehearsalResult> => {
-      if (facts.lacksRootKey) throw coreErrors.checkAfterRestore({ message: `${NO_ROOT_KEY}.` });
       const here = await loadSnapshot(server, open, context);
       if (keys === undefined) return { restored: {}, notes: [notProved(facts)], partial: true };
       try {

@@ -131,7 +131,7 @@ async function settleServers(
     judge(servers).behind.every(isGone);
   const sealedError = (reason: string, firstStep = '') =>
     vaultErrors.restoreSealed({
-      message: `${cluster.target.title} has the snapshot, but is sealed. ${reason} Servers: ${[...sent.working.map(({ address }) => address), ...sent.absent, ...sent.unchecked].join(', ')}.`,
+      message: `${cluster.target.title} has the snapshot, but is sealed. ${reason}${source.plugins ? ' Its external plugins were not tested: send a request to their mounts after unsealing.' : ''} Servers: ${[...sent.working.map(({ address }) => address), ...sent.absent, ...sent.unchecked].join(', ')}.`,
       next: advise`${firstStep && `${firstStep} `}${unsealAdvice(cluster, sent.working)}`,
     });
   for (;;) {

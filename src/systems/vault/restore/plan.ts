@@ -6,7 +6,7 @@ import { compareVersions } from '../../shared/raft/versions';
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { readCapabilities, SNAPSHOT_PATH } from '../api/sys';
-import { NO_ROOT_KEY, vaultFactsOf } from '../snapshot/facts';
+import { vaultFactsOf } from '../snapshot/facts';
 import { vaultFormatInfo } from '../snapshot/formatInfo';
 import { canForce, FORCE, givenKeysLine, keyLines, originOf, sourceFacts } from './keyLines';
 import { checkedNeedLines } from './needLines';
@@ -61,8 +61,6 @@ async function planLines(
   return applicableLines(
     await permissionLine(leader, SNAPSHOT_PATH, signal),
     isForced && (await permissionLine(leader, FORCE_PATH, signal)),
-    source.lacksRootKey &&
-      blocker('hashicorpVault.noRootKey', NO_ROOT_KEY, 'Use an earlier backup.'),
     ...keyLines(source, seal, isForced),
     isForced && canForce(source, seal) && givenKeysLine(source, givenKeyCount),
     ...(await checkedNeedLines(cluster, request, context)),

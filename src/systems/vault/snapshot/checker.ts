@@ -7,6 +7,7 @@ import { needsOf } from '../needs';
 import type { EntryList } from './entryList';
 import { EntrySummary } from './entrySummary';
 import { EntryWalker } from './entryWalker';
+import { verifyErrors } from '../../../core/operations/verifySource';
 
 /** Verifies a snapshot as far as that is possible without keys. */
 export class VaultChecker implements SnapshotChecker {
@@ -32,6 +33,13 @@ export class VaultChecker implements SnapshotChecker {
   finish(): Promise<SnapshotReport> {
     return (this.#result ??= this.#reader.finish().then(() => {
       const { notUnderstood } = this.#reader;
+      const missing = notUnderstood === undefined ? this.#summary.missingEntry() : undefined;
+      if (missing !== undefined) {
+        throw verifyErrors.unusable({
+          message: `The snapshot lacks ${missing}, so no key can unseal it.`,
+          next: 'Use an earlier backup. If the snapshot is new, the cluster has lost this entry: do not restart or seal a server. Copy the secrets that are newer than the last backup, then restore that backup with --no-safety-backup.',
+        });
+      }
       return {
         ...this.partial(),
         ...(notUnderstood !== undefined && { counts: {}, notUnderstood }),

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { RecordStat } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
-import { ROOT_KEY_PATH } from './facts';
 import type { VaultFacts } from './facts';
 
 /** By the start of an entry's path. The first match counts. */
@@ -21,6 +20,9 @@ export const AUDIT_TABLES = ['core/audit', 'core/local-audit'];
 const MAX_EMPTY_TABLE_BYTES = 150;
 const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([\w./+-]{1,100})$/;
 const MAX_PLUGINS = 1000;
+/** The root key, encrypted by the seal (`StoredBarrierKeysPath` in vault/seal.go). */
+const ROOT_KEY_PATH = 'core/hsm/barrier-unseal-keys';
+const SEAL_PATH = 'core/seal-config';
 
 const name = z.string().max(200);
 const sealSchema = z.object({
@@ -42,6 +44,7 @@ export class EntrySummary {
   #cluster: z.infer<typeof clusterSchema> | undefined;
   #version = '';
   #hasRootKey = false;
+  #hasSeal = false;
   #auditId: string | undefined;
   readonly #plugins = new Set<string>();
   readonly #namespaces = { count: 0, seals: 0, last: '' };
@@ -86,24 +89,31 @@ export class EntrySummary {
       version: this.#version || undefined,
       auditId: this.#auditId,
       plugins: this.#plugins.size > 0 ? [...this.#plugins] : undefined,
-      // Unseal keys from before Vault 1.3 are shares of the root key itself, so their seal stores none.
-      lacksRootKey: (Boolean(this.#seal?.stored_shares) && !this.#hasRootKey) || undefined,
       namespaceSeals: this.#namespaces.seals || undefined,
     };
+  }
+
+  /** Names the entry without which no key can unseal the snapshot, if one is missing. */
+  missingEntry(): string | undefined {
+    if (this.#hasRootKey)
+      return this.#hasSeal ? undefined : `the settings of its seal (${SEAL_PATH})`;
+    // Unseal keys from before Vault 1.3 are shares of the root key itself, so their seal stores none.
+    return this.#seal?.stored_shares ? `the root key (${ROOT_KEY_PATH})` : undefined;
   }
 
   /** The entries are sorted by path. */
   #countNamespace(namespace: string, path: string): void {
     if (namespace !== this.#namespaces.last) this.#namespaces.count++;
     this.#namespaces.last = namespace;
-    if (path === 'core/seal-config') this.#namespaces.seals++;
+    if (path === SEAL_PATH) this.#namespaces.seals++;
   }
 
   #readCore(key: string, value: Buffer | undefined): void {
     const read = <T>(schema: z.ZodType<T>) =>
       tryParse(() => schema.parse(JSON.parse(value?.toString() ?? '')));
     if (key === ROOT_KEY_PATH) this.#hasRootKey = true;
-    if (key === 'core/seal-config') this.#seal = read(sealSchema);
+    if (key === SEAL_PATH) this.#hasSeal = true;
+    if (key === SEAL_PATH) this.#seal = read(sealSchema);
     if (key === 'core/recovery-config') this.#recovery = read(sealSchema);
     if (key === 'core/cluster/local/name') this.#cluster = read(clusterSchema);
     if (AUDIT_TABLES.includes(key) && (value?.length ?? Infinity) > MAX_EMPTY_TABLE_BYTES)

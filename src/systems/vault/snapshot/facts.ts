@@ -1,10 +1,6 @@
 import * as z from 'zod';
 import type { SnapshotReport } from '../../../core/ports';
 
-/** The root key, encrypted by the seal (`StoredBarrierKeysPath` in vault/seal.go). */
-export const ROOT_KEY_PATH = 'core/hsm/barrier-unseal-keys';
-export const NO_ROOT_KEY = `The snapshot lacks the root key (${ROOT_KEY_PATH}), so no key can unseal it`;
-
 const factsSchema = z
   .object({
     /** `shamir`, or the key service of auto-unseal: `transit`, `awskms`. */
@@ -24,8 +20,6 @@ const factsSchema = z
     auditId: z.string(),
     /** The names of the registered external plugins. */
     plugins: z.array(z.string()),
-    /** The seal needs the stored root key, and the snapshot does not have it. */
-    lacksRootKey: z.boolean(),
     /** The number of OpenBao's namespaces that have unseal keys of their own. */
     namespaceSeals: z.number(),
   })

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { applicableEntries } from '../../../../src/core/sheet';
 import { EntryWalker } from '../../../../src/systems/vault/snapshot/entryWalker';
 import { isWrongKey } from '../../../../src/systems/vault/rehearsal/openSnapshot';
-import { vaultFactsOf } from '../../../../src/systems/vault/snapshot/facts';
 import { vaultFormat } from '../../../../src/systems/vault/snapshot/format';
 import { expectError } from '../../../support/expectError';
 import { descriptionOf } from '../../../support/snapshots/describe';
@@ -94,15 +93,17 @@ describe('A Vault snapshot', () => {
     ]);
   });
 
-  it('lacks the root key only if its seal stores one', async () => {
-    const lacks = async (stored_shares: number, ...entries: Buffer[]) => {
-      const seal = { type: 'shamir', secret_shares: 1, secret_threshold: 1, stored_shares };
-      const config = vaultEntry('core/seal-config', JSON.stringify(seal));
-      return vaultFactsOf(await check(vaultSnapshot([...entries, config]))).lacksRootKey;
-    };
-    assert.equal(await lacks(1), true);
-    assert.equal(await lacks(1, vaultEntry('core/hsm/barrier-unseal-keys', 'x')), undefined);
-    assert.equal(await lacks(0), undefined);
+  it('is refused without the settings of its seal, or the root key that the seal stores', async () => {
+    const seal = (stored_shares: number) =>
+      vaultEntry(
+        'core/seal-config',
+        JSON.stringify({ type: 'shamir', secret_shares: 1, secret_threshold: 1, stored_shares }),
+      );
+    const rootKey = vaultEntry('core/hsm/barrier-unseal-keys', 'x');
+    await assert.rejects(check(vaultSnapshot([seal(1)])), /lacks the root key/);
+    await assert.rejects(check(vaultSnapshot([rootKey])), /lacks the settings of its seal/);
+    await check(vaultSnapshot([rootKey, seal(1)]));
+    await check(vaultSnapshot([seal(0)]));
   });
 
   it('is at fault, and not the keys, if its root key cannot be found', () => {
