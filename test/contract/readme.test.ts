@@ -5,7 +5,7 @@ import type { SystemDefinition } from '../../src/core/ports';
 import { restoresFromBackupFolder } from '../../src/sheets/backupFolder';
 import { systems as allSystems } from '../../src/systems/registry';
 
-/** OpenBao shares Vault's column and page. */
+/** OpenBao shares Vault's row and page. */
 const systems = allSystems.filter(({ id }) => id !== 'openbao');
 
 const read = (name: string): string => readFileSync(join(__dirname, '../../..', name), 'utf8');
@@ -37,8 +37,6 @@ function withFiles(system: SystemDefinition): string {
 }
 
 const CELLS: Record<string, (system: SystemDefinition) => string> = {
-  'Back up and restore': (system) =>
-    yesIf(restoresFromBackupFolder(system) || system.capabilities.hosted?.restore),
   'Backups are stored': (system) =>
     [
       ...(restoresFromBackupFolder(system) ? ['in your folder'] : []),
@@ -56,33 +54,38 @@ const CELLS: Record<string, (system: SystemDefinition) => string> = {
   'Guided recovery': ({ capabilities }) => yesIf(capabilities.recovery),
 };
 
-describe('The table of cluster types in the README', () => {
-  const [header = [], , ...rows] = tableOf('README.md', '## Cluster types');
+describe('The tables of cluster types', () => {
+  const [, ...types] = tableOf('README.md', '## Cluster types');
+  const [header = [], ...abilities] = tableOf('docs/README.md', '## What each type can do');
 
-  it('has a column for each cluster type', () => {
-    assert.deepEqual(
-      header.slice(1).map((cell) => /\(docs\/(\w+)\.md\)/.exec(cell)?.[1]),
-      systems.map(({ id }) => (id === 'docker' ? 'compose' : id)),
-    );
+  it('have a row for each cluster type', () => {
+    for (const rows of [types, abilities]) {
+      assert.deepEqual(
+        rows.map(([cell = '']) => /(\w+)\.md\)/.exec(cell)?.[1]),
+        systems.map(({ id }) => (id === 'docker' ? 'compose' : id)),
+      );
+    }
   });
 
-  it('matches the capabilities of each type', () => {
+  it('match the capabilities of each type', () => {
+    assert.deepEqual(header.slice(1), Object.keys(CELLS));
     assert.deepEqual(
-      rows.slice(0, -1),
-      Object.entries(CELLS).map(([title, cellOf]) => [title, ...systems.map(cellOf)]),
+      abilities.map((row) => row.slice(1)),
+      systems.map((system) => Object.values(CELLS).map((cellOf) => cellOf(system))),
     );
+    for (const system of systems) {
+      assert.ok(restoresFromBackupFolder(system) || system.capabilities.hosted?.restore, system.id);
+    }
   });
 
-  it('names the same real products and versions as the page of tested versions', () => {
+  it('name the same mocks and versions as the page of tested versions', () => {
     const tested = tableOf('docs/reference/limits.md', '# Tested versions');
     const versionsIn = (text: string) => text.match(/\d+\.\d+/g) ?? [];
-    const [title, ...cells] = rows.at(-1) ?? [];
-    assert.equal(title, 'Tested on the real product');
     assert.deepEqual(
-      cells.map((cell) => [cell.split(':')[0], ...versionsIn(cell)]),
+      types.map(([, , cell = '']) => [cell !== 'only a mock', ...versionsIn(cell)]),
       tested
         .slice(1, 1 + systems.length)
-        .map(([, text = '']) => [yesIf(text.startsWith('Real ')), ...versionsIn(text)]),
+        .map(([, text = '']) => [text.startsWith('Real '), ...versionsIn(text)]),
     );
   });
 });
