@@ -1,160 +1,102 @@
 import type { Command } from 'commander';
 import type { WithCli } from './cli';
 
+/** Returns the function that adds a command to its parent, with its arguments, options and action. */
+export type LoadCommand = () => Promise<(parent: Command, withCli: WithCli) => void>;
+
 interface ListedCommand {
-  /** The command's line in the program's help. */
+  /** The command's line in the help of its parent. */
   summary: string;
-  /** Returns the function that adds the command, with its arguments, options and action. */
-  load: () => Promise<(program: Command, withCli: WithCli) => void>;
+  load: LoadCommand;
 }
 
-/** The commands by task and name, in the order of the help. */
-export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedCommand>>> = {
-  'Set up': {
-    init: {
-      summary: 'find a cluster, test it, and add it to the configuration',
-      load: async () => (await import('./commands/setup/init')).initCommand,
+/** Commands by task and name, in the order of the help. */
+export type CommandGroups = Readonly<Record<string, Record<string, ListedCommand>>>;
+
+export const COMMAND_GROUPS: CommandGroups = {
+  'Common commands': {
+    backup: {
+      summary: 'back up a cluster',
+      load: async () => (await import('./commands/backup/create')).backupCommand,
     },
     status: {
-      summary: 'show whether you could restore, and what is protected',
+      summary: 'show whether you could restore, and what to do now',
       load: async () => (await import('./commands/setup/status')).statusCommand,
     },
-    clusters: {
-      summary: 'list the clusters, their health and their last backup',
-      load: async () => (await import('./commands/setup/clusters')).clustersCommand,
+    restore: {
+      summary: 'restore a backup, completely or in part',
+      load: async () => (await import('./commands/restore/restore')).restoreCommand,
     },
-    contents: {
-      summary: 'list the objects in a cluster',
-      load: async () => (await import('./commands/contents/contents')).contentsCommand,
-    },
-    folders: {
-      summary: 'choose the mounted folders that are backed up',
-      load: async () => (await import('./commands/setup/folders')).foldersCommand,
-    },
-    databases: {
-      summary: 'list the databases of a cluster, and turn dumps on',
-      load: async () => (await import('./commands/setup/databases')).databasesCommand,
-    },
-    doctor: {
-      summary: 'check the whole setup, and suggest fixes',
-      load: async () => (await import('./commands/setup/doctor')).doctorCommand,
-    },
-    notify: {
-      summary: 'send a test notification, and those that are waiting',
-      load: async () => (await import('./commands/policy/notify')).notifyCommand,
-    },
-    completion: {
-      summary: 'print a script for completion in a shell',
-      load: async () => (await import('./commands/setup/completion')).completionCommand,
-    },
-  },
-  'Back up': {
-    create: {
-      summary: 'back up a cluster',
-      load: async () => (await import('./commands/backup/create')).createCommand,
-    },
-    agent: {
-      summary: 'make, prune and verify backups according to the policies',
-      load: async () => (await import('./commands/policy/agent')).agentCommand,
-    },
-    copy: {
-      summary: 'copy backups to other locations',
-      load: async () => (await import('./commands/backup/copy')).copyCommand,
+    diff: {
+      summary: 'compare two backups, or a backup and the cluster',
+      load: async () => (await import('./commands/contents/diff')).diffCommand,
     },
     verify: {
-      summary: 'verify that a backup is intact',
+      summary: 'verify a backup; with --restore, test a restore',
       load: async () => (await import('./commands/backup/verify')).verifyCommand,
     },
-    activities: {
-      summary: 'list current and past activities',
-      load: async () => (await import('./commands/setup/activities')).activitiesCommand,
-    },
   },
-  'Browse backups': {
+  'Look into backups': {
     list: {
       summary: 'list the backups, newest first',
       load: async () => (await import('./commands/backup/list')).listCommand,
     },
     show: {
-      summary: 'show the details of a backup',
+      summary: 'show the details of a backup or a file',
       load: async () => (await import('./commands/backup/show')).showCommand,
     },
-    inspect: {
-      summary: 'summarize the contents of a backup',
-      load: async () => (await import('./commands/contents/inspect')).inspectCommand,
-    },
     ls: {
-      summary: 'list the contents of a backup, folder by folder',
+      summary: 'list the contents of a backup, or of a cluster with --live',
       load: async () => (await import('./commands/contents/ls')).lsCommand,
     },
     cat: {
       summary: 'print one object of a backup',
       load: async () => (await import('./commands/contents/cat')).catCommand,
     },
-    'open-database': {
-      summary: 'query a database of a backup with its own client',
-      load: async () => (await import('./commands/contents/openDatabase')).openDatabaseCommand,
-    },
     find: {
       summary: 'search backups for text',
       load: async () => (await import('./commands/contents/find')).findCommand,
-    },
-    diff: {
-      summary: 'compare two backups, or a backup and the cluster',
-      load: async () => (await import('./commands/contents/diff')).diffCommand,
-    },
-    compare: {
-      summary: 'compare one object of a backup with the cluster',
-      load: async () => (await import('./commands/contents/compare')).compareCommand,
     },
     history: {
       summary: 'show when an object was added, changed or deleted',
       load: async () => (await import('./commands/contents/history')).historyCommand,
     },
+    export: {
+      summary: 'export a backup file, or part of its contents',
+      load: async () => (await import('./commands/backup/export')).exportCommand,
+    },
   },
-  Restore: {
-    restore: {
-      summary: 'restore a backup, completely or in part',
-      load: async () => (await import('./commands/restore/restore')).restoreCommand,
+  'Set up and maintain': {
+    init: {
+      summary: 'find a cluster, test it, and add it to the configuration',
+      load: async () => (await import('./commands/setup/init')).initCommand,
+    },
+    agent: {
+      summary: 'make, copy, prune and verify backups on a schedule',
+      load: async () => (await import('./commands/policy/agent')).agentCommand,
+    },
+    prune: {
+      summary: 'delete the backups that the policy no longer keeps',
+      load: async () => (await import('./commands/policy/prune')).pruneCommand,
     },
     undo: {
       summary: 'revert what changed between two backups, or since one',
       load: async () => (await import('./commands/restore/undo')).undoCommand,
     },
-    rehearse: {
-      summary: 'test a restore in a temporary system',
-      load: async () => (await import('./commands/restore/rehearse')).rehearseCommand,
+    repair: {
+      summary: 'show what is broken or unfinished, and fix it',
+      load: async () => (await import('./commands/restore/repair')).repairCommand,
     },
-    resume: {
-      summary: 'complete an interrupted run',
-      load: async () => (await import('./commands/restore/resume')).resumeCommand,
-    },
-    recover: {
-      summary: 'recover a cluster that has lost its quorum',
-      load: async () => (await import('./commands/restore/recover')).recoverCommand,
-    },
-    refill: {
-      summary: 'fill an empty backup folder from its copies',
-      load: async () => (await import('./commands/restore/refill')).refillCommand,
-    },
-    sheet: {
-      summary: 'print how to restore without this program',
-      load: async () => (await import('./commands/restore/sheet')).sheetCommand,
+    manage: {
+      summary: 'more: pin, label, delete, copy, passphrase, and others',
+      load: () => Promise.resolve(manageCommand),
     },
   },
-  'Manage backups': {
-    prune: {
-      summary: 'delete the backups that the policy no longer keeps',
-      load: async () => (await import('./commands/policy/prune')).pruneCommand,
-    },
-    delete: {
-      summary: 'permanently delete a backup',
-      load: async () => (await import('./commands/backup/delete')).deleteCommand,
-    },
-    acknowledge: {
-      summary: 'accept that backups or data are gone',
-      load: async () => (await import('./commands/backup/acknowledge')).acknowledgeCommand,
-    },
+};
+
+/** The subcommands of `manage`. Each also works without `manage`, as it was released. */
+export const MANAGE_GROUPS: CommandGroups = {
+  Backups: {
     pin: {
       summary: 'pin backups, so that no policy deletes them',
       load: async () => (await import('./commands/policy/pin')).pinCommand,
@@ -167,23 +109,113 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'change the label of a backup',
       load: async () => (await import('./commands/backup/label')).labelCommand,
     },
-    export: {
-      summary: 'export a backup file, or part of its contents',
-      load: async () => (await import('./commands/backup/export')).exportCommand,
+    delete: {
+      summary: 'permanently delete a backup',
+      load: async () => (await import('./commands/backup/delete')).deleteCommand,
     },
+    download: {
+      summary: 'download a backup from a platform to the backup folder',
+      load: async () => (await import('./commands/backup/hosted')).downloadCommand,
+    },
+    copy: {
+      summary: 'copy backups to their other locations',
+      load: async () => (await import('./commands/backup/copy')).copyCommand,
+    },
+    'open-database': {
+      summary: 'query a database of a backup with its own client',
+      load: async () => (await import('./commands/contents/openDatabase')).openDatabaseCommand,
+    },
+  },
+  Settings: {
     passphrase: {
       summary: 'turn encryption on, test passphrases, or re-encrypt',
       load: async () => (await import('./commands/backup/passphrase')).passphraseCommand,
     },
-  },
-  'Backups on a platform': {
-    hosted: {
-      summary: 'list, restore, delete and download them',
-      load: async () => (await import('./commands/backup/hosted')).hostedCommand,
+    folders: {
+      summary: 'choose the mounted folders that are backed up',
+      load: async () => (await import('./commands/setup/folders')).foldersCommand,
+    },
+    databases: {
+      summary: 'list the databases of a cluster, and turn dumps on',
+      load: async () => (await import('./commands/setup/databases')).databasesCommand,
     },
     retention: {
-      summary: 'show, preview or change how long the platform keeps them',
+      summary: 'show or change how long a platform keeps backups',
       load: async () => (await import('./commands/policy/retention')).retentionCommand,
     },
   },
+  Tools: {
+    sheet: {
+      summary: 'print how to restore without this program',
+      load: async () => (await import('./commands/restore/sheet')).sheetCommand,
+    },
+    notify: {
+      summary: 'send a test notification, and those that are waiting',
+      load: async () => (await import('./commands/policy/notify')).notifyCommand,
+    },
+    activities: {
+      summary: 'list current and past activities',
+      load: async () => (await import('./commands/setup/activities')).activitiesCommand,
+    },
+    completion: {
+      summary: 'print a script for completion in a shell',
+      load: async () => (await import('./commands/setup/completion')).completionCommand,
+    },
+  },
 };
+
+/** The released commands that others have absorbed. They work as before, and no help lists them. */
+export const OLD_COMMANDS: Readonly<Record<string, { now: string; load: LoadCommand }>> = {
+  create: {
+    now: 'backup',
+    load: async () => (await import('./commands/backup/create')).createCommand,
+  },
+  clusters: {
+    now: 'status',
+    load: async () => (await import('./commands/setup/clusters')).clustersCommand,
+  },
+  doctor: {
+    now: 'status --deep',
+    load: async () => (await import('./commands/setup/doctor')).doctorCommand,
+  },
+  resume: {
+    now: 'repair',
+    load: async () => (await import('./commands/restore/resume')).resumeCommand,
+  },
+  refill: {
+    now: 'repair --refill',
+    load: async () => (await import('./commands/restore/refill')).refillCommand,
+  },
+  acknowledge: {
+    now: 'repair --acknowledge',
+    load: async () => (await import('./commands/backup/acknowledge')).acknowledgeCommand,
+  },
+  recover: {
+    now: 'repair --step ID',
+    load: async () => (await import('./commands/restore/recover')).recoverCommand,
+  },
+  inspect: {
+    now: 'show --contents',
+    load: async () => (await import('./commands/contents/inspect')).inspectCommand,
+  },
+  contents: {
+    now: 'ls CLUSTER --live',
+    load: async () => (await import('./commands/contents/contents')).contentsCommand,
+  },
+  compare: {
+    now: 'diff BACKUP --only PATH',
+    load: async () => (await import('./commands/contents/compare')).compareCommand,
+  },
+  rehearse: {
+    now: 'verify --restore',
+    load: async () => (await import('./commands/restore/rehearse')).rehearseCommand,
+  },
+  hosted: {
+    now: 'list',
+    load: async () => (await import('./commands/backup/hosted')).hostedCommand,
+  },
+};
+
+function manageCommand(program: Command): void {
+  program.command('manage').description('manage backups and settings');
+}

@@ -1,8 +1,10 @@
-import { Command } from 'commander';
+import { Command, Help } from 'commander';
 import { VERSION } from '../core/version';
 import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
-import { COMMAND_GROUPS } from './commandGroups';
+import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
+import type { CommandGroups } from './commandGroups';
+import { fullName, taskOf } from './commandNames';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
 import { COMMANDS_WITH_ADVICE } from './terminal/renderAdvice';
 
@@ -33,7 +35,7 @@ export async function createProgram(
     .option('--json', 'print results as one JSON document, errors as JSON lines')
     .option('-q, --quiet', 'print results and errors only')
     .option('-v, --verbose', 'also print the log and error details')
-    .configureHelp({ showGlobalOptions: true, sortSubcommands: false })
+    .configureHelp({ showGlobalOptions: true, sortSubcommands: false, visibleCommands })
     .configureOutput({
       writeOut: (text) => hooks.writeOut(text),
       writeErr: (text) => hooks.writeErr(text),
@@ -51,7 +53,7 @@ export async function createProgram(
     async (...params) => {
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
-      if (COMMANDS_WITH_ADVICE.includes(command.name())) {
+      if (COMMANDS_WITH_ADVICE.includes(taskOf(command))) {
         cli.out.repeatInAdvice(command.optsWithGlobals());
       }
       const args =
@@ -62,8 +64,8 @@ export async function createProgram(
     };
   await addCommands(program, withCli, argv);
   addAtOptions(program);
-  for (const command of program.commands) {
-    const lines = EXAMPLES[command.name()]?.map((line) => `  cluster-backup ${line}`);
+  for (const command of program.commands.flatMap((one) => [one, ...one.commands])) {
+    const lines = EXAMPLES[fullName(command)]?.map((line) => `  cluster-backup ${line}`);
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);
   }
   return program;
@@ -77,17 +79,33 @@ async function addCommands(
 ): Promise<void> {
   // The hidden command `complete` is added together with `completion`.
   const words = argv?.map((word) => (word === 'complete' ? 'completion' : word));
-  for (const [task, commands] of Object.entries(COMMAND_GROUPS)) {
-    program.commandsGroup(`${task}:`);
-    for (const [name, { summary, load }] of Object.entries(commands)) {
-      if (words === undefined || words.includes(name)) (await load())(program, withCli);
-      else program.command(name);
-      program.commands.find((command) => command.name() === name)?.summary(summary);
+  const isNamed = (name: string) => words === undefined || words.includes(name);
+  const addGroups = async (parent: Command, groups: CommandGroups) => {
+    for (const [task, commands] of Object.entries(groups)) {
+      parent.commandsGroup(`${task}:`).helpCommand(true);
+      for (const [name, { summary, load }] of Object.entries(commands)) {
+        if (isNamed(name)) (await load())(parent, withCli);
+        else parent.command(name);
+        const command = parent.commands.find((one) => one.name() === name)?.summary(summary);
+        if (name === 'manage' && command !== undefined) await addGroups(command, MANAGE_GROUPS);
+      }
+    }
+  };
+  await addGroups(program, COMMAND_GROUPS);
+  for (const commands of [OLD_COMMANDS, ...Object.values(MANAGE_GROUPS)]) {
+    for (const [name, { load }] of Object.entries(commands)) {
+      if (isNamed(name)) (await load())(program, withCli);
     }
   }
-  program
-    .commandsGroup('Help:')
-    .helpCommand('help [command]', 'show the arguments and options of a command');
+}
+
+/** Leaves out the old names, and `help`. */
+function visibleCommands(parent: Command): Command[] {
+  const isListed = (name: string) =>
+    parent.parent === null
+      ? Object.values(COMMAND_GROUPS).some((group) => name in group)
+      : name !== 'help';
+  return new Help().visibleCommands(parent).filter((command) => isListed(command.name()));
 }
 
 /** The examples that are shown below each command's help. */
@@ -97,51 +115,44 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'init prod --encrypt --system consul --set address=https://consul:8501',
     'init prod --encrypt --system swarm --set host=ssh://ops@manager1',
   ],
-  clusters: ['clusters'],
-  create: ['create prod --label before-upgrade', 'create --all --quiet'],
+  backup: ['backup prod --label before-upgrade', 'backup --all --quiet'],
   list: [
     'list prod --since 7d',
     'list --label before- --limit 5',
     'list prod --at 2026-12-15T14:00',
     'list --copies s3://bucket/prefix',
   ],
-  show: ['show 7f3k2a', 'show prod'],
-  inspect: ['inspect 7f3k2a', 'inspect backup.snap --json'],
-  ls: ['ls 7f3k2a kv/config'],
+  show: ['show prod', 'show 7f3k2a --contents', 'show ./backup.snap --json'],
+  ls: ['ls 7f3k2a kv/config', 'ls prod --live'],
   cat: [
     'cat 7f3k2a kv/config/limits',
     'cat prod kv/config/limits --at 2026-12-15T14:00',
     'cat 7f3k2a kv/config --all > config.txt',
   ],
   find: ['find 7f3k2a postgres://', 'find --all db.internal', 'find --cluster prod --show-secrets'],
-  diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
-  'open-database': [
-    'open-database prod --at 2026-12-15T14:00',
-    'open-database 7f3k2a shop-db-1 --database shop < query.sql > result.txt',
-  ],
+  diff: ['diff prod', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
   history: ['history prod kv/config/limits --patch'],
-  verify: ['verify 7f3k2a', 'verify prod'],
+  verify: ['verify 7f3k2a', 'verify prod --restore'],
   restore: [
     'restore prod --dry-run',
     'restore 7f3k2a --to prod --dry-run',
     'restore 7f3k2a --to prod --only kv/config/limits',
   ],
   undo: ['undo 7f3k2a now --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
-  resume: ['resume prod', 'resume prod --finish', 'resume prod --go-back --dry-run'],
-  rehearse: ['rehearse prod'],
-  refill: ['refill', 'refill prod --from s3://backups/consul --dry-run'],
-  sheet: ['sheet > recovery.md'],
   export: ['export 7f3k2a /mnt/usb', 'export 7f3k2a out --only volume/node1/data/etc'],
-  copy: ['copy', 'copy prod --to /mnt/usb'],
   prune: ['prune prod --dry-run'],
-  delete: ['delete 7f3k2a'],
-  acknowledge: ['acknowledge prod'],
   agent: ['agent', 'agent unit systemd'],
-  doctor: ['doctor'],
-  notify: ['notify', 'notify prod'],
-  completion: [
-    'completion bash > ~/.local/share/bash-completion/completions/cluster-backup',
-    'completion zsh > "${fpath[1]}/_cluster-backup"',
-    'completion fish > ~/.config/fish/completions/cluster-backup.fish',
+  'manage open-database': [
+    'manage open-database prod --at 2026-12-15T14:00',
+    'manage open-database 7f3k2a shop-db-1 --database shop < query.sql > result.txt',
+  ],
+  'manage sheet': ['manage sheet > recovery.md'],
+  'manage copy': ['manage copy', 'manage copy prod --to /mnt/usb'],
+  'manage delete': ['manage delete 7f3k2a'],
+  'manage notify': ['manage notify', 'manage notify prod'],
+  'manage completion': [
+    'manage completion bash > ~/.local/share/bash-completion/completions/cluster-backup',
+    'manage completion zsh > "${fpath[1]}/_cluster-backup"',
+    'manage completion fish > ~/.config/fish/completions/cluster-backup.fish',
   ],
 };

@@ -4,6 +4,7 @@ import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
+import { fullName, taskOf } from '../commandNames';
 import { backupArgumentCount, isHostedCommand, requiredArguments } from '../options/atOption';
 import type { NamedCluster, UsedBackupDocument } from './chooseBackup';
 import { isFileInCurrentFolder } from './source';
@@ -12,7 +13,7 @@ import { isFileInCurrentFolder } from './source';
 const CHANGING_COMMANDS = ['delete', 'pin', 'unpin', 'label'];
 
 /** The commands that take no file in the position of a backup, or in which a cluster comes first. */
-const COMMANDS_WITHOUT_FILES = [...CHANGING_COMMANDS, 'show', 'rehearse'];
+const COMMANDS_WITHOUT_FILES = [...CHANGING_COMMANDS, 'show', 'rehearse', 'download'];
 
 interface Options {
   at: string[];
@@ -21,6 +22,7 @@ interface Options {
   export?: boolean;
   due?: boolean;
   copies?: boolean;
+  live?: boolean;
   cluster?: string;
   remove?: string;
   only?: string | string[] | ItemSelector[];
@@ -64,7 +66,7 @@ function pathsReadBy(
 ): string[] {
   const options = command.opts<Options>();
   const asFolder = (path: string) => (path.endsWith('/') ? path : `${path}/`);
-  const name = command.name();
+  const name = taskOf(command);
   if (['cat', 'ls', 'compare'].includes(name)) {
     if (typeof second !== 'string' || second === '') return [];
     return [name === 'ls' || options.all || options.export ? asFolder(second) : second];
@@ -78,9 +80,10 @@ function pathsReadBy(
 
 /** Finds the clusters among the arguments of a command without `--at`. */
 async function placeNames(cli: Cli, command: Command): Promise<(string | NamedCluster)[]> {
-  const { all, due, copies, cluster, remove } = command.opts<Options>();
-  const name = command.name();
-  const isForMany = name !== 'cat' && ([all, due, copies].includes(true) || cluster !== undefined);
+  const { all, due, copies, live, cluster, remove } = command.opts<Options>();
+  const name = taskOf(command);
+  const isForMany =
+    name !== 'cat' && ([all, due, copies, live].includes(true) || cluster !== undefined);
   if (isForMany || remove !== undefined || isHostedCommand(command)) return command.args;
   // A file needs no configuration. If the command needs one, it reports the error itself.
   const names = await clusterNames(cli).catch(() => new Set<string>());
@@ -161,6 +164,5 @@ function noClusterError(typed: string | undefined, names: ReadonlySet<string>) {
 }
 
 function usageError(command: Command, message: string) {
-  const name = `${isHostedCommand(command) ? 'hosted ' : ''}${command.name()}`;
-  return cliErrors.usage({ message, next: `Run "cluster-backup ${name} --help".` });
+  return cliErrors.usage({ message, next: `Run "cluster-backup ${fullName(command)} --help".` });
 }

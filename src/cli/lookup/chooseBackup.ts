@@ -25,6 +25,7 @@ import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
+import { taskOf } from '../commandNames';
 import { requireCluster } from '../configuration';
 import { isHostedCommand } from '../options/atOption';
 import { failureOf, listStoredBackups, unknownTexts } from './allBackups';
@@ -89,12 +90,13 @@ export async function chooseBackup(
   const choose = (list: BackupList): Choice =>
     at !== undefined
       ? chooseBackupAtTime(list.backups, wanted)
-      : command.name() === 'verify'
+      : taskOf(command) === 'verify'
         ? chooseNewest(list, request)
         : chooseRestorable(list, request);
   const usesPlatform =
     isHostedCommand(command) ||
-    (PLATFORM_COMMANDS.includes(command.name()) && isHostedByDefault(definition));
+    taskOf(command) === 'download' ||
+    (PLATFORM_COMMANDS.includes(taskOf(command)) && isHostedByDefault(definition));
   const stored = usesPlatform
     ? undefined
     : await listStored(cli, request, at === undefined ? undefined : choose);
@@ -102,7 +104,7 @@ export async function chooseBackup(
   if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
   const { used, olderBySeconds, skipped, message, warning } = choice;
   if (stored !== undefined && used.copyOnly !== undefined) assertNoRivals(cluster, stored);
-  if (stored !== undefined && command.name() === 'restore') assertConfirmed(cluster, stored, used);
+  if (stored !== undefined && taskOf(command) === 'restore') assertConfirmed(cluster, stored, used);
   if (warning !== undefined) cli.out.alert(warning);
   cli.out.announce(message);
   if (!isStored(used)) cli.chosenBackups.set(used.id, { cluster, hosted: used.onPlatform });

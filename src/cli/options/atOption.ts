@@ -8,6 +8,7 @@ const BACKUP_ARGUMENTS = ['backup', 'source', 'before', 'after', 'from', 'to'];
 const MANY_BACKUPS: Readonly<Record<string, string[]>> = {
   verify: ['due', 'copies'],
   find: ['all'],
+  ls: ['live'],
 };
 
 /** The commands that were called with `--at`, and the names of the arguments that they require. */

@@ -11,7 +11,16 @@ export interface GivenOptions {
 }
 
 /** The commands that report an unfinished restore, and whose options mean the same for `resume`. */
-export const COMMANDS_WITH_ADVICE = ['restore', 'undo', 'resume', 'create', 'clusters', 'doctor'];
+export const COMMANDS_WITH_ADVICE = [
+  'restore',
+  'undo',
+  'resume',
+  'repair',
+  'backup',
+  'status',
+  'clusters',
+  'doctor',
+];
 
 /** Adds the options of this invocation to the commands that need them, so that they work as printed, in any folder. */
 export function renderAdvice(advice: Advice, given: GivenOptions, terminal: Terminal): string {

@@ -46,13 +46,17 @@ interface Options {
 }
 
 export function createCommand(program: Command, withCli: WithCli): void {
+  backupCommand(program, withCli, 'create');
+}
+
+export function backupCommand(program: Command, withCli: WithCli, commandName = 'backup'): void {
   const noPart = new Option('--no-part <id>', 'leave out this part; repeatable');
   // This is a separate option. Because of its name, commander would treat it as the negation of --part.
   noPart.negate = false;
   program
-    .command('create')
+    .command(commandName)
     .description('back up a cluster')
-    .argument('[cluster]', 'name of a cluster of the configuration')
+    .argument('[cluster]', 'name of a cluster (default: the only one)')
     .option('--all', 'back up all clusters of the configuration, one after the other')
     .option('--label <label>', 'any text that describes the backup')
     .option(
@@ -82,18 +86,32 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .option('--yes', 'do not ask for confirmation if the backup deletes or stops something')
     .action(
       withCli<Options>(async (cli, [name], options) => {
-        const { all = false } = options;
-        if (all === (name !== undefined)) {
+        if (options.all && name !== undefined) {
           throw cliErrors.usage({
-            message: all ? 'Use either a cluster or --all, not both.' : 'No cluster was named.',
-            next: 'Name a cluster, or add --all. To see the names, run "cluster-backup clusters".',
+            message: 'Use either a cluster or --all, not both.',
+            next: 'Remove one of them.',
           });
         }
-        if (name === undefined) return backUpAllClusters(cli, options);
-        const made = await backUpCluster(cli, name, options);
+        if (options.all) return backUpAllClusters(cli, options);
+        const made = await backUpCluster(cli, name ?? (await onlyCluster(cli)), options);
         if (made !== undefined) await copyNewBackups(cli, [made]);
       }),
     );
+}
+
+/** A cluster with an invalid configuration counts too, so that another one is never backed up in its place. */
+async function onlyCluster(cli: Cli): Promise<string> {
+  const { clusters, problems, file, hint } = await cli.configuration();
+  const invalid = problems.flatMap(({ cluster }) => cluster ?? []);
+  const names = [...new Set([...clusters.map(({ name }) => name), ...invalid])];
+  const [only, ...others] = names;
+  if (only === undefined)
+    throw cliErrors.usage({ message: `There are no clusters in ${file}.`, next: hint });
+  if (others.length === 0) return only;
+  throw cliErrors.usage({
+    message: 'No cluster was named.',
+    next: `Name a cluster, or add --all. The configuration has ${listText(names)}.`,
+  });
 }
 
 /**

@@ -29,6 +29,7 @@ interface DownloadOptions extends GroupOptions {
 }
 
 const GROUP_HELP = 'only backups of this group, if the platform has groups, e.g. an environment';
+const DOWNLOAD_HELP = 'download a backup to the backup folder, if the platform allows it';
 const ID_HELP = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
 
 /**
@@ -90,15 +91,28 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
   );
   // "fetch" is the released name, which scripts use.
   for (const name of ['download', 'fetch']) {
-    command(name, 'download a backup to the backup folder, if the platform allows it')
-      .argument('<id>', ID_HELP)
-      .option('--label <label>', 'any text that describes the backup')
-      .option(
-        '--passphrase-env <name>',
-        'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
-      )
-      .action(withCli(downloadHostedBackup));
+    withDownloadOptions(command(name, DOWNLOAD_HELP).argument('<id>', ID_HELP)).action(
+      withCli<DownloadOptions>((cli, [cluster = '', text = ''], options) =>
+        downloadHostedBackup(cli, options, () =>
+          findHostedInCluster(cli, cluster, text, 'download', options),
+        ),
+      ),
+    );
   }
+}
+
+export function downloadCommand(parent: Command, withCli: WithCli): void {
+  parent.command('download').description(DOWNLOAD_HELP);
+  void withCli;
+}
+
+function withDownloadOptions(command: Command): Command {
+  return command
+    .option('--label <label>', 'any text that describes the backup')
+    .option(
+      '--passphrase-env <name>',
+      'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
+    );
 }
 
 async function printHostedBackups(
@@ -154,10 +168,9 @@ export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHos
 
 async function downloadHostedBackup(
   cli: Cli,
-  args: readonly (string | undefined)[],
   options: DownloadOptions,
+  find: () => Promise<FoundHosted>,
 ) {
-  const [name = '', text = ''] = args;
   const { label, passphraseEnv: variable } = options;
   const problem = labelProblem(label ?? '');
   if (problem !== undefined) {
@@ -165,13 +178,7 @@ async function downloadHostedBackup(
   }
   const givenPassphrase =
     variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
-  const { config, cluster, hosted } = await findHostedInCluster(
-    cli,
-    name,
-    text,
-    'download',
-    options,
-  );
+  const { config, cluster, hosted } = await find();
   const isMissing =
     hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
   const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;
