@@ -22,6 +22,8 @@ export type ChosenBackup = ListedBackup | { cluster: string; hosted: HostedBacku
 
 /** Everything that one invocation of the command line works with. */
 export interface Cli {
+  /** The command line as it was typed, without the program. */
+  readonly argv: readonly string[];
   readonly terminal: Terminal;
   readonly services: Services;
   readonly out: Output;
@@ -46,6 +48,7 @@ export function createCli(
   services: Services,
   global: GlobalOptions,
   signal: AbortSignal,
+  argv: readonly string[] = [],
 ): Cli {
   const json = global.json ?? false;
   const out = new Output(terminal, {
@@ -56,6 +59,7 @@ export function createCli(
   let configuration: Promise<Configuration> | undefined;
   let operations: Promise<Operations> | undefined;
   return {
+    argv,
     terminal,
     services,
     out,

@@ -23,7 +23,7 @@ export async function runCli(
 ): Promise<number> {
   let cli: Cli | undefined;
   const hooks: ProgramHooks = {
-    cli: (global) => (cli = createCli(terminal, services, global, signal)),
+    cli: (global) => (cli = createCli(terminal, services, global, signal, argv)),
     writeOut: (text) => void terminal.stdout.write(text),
     writeErr: (text) => {
       if (!outputOptions(argv).json) terminal.stderr.write(text);
