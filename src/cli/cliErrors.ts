@@ -41,11 +41,11 @@ export const cliErrors = errorTable('cli', {
     category: 'refused',
     next: 'Resolve the blockers in the plan. To see them, add --dry-run.',
   },
-  /** `compare` found a difference. */
+  /** `diff` found a difference. */
   different: { category: 'failed', next: 'The lines above show the differences.' },
   /** `doctor` found a problem. */
   unwell: { category: 'failed', next: 'The messages above say what to do.' },
-  /** `create --all` could not back up every cluster. */
+  /** `backup --all` could not back up every cluster. */
   someFailed: { category: 'failed', next: 'The messages above say what failed and what to do.' },
   /** `export` would overwrite a file. */
   fileExists: {

@@ -70,7 +70,7 @@ async function printCopyResult(
   const result = copied.includes(id)
     ? `${backup} was copied to ${location}, but other work at this location failed.`
     : `${backup} was not copied to ${location}.`;
-  const command = `run "cluster-backup copy ${config.name}"`;
+  const command = `run "cluster-backup manage copy ${config.name}"`;
   const retryHint = (await hasActiveAgent(cli, config))
     ? `The agent will try again. To try again now, ${command}.`
     : `To try again, ${command}.`;
@@ -95,7 +95,7 @@ export async function cancelledAfterBackupsError(
   );
   const [first] = notFullyCopied;
   if (first === undefined) return coreErrors.cancelled({ message });
-  const command = `cluster-backup copy${notFullyCopied.length === 1 ? ` ${first.name}` : ''}`;
+  const command = `cluster-backup manage copy${notFullyCopied.length === 1 ? ` ${first.name}` : ''}`;
   const next = (await hasActiveAgent(cli, first))
     ? `The agent will continue copying. To continue now, run "${command}".`
     : `To continue copying, run "${command}".`;

@@ -63,7 +63,7 @@ export async function copyToLocations<J extends CopyJob>(
   if (context.signal.aborted) {
     throw coreErrors.cancelled({
       message: 'Cancelled. Finished copies are kept.',
-      next: 'To continue copying, run "cluster-backup copy".',
+      next: 'To continue copying, run "cluster-backup manage copy".',
     });
   }
   return results.map(({ job, reports }) => job.targets.flatMap(({ to }) => reports.get(to) ?? []));

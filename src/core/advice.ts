@@ -91,7 +91,7 @@ export function pickNextStep(from: NextStep): NextStep {
 export function encryptionAdvice(cluster: string): Advice {
   return [
     cliOnly('Turn encryption on: ', 'Run '),
-    { text: `cluster-backup passphrase ${cluster} --turn-on`, action: 'encrypt' },
+    { text: `cluster-backup manage passphrase ${cluster} --turn-on`, action: 'encrypt' },
     cliOnly('', '.'),
   ];
 }

@@ -215,7 +215,7 @@ export class ClusterRepositories implements Repositories {
     throw resticErrors.needsPassphrase({
       message: `Incremental backups need a passphrase, and the backups of "${name}" are ${isPlain ? 'not encrypted' : 'encrypted for public keys'}.`,
       ...(isPlain && {
-        next: `To turn encryption on, run "cluster-backup passphrase ${name} --turn-on".`,
+        next: `To turn encryption on, run "cluster-backup manage passphrase ${name} --turn-on".`,
       }),
     });
   }

@@ -88,7 +88,7 @@ export function checkDamagedBackups({ list }: JudgedBackups): CheckFinding[] {
     {
       state: 'warning',
       message: `${counted(damaged.length, 'backup is', 'backups are')} damaged: ${ids}.`,
-      next: 'Check the disk of the backup folder. To delete a damaged backup, run "cluster-backup delete ID".',
+      next: 'Check the disk of the backup folder. To delete a damaged backup, run "cluster-backup manage delete ID".',
     },
   ];
 }

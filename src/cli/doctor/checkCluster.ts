@@ -123,7 +123,7 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
         ...check,
         state: 'bad',
         message: `The passphrase that is set here does not open the newest encrypted backup, ${newest.file}.`,
-        next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup passphrase ${cluster.name}".`,
+        next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup manage passphrase ${cluster.name}".`,
       };
     }
     const { loadEncryptor } = await import('../../runtime/cluster/createClusterDependencies');
@@ -179,7 +179,7 @@ function checkRehearsals(
       {
         state: 'ok',
         message,
-        next: 'To see the runs of this machine, run "cluster-backup activities".',
+        next: 'To see the runs of this machine, run "cluster-backup manage activities".',
       },
     ];
   }
@@ -189,7 +189,7 @@ function checkRehearsals(
     .flatMap(filesInFolder)
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];
-  const next = `Run "cluster-backup rehearse ${name}".`;
+  const next = `Run "cluster-backup verify ${name} --restore".`;
   if (last === undefined) {
     const message = 'No restore has been rehearsed yet.';
     return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
@@ -225,13 +225,13 @@ async function checkRecoverySheet(
   const check = { of: cluster.name, what: 'sheet' as const };
   const page = `The recovery sheet of ${sheet.printed.slice(0, 10)}`;
   if (sheet.isIncomplete) {
-    const next = 'Run "cluster-backup sheet", and follow its warning.';
+    const next = 'Run "cluster-backup manage sheet", and follow its warning.';
     return [
       { ...check, state: 'warning', message: `${page} lacks the settings of a location.`, next },
     ];
   }
   if (sheet.isCurrent) return [{ ...check, state: 'ok', message: `${page} is up to date.` }];
   const message = `${page} is out of date: the cluster, its locations, its encryption or the commands have changed.`;
-  const next = 'Print a new one: run "cluster-backup sheet".';
+  const next = 'Print a new one: run "cluster-backup manage sheet".';
   return [{ ...check, state: 'warning', message, next }];
 }

@@ -48,17 +48,17 @@ export async function checkCopies(
             ...check,
             state: 'warning',
             message: `${location} responds, but has no ${wanted ? `copy of backup ${wanted.id}` : 'complete backup'}, and there is nothing to copy.`,
-            next: `Run "cluster-backup create ${name}".`,
+            next: `Run "cluster-backup backup ${name}".`,
           };
         }
         if (copyStatus === 'hidden') {
           const message = `Someone has deleted or overwritten the newest backup at ${location}. The bucket has kept a hidden version.`;
-          const next = `Find out who has the keys of the bucket. Then run "cluster-backup copy ${name}" with a key that may write.`;
+          const next = `Find out who has the keys of the bucket. Then run "cluster-backup manage copy ${name}" with a key that may write.`;
           return { ...check, state: 'warning', message, next };
         }
         if (copyStatus === 'missing') {
           const message = `${location} responds, but does not have the newest backup.`;
-          const next = `Run "cluster-backup copy ${name}", or start the agent.`;
+          const next = `Run "cluster-backup manage copy ${name}", or start the agent.`;
           return { ...check, state: 'warning', message, next };
         }
         const record = newest.manifest.copies?.find(({ at }) => at === to);
@@ -77,7 +77,7 @@ export async function checkCopies(
         const { locked, made = now } = record ?? {};
         if (locked === undefined && isActive(lockFrom(lock, new Date(made))?.until)) {
           const message = `${location} has the newest backup, but its copy has no confirmed lock.`;
-          const next = `To lock it, or to see why that fails, run "cluster-backup copy ${name}".`;
+          const next = `To lock it, or to see why that fails, run "cluster-backup manage copy ${name}".`;
           return { ...check, state: 'warning', message, next };
         }
         const message = [
@@ -96,7 +96,7 @@ export async function checkCopies(
           ...check,
           state: 'warning',
           message: `${message} ${counted(unreadable, 'other copy', 'other copies')} there can't be read.`,
-          next: `To see why, run "cluster-backup copy ${name}".`,
+          next: `To see why, run "cluster-backup manage copy ${name}".`,
         };
       } catch (error) {
         const { message, next } = toErrorInfo(error);

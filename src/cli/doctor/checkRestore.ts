@@ -25,7 +25,7 @@ export async function checkRestore(
 ): Promise<CheckFinding> {
   const { name, encryption } = cluster;
   if (backup === undefined) {
-    const next = `Run "cluster-backup create ${name}".`;
+    const next = `Run "cluster-backup backup ${name}".`;
     return { state: 'bad', message: 'No restorable backup was found.', next };
   }
   const { id, created, undated } = backup;
@@ -71,7 +71,7 @@ export async function findDamage(
   const { findStoredDamage } = await import('../../core/operations/verifySource');
   const { recordDamage } = await import('../../core/operations/verify/recordDamage');
   const backupFolder = await services.openFolderOrCopies(cluster.backupFolder, context.log);
-  const next = `Check the disk of the backup folder, then run "cluster-backup create ${cluster.name}".`;
+  const next = `Check the disk of the backup folder, then run "cluster-backup backup ${cluster.name}".`;
   const checks: Check[] = [];
   // `checkBackupFolder` reports this error.
   let files = await backupFolder.list(cluster.name).catch(() => []);

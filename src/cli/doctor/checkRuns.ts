@@ -102,7 +102,7 @@ export async function checkUnfinishedFiles({
     {
       state: 'warning',
       message,
-      next: `Run "cluster-backup create ${name}": each backup cleans up first.`,
+      next: `Run "cluster-backup backup ${name}": each backup cleans up first.`,
     },
   ];
 }

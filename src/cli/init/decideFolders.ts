@@ -83,6 +83,6 @@ export function warnOfUndecided({ out }: Cli, { name }: ClusterConfig, rows: rea
   if (rows.length === 0) return;
   out.alert(
     `Backups of "${name}" lack ${foldersText(rows)} that you have not decided on. ` +
-      `Run "cluster-backup folders ${name}" in a terminal, or with --include PATH or --exclude PATTERN.`,
+      `Run "cluster-backup manage folders ${name}" in a terminal, or with --include PATH or --exclude PATTERN.`,
   );
 }

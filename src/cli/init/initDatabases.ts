@@ -59,7 +59,7 @@ export async function tryListingDatabases(
     throwIfCancelled(signal);
     const reason = timeout.aborted ? 'It took too long.' : messageOf(error);
     cli.out.alert(
-      `The databases were not listed. ${reason} To try again, run "cluster-backup databases ${config.name}".`,
+      `The databases were not listed. ${reason} To try again, run "cluster-backup manage databases ${config.name}".`,
     );
     return undefined;
   }

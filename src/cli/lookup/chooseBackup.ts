@@ -172,7 +172,7 @@ function chooseNewest({ backups }: BackupList, request: Request): Choice {
   const used = backups.find(({ copyOnly }) => copyOnly !== 'deleted') ?? backups[0];
   if (used !== undefined) return describeChoice(used, 'newest backup', request);
   const { name } = request.config;
-  const next = `Make a backup: run "cluster-backup create ${name}".`;
+  const next = `Make a backup: run "cluster-backup backup ${name}".`;
   return { problem: { message: `The backup folder has no backup of "${name}".`, next } };
 }
 
@@ -204,7 +204,7 @@ async function listStored(
   const isOnPlatform = definition && isHostedMode({ definition }, config.policy?.mode);
   if (isOnPlatform && definition.capabilities.hosted?.download !== undefined) {
     cli.out.alert(
-      `Not searched: the backups on the platform. To see them, run "cluster-backup hosted list ${config.name}".`,
+      `Not searched: the backups on the platform. To see them, run "cluster-backup list ${config.name} --platform".`,
     );
   }
   return list;
@@ -225,7 +225,7 @@ async function listPlatform(
   if (needsOneGroup && groups.size > 1) {
     throw cliErrors.usage({
       message: `The backups of "${name}" are in several groups: ${listText([...groups])}.`,
-      next: `Name the group: run "cluster-backup hosted show ${name} --group NAME --at TIME". "hosted restore" and "hosted delete" take the same options.`,
+      next: `Name the group: add --group NAME.`,
     });
   }
   for (const warning of listing.warnings) cli.out.alert(warning);

@@ -84,7 +84,7 @@ function selectHostedBackup(
 ): HostedBackup {
   const { matches, isWholeId } = matchHostedBackups(backups, text, group);
   const [found, ...more] = matches;
-  const next = `To see the IDs, run "cluster-backup hosted list ${cluster}".`;
+  const next = `To see the IDs, run "cluster-backup list ${cluster} --platform".`;
   const unlisted =
     warnings.length > 0 ? ` Some backups could not be listed: ${warnings.join(' ')}` : '';
   if (found === undefined) {
@@ -160,11 +160,10 @@ function alternativeCommandHint(
   { restore, download }: HostedCluster['capabilities'],
   cluster: string,
 ): string {
-  if (restore !== undefined)
-    return `To restore a backup, run "cluster-backup hosted restore ${cluster} ID".`;
+  if (restore !== undefined) return `To restore a backup, run "cluster-backup restore ID".`;
   if (download !== undefined)
-    return `To download a backup to the backup folder, run "cluster-backup hosted download ${cluster} ID".`;
-  return `To see the details of a backup, run "cluster-backup hosted show ${cluster} ID".`;
+    return `To download a backup to the backup folder, run "cluster-backup manage download ID".`;
+  return `To see the details of a backup, run "cluster-backup show ID".`;
 }
 
 /** A backup on a platform, and its cluster. */
@@ -234,7 +233,7 @@ export async function listPlatformInTime(
 function platformTimeoutError({ name }: ClusterConfig) {
   return coreErrors.unexpected({
     message: `The platform of "${name}" did not respond in time.`,
-    next: `Run "cluster-backup hosted list ${name}", which waits longer.`,
+    next: `Run "cluster-backup list ${name} --platform", which waits longer.`,
   });
 }
 
@@ -259,7 +258,7 @@ export async function findHostedBackup(cli: Cli, text: string): Promise<FoundHos
   if (more.length > 0) {
     throw coreErrors.unknownBackup({
       message: `"${text}" matches backups of several clusters: ${found.map(({ config }) => config.name).join(', ')}.`,
-      next: 'Use "cluster-backup hosted", where you also name the cluster.',
+      next: 'Name the cluster with --cluster, or for a restore with --to.',
     });
   }
   const errors = lists.flatMap(({ error }) => error?.message ?? []);
@@ -284,7 +283,7 @@ export async function hostedHint(cli: Cli): Promise<string | undefined> {
     );
     if (first === undefined) return undefined;
     const also = more.length === 0 ? '' : ` (also ${more.map(({ name }) => name).join(', ')})`;
-    return `The platform stores the backups of "${first.name}"${also}. To see them, run "cluster-backup hosted list ${first.name}".`;
+    return `The platform stores the backups of "${first.name}"${also}. To see them, run "cluster-backup list ${first.name} --platform".`;
   } catch {
     return undefined;
   }

@@ -43,7 +43,7 @@ export function otherClusterText(cluster: string, copy: OtherClusterCopy): strin
 }
 
 export const confirmCommand = (cluster: string) =>
-  commandPart('backUp', `create ${cluster} --new-cluster`);
+  commandPart('backUp', `backup ${cluster} --new-cluster`);
 
 export function otherClusterAdvice(cluster: string, { id }: OtherClusterCopy) {
   return advise`If this cluster replaces that one, restore it first, from backup ${id}. Then run ${confirmCommand(cluster)} once.`;

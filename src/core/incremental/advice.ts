@@ -27,5 +27,5 @@ export const NEW_REPOSITORY_TEXT =
   'A new repository stores all data once more. Existing backups are kept.';
 
 export function newRepositoryAdvice(cluster: string): string {
-  return `To start a new repository, run "cluster-backup passphrase ${cluster} --new-repository".`;
+  return `To start a new repository, run "cluster-backup manage passphrase ${cluster} --new-repository".`;
 }

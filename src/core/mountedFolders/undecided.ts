@@ -32,7 +32,7 @@ export function pathsText(folders: readonly FolderPath[]): string {
 
 /** The step that ends the state "undecided". */
 export function decideAdvice(cluster: string): Advice {
-  return advise`Run ${commandPart('chooseFolders', `folders ${cluster}`)} to choose what is backed up.`;
+  return advise`Run ${commandPart('chooseFolders', `manage folders ${cluster}`)} to choose what is backed up.`;
 }
 
 /** Returns the reasons for the folders that a backup lacks, except those that were excluded since. */

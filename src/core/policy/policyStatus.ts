@@ -206,7 +206,7 @@ function copyLines(
   past: readonly PolicyBackup[],
   now: Date,
 ): PolicyStatusLine[] {
-  const next = advise`Run ${commandPart('copy', 'copy')}, and fix the problem it reports.`;
+  const next = advise`Run ${commandPart('copy', 'manage copy')}, and fix the problem it reports.`;
   return overdueCopies(copies, past, now).map((one) => ({
     severity: 'warning',
     code: 'notCopied',
@@ -232,7 +232,8 @@ function rehearsalLines(
   }
   if (!isOverdue) return [];
   const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
-  const next = 'Make sure that an agent is running, or run "cluster-backup rehearse".';
+  const next =
+    'Make sure that an agent is running, or run "cluster-backup verify CLUSTER --restore".';
   return [{ severity: 'warning', code: 'rehearsalOverdue', text, next }];
 }
 

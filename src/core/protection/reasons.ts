@@ -40,7 +40,7 @@ export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advi
 
 /** The command that turns dumps on. */
 export function dumpsPart(cluster: string): AdvicePart {
-  return commandPart('dumpDatabases', `databases ${shellWord(cluster)} --dump`);
+  return commandPart('dumpDatabases', `manage databases ${shellWord(cluster)} --dump`);
 }
 
 interface Words {

@@ -10,7 +10,7 @@ export function undeliveredReasons(
     code: 'undelivered' as const,
     label: 'notification not delivered',
     text: `${counted(count, 'notification')} could not be delivered to ${fields.join(', ')}. The oldest is from ${since}.`,
-    next: `As user ${user} on ${host}, run "cluster-backup notify ${cluster}", and fix the problem it reports.`,
+    next: `As user ${user} on ${host}, run "cluster-backup manage notify ${cluster}", and fix the problem it reports.`,
   }));
 }
 

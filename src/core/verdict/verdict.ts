@@ -92,7 +92,7 @@ export function verdictOf<B extends PolicyBackup>(
 ): Verdict<B> {
   const backup = newestRestorable(list.backups, cluster, now);
   const mode = cluster.policy?.mode === undefined ? '' : ` --mode ${cluster.policy.mode}`;
-  const backUp = `Make a backup: run "cluster-backup create ${cluster.name}${mode}".`;
+  const backUp = `Make a backup: run "cluster-backup backup ${cluster.name}${mode}".`;
   const newest = list.backups.find(
     (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
   );
@@ -299,7 +299,7 @@ function copyReasons(
   now: Date,
 ): VerdictReason[] {
   const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
-  const next = `Run "cluster-backup copy ${name}", and fix the problem it reports.`;
+  const next = `Run "cluster-backup manage copy ${name}", and fix the problem it reports.`;
   const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
     const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
     if (backup === undefined) return [];

@@ -37,7 +37,7 @@ export function createIncrementalSetupOperations({ onCluster }: Runtime) {
       if (encryption === 'none' || !('passphrase' in encryption)) {
         const next =
           encryption === 'none'
-            ? `Run "cluster-backup passphrase ${name} --turn-on".`
+            ? `Run "cluster-backup manage passphrase ${name} --turn-on".`
             : 'Replace "publicKeys" by "passphrase" in the configuration.';
         missing.push(
           resticErrors.needsPassphrase({ message: 'Incremental backups need a passphrase.', next }),

@@ -142,7 +142,7 @@ export class ClusterIndex {
     // For one or two backups, the index would save little time.
     if (others.length <= 2 || !this.index.isUnlocked) return;
     this.context.log.warn(
-      `${counted(others.length, 'backup')} of "${this.location.cluster}" are encrypted differently from the newest, so they are not in the index, and are read each time. To avoid this, re-encrypt them: run "cluster-backup passphrase ${this.location.cluster} --encrypt-again".`,
+      `${counted(others.length, 'backup')} of "${this.location.cluster}" are encrypted differently from the newest, so they are not in the index, and are read each time. To avoid this, re-encrypt them: run "cluster-backup manage passphrase ${this.location.cluster} --encrypt-again".`,
     );
   }
 }

@@ -78,7 +78,7 @@ function recoverySteps(
       title: 'Back up the remaining data',
       detail: 'A backup in the mode "stale" needs no leader.',
       state: 'next',
-      commands: [`cluster-backup create ${shellWord(cluster)} --mode stale`],
+      commands: [`cluster-backup backup ${shellWord(cluster)} --mode stale`],
     },
     {
       ...byHand,

@@ -44,7 +44,7 @@ export const swarmErrors = errorTable('swarm', {
   /** A stack, service or volume that was selected for the backup does not exist in the cluster. */
   unknownItem: {
     category: 'usage',
-    next: advise`Use the name of an existing object. ${cliOnly('"cluster-backup contents CLUSTER"', 'The Clusters view')} lists them.`,
+    next: advise`Use the name of an existing object. ${cliOnly('"cluster-backup ls CLUSTER --live"', 'The Clusters view')} lists them.`,
   },
   /** The services that a restore has to stop did not stop in time, and were started again. */
   notDrained: {

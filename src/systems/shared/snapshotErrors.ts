@@ -6,7 +6,7 @@ const DAMAGED_ADVICE =
 const HOSTILE_ADVICE =
   'Do not restore this volume, and find out where the file came from: Docker does not write files like this.';
 
-/** Why the content of a backup is refused. The editor and `inspect` still show what could be read before the damage. */
+/** Why the content of a backup is refused. The editor and `show` still show what could be read before the damage. */
 export const snapshotErrors = errorTable('snapshot', {
   /** The file does not start like a snapshot, or was compressed with gzip a second time. */
   notGzip: {

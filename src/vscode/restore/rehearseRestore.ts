@@ -137,7 +137,7 @@ async function rehearseHosted(
       [`The environment ${place} uses resources until you remove it.`],
       [
         failure,
-        `To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
+        `To inspect it first, select Cancel and remove it later with: cluster-backup verify ${name} --restore --remove ${place}`,
       ],
     ),
     accept: 'Remove Environment',

@@ -162,7 +162,7 @@ describe('init, on a machine without an outside connection', function () {
     );
     const set = ['--system', 'consul', '--set', `address=${ADDRESS}`];
     const { text } = await init('prod', ...set, '--set', 'token=env:MY_TOKEN');
-    assert.match(text, /Set MY_TOKEN\.[^]*"cluster-backup create prod"/);
+    assert.match(text, /Set MY_TOKEN\.[^]*"cluster-backup backup prod"/);
     assert.match(await readFile(file, 'utf8'), /^\/\/ Mine\./);
     assert.deepEqual(await clusters(), {
       old: { system: 'unknown' },

@@ -62,13 +62,13 @@ describe('Deciding on mounted folders in the command line', () => {
     const added = await at.run([...init().split(' '), '--json']);
     assert.equal(added.code, 0, added.err);
     assert.deepEqual(statesIn(JSON.parse(added.out)), ['undecided', 'undecided', 'included']);
-    assert.match(added.err, /lack 2 folders.*cluster-backup folders shop/);
+    assert.match(added.err, /lack 2 folders.*cluster-backup manage folders shop/);
 
     const first = await at.run(['create', 'shop']);
     assert.equal(first.code, 4, first.err);
     assert.match(
       first.err,
-      /Not backed up: \S+films, \S+photos\. Run "cluster-backup folders shop"/,
+      /Not backed up: \S+films, \S+photos\. Run "cluster-backup manage folders shop"/,
     );
     assert.match(first.out, /verified, WITHOUT 2 folders/);
     assert.deepEqual(await reasons(), ['foldersUndecided']);
@@ -84,7 +84,7 @@ describe('Deciding on mounted folders in the command line', () => {
   });
 
   it('asks in a terminal until each folder is decided', async () => {
-    const line = `cluster-backup ${init()} && cluster-backup folders shop && cluster-backup folders shop`;
+    const line = `cluster-backup ${init()} && cluster-backup manage folders shop && cluster-backup manage folders shop`;
     const { code, text } = await onTerminal(at, line, [
       [/leave out the values of secrets[^]*Back up \S+films .*\[yes\]: /i, 'no'],
       [/Back up \S+photos \(2\.0\d MB\).*\[yes\]: /, 'later'],
@@ -116,7 +116,7 @@ describe('Deciding on mounted folders in the command line', () => {
     ];
     await configure({ policy: { schedules: [{ interval: '1d', count: 2 }], notices } });
     const { out, err } = await at.run(['agent', '--once']);
-    assert.match(out + err, /lacks 2 folders.*films.*cluster-backup folders shop/);
+    assert.match(out + err, /lacks 2 folders.*films.*cluster-backup manage folders shop/);
     assert.match(await readFile(told, 'utf8'), /^verdictWorse .*At risk.*films/);
   });
 

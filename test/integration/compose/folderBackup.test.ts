@@ -187,7 +187,7 @@ describe('Backing up mounted folders', () => {
     assert.deepEqual(chosen.manifest.incomplete, [id('shop/moved')]);
     assert.match(
       chosen.manifest.notes?.join('\n') ?? '',
-      /films on node1.*cluster-backup folders prod/,
+      /films on node1.*cluster-backup manage folders prod/,
     );
     await assert.rejects(backup('live', { only: [folder('typo')] }), { code: 'swarm.unknownItem' });
 

@@ -88,7 +88,7 @@ describe('the files and secrets of a Compose project', function () {
       assert.ok(notes.includes(name), `${name}: ${notes}`);
     }
     assert.match(notes, /depends on your shell.*docker compose create certbot/);
-    assert.match(notes, /cluster-backup passphrase prod --turn-on/);
+    assert.match(notes, /cluster-backup manage passphrase prod --turn-on/);
     assert.match(notes, /environments, Compose files, configs and data are stored in plain/);
     assert.doesNotMatch(await notesOf(encrypted), /secret|plain|Not in the backup/);
   });

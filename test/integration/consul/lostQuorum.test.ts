@@ -42,7 +42,7 @@ describe('A Consul that has lost its quorum @repeatable', function () {
       const { state, steps } = await waitFor('the loss to be noticed', lost, { timeoutMs: 60_000 });
       assert.equal(state, 'lost');
       const commands = (id: string) => steps.find((step) => step.id === id)?.commands ?? [];
-      assert.deepEqual(commands('save'), ['cluster-backup create prod --mode stale']);
+      assert.deepEqual(commands('save'), ['cluster-backup backup prod --mode stale']);
       const saved = await at.run(['create', 'prod', '--mode', 'stale']);
       assert.equal(saved.code, 0, saved.err);
       await consul.stopServer(0);

@@ -20,7 +20,7 @@ describe('Busy SQLite databases', () => {
     assert.match(err.replace(/\s+/g, ' '), /shop_data \(SQLite in app\.db, SQLite in state\)/);
     const [reason] = await reasonsOf(at);
     assert.equal(reason?.code, 'liveDatabase');
-    const [, command = ''] = /"cluster-backup (databases [^"]*)"/.exec(reason.next) ?? [];
+    const [, command = ''] = /"cluster-backup (manage databases [^"]*)"/.exec(reason.next) ?? [];
     assert.match((await at.cli.run(command.split(' '))).out, /SQLite.*app\.db/);
     assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned dumps on/);
 

@@ -66,7 +66,7 @@ describe('A new backup folder in the replacement of a lost Kubernetes cluster @r
     assert.ok(!phases.includes('Reading objects'));
     const { text } = await run('doctor');
     assert.match(text, /verdict: At risk.*\n.*restore it first.*--new-cluster/);
-    assert.doesNotMatch(text, /refill|create prod"/);
+    assert.doesNotMatch(text, /refill|backup prod"/);
     assert.ok((await run('restore prod --yes')).text.includes(`Using backup ${lostId}`));
   });
 

@@ -40,7 +40,10 @@ describe('copies of a new backup', () => {
     assert.equal(code, 0);
     assert.match(out, /^Backed up "prod"/);
     assert.match(err, /"prod" was copied to \/mnt\/usb\./);
-    assert.match(err, /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/);
+    assert.match(
+      err,
+      /not copied to s3:\/\/box.*It did not respond.*"cluster-backup manage copy prod"/,
+    );
   });
 
   it('are left to the agent to retry if one works for the cluster', async () => {
@@ -69,7 +72,7 @@ describe('copies of a new backup', () => {
     assert.equal(told.code, 'core.cancelled');
     assert.match(told.message, new RegExp(`^Cancelled.* ${ID} .*"prod" is kept`));
     assert.match(told.message, /backup folder.* was copied to \/mnt\/usb\b.* not to s3:\/\/box/);
-    assert.match(told.next, /"cluster-backup copy prod"/);
+    assert.match(told.next, /"cluster-backup manage copy prod"/);
   });
 
   it('start after all backups, and an unresponsive location is tried only once', async () => {

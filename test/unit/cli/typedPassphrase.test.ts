@@ -75,7 +75,7 @@ describe('A passphrase that is typed', () => {
   });
 });
 
-describe('cluster-backup passphrase', () => {
+describe('cluster-backup manage passphrase', () => {
   const env = { CLUSTER_BACKUP_SECRET_PW: 'new', CLUSTER_BACKUP_SECRET_PW_FORMER: 'old\nolder' };
   const files = [{ file: 'prod.snap.gpg', at: '/backups', encryption: 'old' as const }];
   const replacements = { files, copies: [], left: [] };

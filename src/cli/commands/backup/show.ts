@@ -43,7 +43,7 @@ export function showCommand(program: Command, withCli: WithCli): void {
         cli.out.sheet({ ...sheet, facts, tables }, cli.services.clock.now());
         const { id, databases: dumps } = backup.manifest;
         if (dumps !== undefined && (tables[0]?.rows.length ?? MAX_TABLES) === MAX_TABLES)
-          cli.out.note(`To list all its tables, run "cluster-backup inspect ${id}".`);
+          cli.out.note(`To list all its tables, run "cluster-backup show ${id} --contents".`);
       }),
     );
 }

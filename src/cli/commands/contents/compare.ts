@@ -107,6 +107,6 @@ async function readObjectFromBackup(
   if (text !== undefined) return text;
   throw unknownItemError(
     id,
-    'To find its ID, run "cluster-backup inspect" or "cluster-backup contents".',
+    'To find its ID, run "cluster-backup show BACKUP --contents" or "cluster-backup ls CLUSTER --live".',
   );
 }

@@ -32,7 +32,7 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
         cli.out.sheet({ tables: sheet.tables });
         if (groups.some(({ items }) => items.some(({ hasMore }) => hasMore))) {
           cli.out.text(
-            `\nTo list the objects in a row, run "cluster-backup contents ${name} ID".\n`,
+            `\nTo list the objects in a row, run "cluster-backup ls ${name} ID --live".\n`,
           );
         }
         for (const warning of warningsOf(sheet)) cli.out.warn(warning);

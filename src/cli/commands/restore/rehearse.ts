@@ -128,7 +128,7 @@ async function rehearseOnPlatform(
   }
   const question = `${backup} will be restored into the new environment ${environment}, which may cost money. Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, question, name);
-  const costWarning = `It may cost money until you remove it: cluster-backup rehearse ${name} --remove ${environment}`;
+  const costWarning = `It may cost money until you remove it: cluster-backup verify ${name} --restore --remove ${environment}`;
   /** Also offered after a failed restore, because the user may want to inspect the environment first. */
   const offerRemoval = async (): Promise<boolean> => {
     const removalQuestion = `You can inspect ${environment} now. Remove it? [y/N] `;

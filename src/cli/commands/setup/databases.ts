@@ -34,7 +34,7 @@ export function databasesCommand(program: Command, withCli: WithCli): void {
         printDatabases(cli, databases);
         const obstacle = dumpsObstacle(config, system);
         if (obstacle !== undefined) out.alert(obstacle);
-        else if (dump) out.note(`To make the dumps, run "cluster-backup create ${name}".`);
+        else if (dump) out.note(`To make the dumps, run "cluster-backup backup ${name}".`);
         if (!dumps)
           out.note(`Dumps are off. To turn them on, run ${adviceText([dumpsPart(name)])}.`);
       }),

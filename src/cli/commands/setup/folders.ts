@@ -96,5 +96,5 @@ function printFolders({ out }: Cli, { name }: ClusterConfig, folders: SurveyedFo
 }
 
 function noteBackUp({ out }: Cli, { name }: ClusterConfig): void {
-  out.note(`To back up what you have included, run "cluster-backup create ${name}".`);
+  out.note(`To back up what you have included, run "cluster-backup backup ${name}".`);
 }

@@ -86,7 +86,7 @@ export async function runInit(
     if (made !== undefined) await copyNewBackups(cli, [made]);
     cli.out.note('To see your backups, run "cluster-backup list".');
   } else {
-    cli.out.note(`To make the first backup, run "cluster-backup create ${name}".`);
+    cli.out.note(`To make the first backup, run "cluster-backup backup ${name}".`);
   }
 }
 
@@ -210,7 +210,7 @@ function noteUnencrypted({ out }: Cli, config: ClusterConfig, { capabilities }: 
   const part = capabilities.parts?.find(({ encrypted }) => encrypted);
   if (config.encryption !== 'none' || part === undefined) return;
   out.note(`Without encryption, backups leave out the ${part.title.toLowerCase()}.`);
-  out.note(`  To turn it on, run "cluster-backup passphrase ${config.name} --turn-on".`);
+  out.note(`  To turn it on, run "cluster-backup manage passphrase ${config.name} --turn-on".`);
 }
 
 /** The test may have passed only because of a variable, such as a CA, that a scheduler will not have. */

@@ -25,7 +25,7 @@ export function copyFileText(path: string): string {
 /** Says what happens to a damaged copy. */
 export function repairText(cluster: string, canBeMadeAgain: boolean): string {
   return canBeMadeAgain
-    ? `The agent makes it again from the backup folder, and so does "cluster-backup copy ${cluster}".`
+    ? `The agent makes it again from the backup folder, and so does "cluster-backup manage copy ${cluster}".`
     : "It can't be made again, because the backup folder has no intact file of this backup. Use another copy or backup, and delete this copy.";
 }
 

@@ -22,7 +22,10 @@ export const databaseErrors = errorTable('database', {
     next: 'Free disk space or memory on that machine. For Docker, you can name another engine in `drill.host`.',
   },
   /** The backup has no such dump or database, or has several dumps. */
-  notFound: { category: 'usage', next: 'To see its databases, run "cluster-backup inspect".' },
+  notFound: {
+    category: 'usage',
+    next: 'To see its databases, run "cluster-backup show BACKUP --contents".',
+  },
   /** A newer version of Cluster Backup has made the dump. */
   unknownType: { category: 'refused', next: 'Update Cluster Backup.' },
 });

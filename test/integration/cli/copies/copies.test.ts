@@ -167,7 +167,7 @@ describe('Copies on the command line', function () {
     assert.equal(made.code, 0);
     assert.match(
       made.err,
-      /was not copied to s3:\/\/backups\/ours\. .*To try again, run "cluster-backup copy prod"/,
+      /was not copied to s3:\/\/backups\/ours\. .*To try again, run "cluster-backup manage copy prod"/,
     );
     const failed = await at.run(['copy', '--json'], wrong);
     assert.equal(failed.code, 1);

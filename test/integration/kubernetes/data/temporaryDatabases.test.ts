@@ -56,7 +56,7 @@ describe('The database of a Kubernetes backup @repeatable', function () {
   });
 
   it('is opened in a terminal, in a pod without a claim, a token or a network', async () => {
-    const line = `stty cols 123 rows 45; cluster-backup open-database ${backup}; echo "exit $?"`;
+    const line = `stty cols 123 rows 45; cluster-backup manage open-database ${backup}; echo "exit $?"`;
     const session = onTerminal(site.cli, line, [
       [/shop=#/, '\\! stty size; until [ -e /tmp/seen ]; do sleep 0.1; done'],
       [/45 123[^]*shop=#/, 'SELECT count(*) + 1 FROM posts;'],

@@ -73,7 +73,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     const refused = await run('create', 'prod', '--part', 'secrets');
     assert.equal(refused.code, 3, refused.err);
     assert.match(refused.err, /core\.needsEncryption/);
-    const [, command = ''] = /cluster-backup (passphrase .*)$/m.exec(refused.err) ?? [];
+    const [, command = ''] = /cluster-backup (manage passphrase .*)$/m.exec(refused.err) ?? [];
     const turned = await run(...command.split(' '));
     assert.equal(turned.code, 0, turned.err);
     assert.match(turned.err, /CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE/);

@@ -78,7 +78,7 @@ describe('the agent, on the verdict', () => {
     await world.start();
     await wake();
     assert.deepEqual(told(), ['verdictWorse atRisk']);
-    assert.match(world.notices[0]?.text ?? '', /\/mnt\/media.*cluster-backup folders prod/);
+    assert.match(world.notices[0]?.text ?? '', /\/mnt\/media.*cluster-backup manage folders prod/);
     decision = 'excluded';
     await wake();
     assert.deepEqual(told().slice(1), ['recovered restorable']);

@@ -74,7 +74,9 @@ describe('the agent’s verifications', () => {
     await world.start();
     assert.deepEqual(kinds(), ['damaged']);
     assert.equal(world.notices[0]?.backupId, bad.id);
-    assert.ok(world.state().openProblems?.[0]?.text.includes(`"cluster-backup delete ${bad.id}"`));
+    assert.ok(
+      world.state().openProblems?.[0]?.text.includes(`"cluster-backup manage delete ${bad.id}"`),
+    );
     assert.equal(world.state().damaged, 1);
     await world.clock.advance(20 * DAY);
     assert.deepEqual(kinds(), ['damaged']);

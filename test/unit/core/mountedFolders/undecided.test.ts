@@ -23,7 +23,7 @@ describe('The verdict of a cluster with mounted folders', () => {
     const verdict = verdictWith(undefined, LACKING);
     assert.equal(verdictLabel(verdict, NOW), 'At risk · 2 folders not backed up');
     assert.match(verdict.reasons[0]?.text ?? '', /: \/mnt\/media, \/srv\/shop\/scans\.$/);
-    assert.match(verdict.reasons[0]?.next ?? '', /"cluster-backup folders prod"/);
+    assert.match(verdict.reasons[0]?.next ?? '', /"cluster-backup manage folders prod"/);
   });
 
   it('is restorable as soon as they are excluded', () => {
@@ -34,7 +34,7 @@ describe('The verdict of a cluster with mounted folders', () => {
     const decided = { include: ['/mnt/'], exclude: ['scans/'] };
     const [reason, ...others] = verdictWith(decided, LACKING).reasons;
     assert.deepEqual([reason?.code, others], ['foldersPending', []]);
-    assert.match(reason?.next ?? '', /"cluster-backup create prod"/);
+    assert.match(reason?.next ?? '', /"cluster-backup backup prod"/);
     const next = made(0.5, { folders: [LIBRARY, { node: 'a', path: MEDIA.path }] });
     assert.equal(verdictWith(decided, LACKING, next).state, 'restorable');
   });

@@ -17,5 +17,5 @@ export function includeSecretsText({
 }: Pick<DockerConnections, 'connection' | 'cluster'>): string {
   return connection.projectSecrets === false
     ? 'remove "projectSecrets": false from the configuration'
-    : `turn encryption on: cluster-backup passphrase ${cluster.name} --turn-on`;
+    : `turn encryption on: cluster-backup manage passphrase ${cluster.name} --turn-on`;
 }

@@ -128,7 +128,7 @@ describe('notifications', function () {
       reason?.text ?? '',
       /^3 notifications could not be delivered to policy\.notices\.0\./,
     );
-    assert.match(reason?.next ?? '', /run "cluster-backup notify prod"/);
+    assert.match(reason?.next ?? '', /run "cluster-backup manage notify prod"/);
     respond = () => 200;
     const second = await start(to('/chat'));
     await Promise.all([second.resend(), second.send('four')]);

@@ -119,7 +119,7 @@ describe('the hosted command', () => {
       /^Backed up "prod": 11111111-aaaa, ready, manager1:\/backups\nprod-1/,
     );
     assert.match(outcome.err, /Note: It is worth a note\./);
-    assert.match(outcome.err, /cluster-backup hosted download prod 11111111-aaaa/);
+    assert.match(outcome.err, /cluster-backup manage download 11111111-aaaa/);
     assert.deepEqual(JSON.parse((await run([...argv, '--json'], world())).out), { hosted: ready });
     assert.equal((await run([...argv, '-q'], world())).out, '11111111-aaaa\n');
   });

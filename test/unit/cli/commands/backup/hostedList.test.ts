@@ -341,7 +341,7 @@ Possible, with 1 warning
       config: { clusters: [cluster({ system: 'keeping' })] },
     });
     assert.equal(outcome.code, 2);
-    assert.match(outcome.err, /core\.unsupported\]\nNext: .*hosted download prod/);
+    assert.match(outcome.err, /core\.unsupported\]\nNext: .*manage download ID/);
   });
 });
 
@@ -510,7 +510,7 @@ describe('backups on a platform, in the general commands', () => {
     ]) {
       const outcome = await run(argv, world());
       assert.equal(outcome.code, 2);
-      assert.match(outcome.err, /hosted list prod/);
+      assert.match(outcome.err, /list prod --platform/);
     }
   });
 
@@ -524,7 +524,7 @@ describe('backups on a platform, in the general commands', () => {
 
   it('are not mentioned if no cluster has such a type', async () => {
     const outcome = await run(['verify', 'zzzzzz'], {});
-    assert.doesNotMatch(outcome.err, /hosted list/);
+    assert.doesNotMatch(outcome.err, /--platform/);
   });
 });
 

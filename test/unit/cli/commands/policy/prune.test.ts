@@ -187,7 +187,7 @@ describe('cluster-backup prune', () => {
   });
 });
 
-describe('cluster-backup pin', () => {
+describe('cluster-backup manage pin', () => {
   const operations: Partial<Operations> = {
     pin: ({ id, pin }) => Promise.resolve(backup({ id, ...(pin ? { pin } : {}) })),
   };

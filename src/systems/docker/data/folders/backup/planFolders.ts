@@ -278,7 +278,7 @@ function whyLeftOut(
 /** Says why a folder needs a decision, and how to make it. */
 export function undecidedAdvice(reason: string, cluster: string): Advice {
   const why = reason === 'large' ? 'It has over 10 GB.' : 'It is not in a project’s folder.';
-  const text = `\`cluster-backup folders ${shellWord(cluster)}\``;
+  const text = `\`cluster-backup manage folders ${shellWord(cluster)}\``;
   return advise`${why} To include or exclude it, run ${{ text, action: 'chooseFolders' }}.`;
 }
 

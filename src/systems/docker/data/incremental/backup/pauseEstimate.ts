@@ -22,7 +22,7 @@ export function proposedLimit(seconds: number): number {
 }
 
 export function longerPauseHint(cluster: string, seconds: number): string {
-  return `To allow one longer pause, run "cluster-backup create ${cluster} --mode consistent --answer ${PAUSE_ANSWER}=${proposedLimit(seconds)}". Later backups read only the files that have changed.`;
+  return `To allow one longer pause, run "cluster-backup backup ${cluster} --mode consistent --answer ${PAUSE_ANSWER}=${proposedLimit(seconds)}". Later backups read only the files that have changed.`;
 }
 
 /** Returns the limit of an incremental backup's pauses, in seconds. @throws `core.unsupported` */
