@@ -25,6 +25,8 @@ export interface PlanLine {
   detail?: string;
   /** The parts of `detail`, if callers render it differently. */
   advice?: Advice;
+  /** The programs that are stopped for the restore. */
+  stops?: string[];
   /** Shell lines for the user to run. */
   commands?: string[];
   /** Shell lines that check the result, when all `commands` have run and the cluster has started again. */

@@ -9,6 +9,8 @@ export interface Sheet {
   subtitle?: string | undefined;
   /** The one sentence to read first. */
   verdict?: Notice | undefined;
+  /** A terminal prints the verdict and the notices first. Otherwise they come last, because it shows the end of a long output. */
+  startsWithVerdict?: boolean | undefined;
   notices?: List<Notice>;
   /** The main counts: `[12, 'services']`. */
   figures?: List<readonly [count: number, noun: string]>;
@@ -16,7 +18,12 @@ export interface Sheet {
   sections?: List<Section>;
   tables?: List<Table>;
   actions?: List<Action>;
+  /** Says how to see what a short form leaves out. */
+  footnote?: string | undefined;
 }
+
+/** One subject in three lengths. A terminal prints the usual one if it fits the screen. */
+export type SheetForms = Record<'complete' | 'usual' | 'short', () => Partial<Sheet>>;
 
 /** Entries can be conditional: `[first, isPinned && second]`. */
 export type List<T> = readonly (T | false | null | undefined)[] | undefined;

@@ -1,11 +1,10 @@
-import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
+import type { HostedBackup, RestoreChoices } from '../core/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type {
   AnyPlan,
   AnyRestorePlan,
   PlanLine,
-  PlannedChange,
   RestoreComparison,
   RestorePlan,
 } from '../core/plan';
@@ -20,40 +19,19 @@ import {
   counted,
   countText,
   listText,
-  pluralOf,
   truncatedListText,
 } from '../text/figures';
 import { contentsSummaryText } from '../text/terminal';
 import { wordsOf } from './planWords';
-import { changeSections, statusCountsText, resultsSection } from './restoreChanges';
+import { statusCountsText } from './restoreChanges';
 import { attentionText, problemNotice } from './restoreOutcome';
 import { hostedFacts } from './hosted';
-import { planNotice, planNotices } from './planLines';
-import { remainderTexts, undoFacts, undoSections } from './undo';
+import { planNotice } from './planLines';
+import { remainderTexts, undoFacts } from './undo';
 import { manualLine, NOT_WORKING_CODE } from '../core/planLines';
+import { answerFacts, effectsOf, overwrittenName } from './planAnswer';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
-
-/** A terminal can't collapse a long list. */
-const MAX_PRINTED_PATHS = 20;
-
-/** Builds the sheet of the plan of a restore or an undo. */
-export function restoreSheet(plan: AnyPlan): Sheet {
-  const replaced = replacedContentsSheet(plan, MAX_PRINTED_PATHS);
-  return {
-    title: `${wordsOf(plan).title} plan: ${plan.cluster}`,
-    verdict: restoreVerdict(plan),
-    facts: restoreFacts(plan),
-    tables: replaced.tables,
-    sections: objectSections(plan) ?? replaced.sections,
-    notices: [...restoreNotices(plan), plan.possible && safetyBackupNotice(plan)],
-  };
-}
-
-function objectSections(plan: AnyPlan) {
-  if (isUndoPlan(plan)) return undoSections(plan);
-  return plan.changes && changeSections(plan.changes, plan.choices);
-}
 
 export function restoreFacts(plan: AnyPlan): Fact[] {
   if (isUndoPlan(plan)) return undoFacts(plan);
@@ -82,10 +60,6 @@ export function restoreFacts(plan: AnyPlan): Fact[] {
 export function mainHostedFacts(backup: HostedBackup): Fact[] {
   const names = ['ID', 'Group', 'State', 'Created', 'Size', 'Origin', 'Location'];
   return hostedFacts(backup, {}).filter(([name]) => names.includes(name));
-}
-
-export function restoreNotices(plan: AnyPlan, choices = plan.choices ?? {}): Notice[] {
-  return planNotices(plan.items, (line) => restoreNotice(plan, line, choices));
 }
 
 /** Converts a line of the plan to a notice, with its questions and any follow-up restore. */
@@ -122,7 +96,11 @@ export function isAlreadyRestored({ changes = [], items }: AnyPlan): boolean {
 }
 
 /** @param pathText escapes the ID of an object for its target */
-export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string = String): Notice {
+export function restoreVerdict(plan: AnyPlan, pathText?: (path: string) => string): Notice {
+  return { ...verdictSentences(plan), facts: answerFacts(plan, pathText) };
+}
+
+function verdictSentences(plan: AnyPlan): Notice {
   const { changes = [], items } = plan;
   const count = (wantedSeverity: string) =>
     items.filter(({ severity }) => severity === wantedSeverity).length;
@@ -161,45 +139,23 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
       : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
   }
   const unresolvedCount = conflict + cannot;
-  const effects = restoreEffects(plan, pathText);
-  const verdict = (tone: Tone, title: string, end: string) =>
-    notice(tone, title, [...effects, end].join('\n'));
-  if (count('warning') > 0) {
-    const advice = `Read the ${count('warning') === 1 ? 'warning' : 'warnings'} before you go on.`;
-    return verdict('warning', `Possible, with ${counted(count('warning'), 'warning')}`, advice);
-  }
+  if (count('warning') > 0)
+    return notice('warning', `Possible, with ${counted(count('warning'), 'warning')}`);
   if (unresolvedCount > 0)
-    return verdict(
-      'warning',
-      `Possible, except for ${counted(unresolvedCount, 'object')}`,
-      seeList,
-    );
-  if (isUndoPlan(plan)) return verdict('good', 'Ready to undo', 'There are no blockers.');
+    return notice('warning', `Possible, except for ${counted(unresolvedCount, 'object')}`);
+  if (isUndoPlan(plan)) return notice('good', 'Ready to undo', 'There are no blockers.');
   const ready = isHostedPlan(plan)
     ? 'The platform can restore this backup.'
     : plan.content.incremental === undefined
       ? 'The backup is intact.'
       : 'The backup’s file is intact, and its data is verified during the restore.';
-  return verdict('good', 'Ready to restore', `${ready} There are no blockers.`);
+  return notice('good', 'Ready to restore', `${ready} There are no blockers.`);
 }
 
-const overwrittenName = ({ id, target }: PlannedChange) =>
-  applicableEntries([id, target]).join(' as ');
-
 /** Returns sentences about the objects that a possible restore of single objects writes, and leaves out. */
-export function restoreEffects(plan: AnyPlan, pathText: (path: string) => string): string[] {
-  const { changes } = plan;
-  if (changes === undefined) return [];
-  if (isUndoPlan(plan)) return [restoreEffectText(plan), ...remainderTexts(plan)];
-  const { conflict, cannot } = countActions(changes);
-  const overwritten = destructiveChanges(changes).map((one) => pathText(overwrittenName(one)));
-  return applicableEntries([
-    restoreEffectText(plan),
-    overwritten.length > 0 &&
-      `${counted(overwritten.length, 'object')} will lose existing data: ${truncatedListText(overwritten, 3)}.`,
-    conflict + cannot > 0 &&
-      `${counted(conflict + cannot, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
-  ]);
+export function restoreEffects(plan: AnyPlan): string[] {
+  if (plan.changes === undefined) return [];
+  return [restoreEffectText(plan), ...(isUndoPlan(plan) ? remainderTexts(plan) : [])];
 }
 
 export function restoreEffectText(plan: AnyPlan): string {
@@ -227,7 +183,7 @@ export function safetyBackupText({ safetyBackup }: { safetyBackup: boolean }): s
     : "No safety backup is made, so you can't revert this.";
 }
 
-function safetyBackupNotice(plan: AnyPlan): Notice {
+export function safetyBackupNotice(plan: AnyPlan): Notice {
   const {
     safetyBackup,
     noSafetyBackup = `You can’t undo the ${wordsOf(plan).name}.`,
@@ -281,10 +237,7 @@ export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined 
 }
 
 /** Describes what the restore of a whole cluster replaces. */
-export function replacedContentsSheet(
-  plan: AnyPlan,
-  maxPaths?: number,
-): Pick<Sheet, 'sections' | 'tables'> {
+export function replacedContentsSheet(plan: AnyPlan): Pick<Sheet, 'sections' | 'tables'> {
   if (isHostedPlan(plan) || isUndoPlan(plan) || plan.changes) return {};
   const table = contentsTable(plan);
   const uncounted = table || plan.differences ? '' : ' The current contents could not be counted.';
@@ -295,34 +248,17 @@ export function replacedContentsSheet(
         title: 'What will be replaced',
         text: `Everything in "${plan.cluster}" will be replaced with the backup, even where the numbers are the same. Anything written since the backup was made will be lost.${uncounted}`,
         facts: comparisonFacts(plan),
-        notices: differenceNotices(plan, maxPaths),
+        notices: differenceNotices(plan),
       },
     ],
     tables: [table],
   };
 }
 
-const EFFECTS = [
-  { change: 'removed', verb: 'delete', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
-  { change: 'changed', verb: 'change', word: 'Changed', tone: 'info', icon: 'diff-modified' },
-  { change: 'added', verb: 'create', word: 'Created', tone: 'info', icon: 'diff-added' },
-] as const;
-
-/** Returns what a restore deletes, changes and creates, each with a text such as `1 key, 2 policies`. */
-export function effectsOf({ differences = {} }: RestorePlan) {
-  return EFFECTS.flatMap((effect) => {
-    const counts = Object.entries(differences).flatMap(([kind, { [effect.change]: count }]) =>
-      count ? counted(count, kind, pluralOf(kind)) : [],
-    );
-    const total = Object.values(differences).reduce((sum, one) => sum + one[effect.change], 0);
-    return total === 0 ? [] : { ...effect, total, text: counts.join(', ') };
-  });
-}
-
 /** Names the objects that a restore deletes, changes and creates. */
-function differenceNotices(plan: RestorePlan, maxPaths?: number): Notice[] {
+function differenceNotices(plan: RestorePlan): Notice[] {
   return effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
-    const lines = (plan.differingPaths?.[change] ?? []).slice(0, maxPaths);
+    const lines = [...(plan.differingPaths?.[change] ?? [])];
     if (lines.length < total) {
       lines.push(`and ${countText(total - lines.length)} more; "cluster-backup diff" lists all`);
     }
@@ -395,29 +331,20 @@ export function answerFact(
   return [title.replace(/[?:]$/, ''), option?.label ?? value];
 }
 
-/** Builds the sheet of a finished or failed restore, with any follow-up restores. */
-export function restoreResultSheet(
-  plan: AnyPlan,
-  changes?: ChangeResult[],
-  checks: RestoreCheck[] = [],
-): Partial<Sheet> {
+export function checksTable(checks: readonly RestoreCheck[]): Table {
   const rows = checks.map((one) => ({
     cells: [one.name, one.expected, one.found ?? 'not counted'],
   }));
-  const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
-  const written = changes?.map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
-  return {
-    tables: [countsTable('', ['Checked', 'Expected', 'Found'], rows)],
-    sections: [written && resultsSection(written)],
-    notices: plan.items.map(
-      (line) =>
-        line.afterwards && {
-          tone: 'info',
-          title: line.title,
-          actions: [followUpRestoreAction(plan, line)],
-        },
-    ),
-  };
+  return countsTable('', ['Checked', 'Expected', 'Found'], rows);
+}
+
+/** The restores that should follow this one. */
+export function followUpNotices(plan: AnyPlan): Notice[] {
+  return plan.items.flatMap((line) =>
+    line.afterwards
+      ? { tone: 'info', title: line.title, actions: [followUpRestoreAction(plan, line)] }
+      : [],
+  );
 }
 
 export function restoredNotice(plan: AnyPlan, { safetyBackup, changes }: RestoreResult): Notice {

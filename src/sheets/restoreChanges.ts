@@ -219,11 +219,15 @@ export function changeNotice(change: Change, choices: RestoreChoices): Notice {
 }
 
 /** Builds a section for each group, with its objects. */
-export function changeSections(all: readonly Change[], choices: RestoreChoices = {}): Section[] {
-  const isLong = all.filter(isPlainCreation).length > MAX_LISTED_CREATIONS;
+export function changeSections(
+  all: readonly Change[],
+  choices: RestoreChoices = {},
+  isComplete = false,
+): Section[] {
+  const isLong = !isComplete && all.filter(isPlainCreation).length > MAX_LISTED_CREATIONS;
   return groupChanges(all).flatMap(({ title, counts, changes }) => {
     const listed = changes.filter(
-      (one) => !isOnlyCounted(one) && !(isLong && isPlainCreation(one)),
+      (one) => isComplete || (!isOnlyCounted(one) && !(isLong && isPlainCreation(one))),
     );
     const notices = [
       ...(isLong ? creationNotices(changes) : []),

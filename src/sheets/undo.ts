@@ -4,10 +4,10 @@ import type { UndoResult } from '../core/operations/undo/undoResult';
 import type { ChangeAction, UndoPlan, UndoSide } from '../core/plan';
 import { chosenWith, countActions } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
-import type { Fact, Notice, Section, Sheet } from '../core/sheet';
+import type { Fact, Notice, Section } from '../core/sheet';
 import { shellWord } from '../text/escape';
 import { counted, countText } from '../text/figures';
-import { changeNotice, resultsSection } from './restoreChanges';
+import { changeNotice } from './restoreChanges';
 
 /** Names every chosen object. Problems come last, because a terminal shows the end of a long output. */
 export function undoSections(plan: UndoPlan): Section[] {
@@ -106,15 +106,15 @@ export function revertCommand(
 }
 
 /**
- * Builds the sheet of a finished undo.
+ * Returns the verdict on a finished undo.
  *
  * @param options as in `revertCommand`
  */
-export function undoResultSheet(
+export function undoResultNotice(
   plan: UndoPlan,
   result: UndoResult,
   options?: readonly string[],
-): Partial<Sheet> & { verdict: Notice } {
+): Notice {
   const { revert, safetyBackup, dataBackup, error } = result;
   const results = changeResultsOf(result);
   const { tone, title, text } = undoneNotice(plan, results);
@@ -126,18 +126,15 @@ export function undoResultSheet(
       `The deleted data is in safety backup ${dataBackup}. To get it back, restore that backup.`,
   ]);
   return {
-    sections: [resultsSection(results, results)],
-    verdict: {
-      tone: error ? 'bad' : tone,
-      title,
-      text: sentences.join(' ') || undefined,
-      actions: [
-        revert && {
-          id: 'revert',
-          title: 'Undo This Undo…',
-          command: revertCommand(plan, revert, options),
-        },
-      ],
-    },
+    tone: error ? 'bad' : tone,
+    title,
+    text: sentences.join(' ') || undefined,
+    actions: [
+      revert && {
+        id: 'revert',
+        title: 'Undo This Undo…',
+        command: revertCommand(plan, revert, options),
+      },
+    ],
   };
 }

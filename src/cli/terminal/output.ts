@@ -7,8 +7,11 @@ import { redact } from '../../core/util/redact';
 import type { Terminal } from './terminal';
 import { TerminalProgress } from './terminalProgress';
 import { printable } from '../../text/escape';
-import type { Sheet } from '../../core/sheet';
+import type { Sheet, SheetForms } from '../../core/sheet';
 import { renderResult, renderSheet } from './renderSheet';
+
+/** Fixed, so that a log has the same text as a terminal. */
+const SCREEN_LINES = 30;
 
 export interface OutputOptions {
   /** Prints one JSON document to stdout, and JSON lines to stderr. */
@@ -68,6 +71,14 @@ export class Output {
   /** Prints a sheet or a part of one. Does nothing with --json. */
   sheet(sheet: Partial<Sheet>, now = new Date()): void {
     if (!this.options.json) this.text(this.sheetText(sheet, now));
+  }
+
+  /** Prints the form that fits the screen, or with --verbose the complete one. Does nothing with --json. */
+  fitted(forms: SheetForms, now = new Date()): void {
+    if (this.options.json) return;
+    const text = this.sheetText(this.options.verbose ? forms.complete() : forms.usual(), now);
+    const isLong = !this.options.verbose && text.split('\n').length > SCREEN_LINES;
+    this.text(isLong ? this.sheetText(forms.short(), now) : text);
   }
 
   /** Prints a command's result as one line, and its remarks. Does nothing with --json. */

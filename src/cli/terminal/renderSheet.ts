@@ -10,15 +10,26 @@ import { columnWidth, oneLine, wrapText, type TerminalLayout } from './textLayou
 /** Renders a sheet, or a part of one, as text for a terminal. */
 export function renderSheet(sheet: Partial<Sheet>, layout: TerminalLayout): string {
   const figures = applicableEntries(sheet.figures).map((figure) => figure.join(' '));
-  const blocks = [
-    applicableEntries([sheet.title, sheet.subtitle]).flatMap((text) => wrapText(text, layout)),
-    factLines([...applicableEntries(sheet.facts), ['Contents', figures.join(', ')]], layout),
+  const titles = applicableEntries([sheet.title, sheet.subtitle]).flatMap((text) =>
+    wrapText(text, layout),
+  );
+  const facts = factLines(
+    [...applicableEntries(sheet.facts), ['Contents', figures.join(', ')]],
+    layout,
+  );
+  const details = [
     ...applicableEntries(sheet.tables).map((table) => tableLines(table, layout)),
     ...applicableEntries(sheet.sections).map((section) => sectionLines(section, layout)),
-    applicableEntries(sheet.notices).flatMap((notice) => noticeLines(notice, layout)),
-    // Last, because a terminal shows the end of a long output.
-    [...(sheet.verdict ? noticeLines(sheet.verdict, layout) : []), ...optionLines(sheet)],
   ];
+  const notices = applicableEntries(sheet.notices).flatMap((notice) => noticeLines(notice, layout));
+  const verdict = [
+    ...(sheet.verdict ? noticeLines(sheet.verdict, layout) : []),
+    ...optionLines(sheet),
+  ];
+  const blocks = sheet.startsWithVerdict
+    ? [[...titles, ...facts], verdict, notices, ...details]
+    : [titles, facts, ...details, notices, verdict];
+  if (sheet.footnote) blocks.push(wrapText(sheet.footnote, layout));
   return blocks.flatMap((lines) => (lines.length ? `${lines.join('\n')}\n` : [])).join('\n');
 }
 

@@ -1,10 +1,11 @@
 import type { RestorePlan } from '../../core/plan';
-import { comparisonFacts, effectsOf } from '../../sheets/restore';
+import { comparisonFacts } from '../../sheets/restore';
 import { countText } from '../../text/figures';
 import { Icon, Region } from '../components/controls';
 import { Facts } from '../components/sheet';
 import { ObjectName } from './objectName';
 import type { PlanState } from './planState';
+import { effectsOf } from '../../sheets/planAnswer';
 
 const FIRST_PATHS = 5;
 

@@ -37,9 +37,11 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   if (error)
     return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
   const items = applicableEntries([...plan.items, reverts?.stays]);
-  const verdict = restore.restoreVerdict({ ...plan, items }, pageText);
+  const answer = restore.restoreVerdict({ ...plan, items }, pageText);
+  // A complete restore has a section for what it replaces.
+  const verdict = plan.changes ? answer : { ...answer, facts: [] };
   if (!plan.possible) return verdict;
-  const sentences = [...restore.restoreEffects(plan, pageText), restore.safetyBackupText(plan)];
+  const sentences = [...restore.restoreEffects(plan), restore.safetyBackupText(plan)];
   return { ...verdict, text: sentences.join(' ') };
 }
 

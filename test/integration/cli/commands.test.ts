@@ -262,10 +262,7 @@ describe('The command line against a real Consul', function () {
     const told = await at.run([...args, '--dry-run']);
     const paths = { added: [], removed: ['kv/added'], changed: ['kv/maintenance'] };
     assert.deepEqual(dry.plan.differingPaths, paths);
-    assert.match(
-      told.out,
-      /^Deleted: 1 key\n {2}- kv\/added\nChanged: 1 key\n {2}- kv\/maintenance$/m,
-    );
+    assert.match(told.out, /^ {2}Deletes +1 key: kv\/added\n {2}Changes +1 key: kv\/maintenance$/m);
     assert.equal((await at.run(args)).code, 2);
     assert.equal((await consul.request('GET', '/v1/kv/added')).status, 200);
 
@@ -282,6 +279,27 @@ describe('The command line against a real Consul', function () {
     assert.equal(bare.code, 0, bare.err);
     assert.match(bare.out, /WARNING: No safety backup/);
     assert.equal(outputSchemas.list.parse(await at.json(['list'])).backups.length, 2);
+  });
+
+  it('ends a restore with the command that goes back, which works as printed', async () => {
+    const valueOf = async (key: string) =>
+      (await consul.request('GET', `/v1/kv/${key}?raw`)).body.toString();
+    const put = (key: string, body: string) => consul.request('PUT', `/v1/kv/${key}`, { body });
+    await put('back/one', 'old');
+    await put('back/two', 'old');
+    const { manifest } = await create();
+    await put('back/one', 'new');
+    await consul.request('DELETE', '/v1/kv/back/two');
+    const selections = [['--only', 'kv/back/one'], ['--only', 'kv/back/two'], []];
+    for (const only of selections) {
+      const conflict = only.length === 0 ? [] : ['--conflict', 'replace'];
+      const { out } = await at.run(['restore', manifest.id, '--yes', ...only, ...conflict]);
+      const [, command = ''] =
+        /To go back, run "cluster-backup (.*)"\.\n$/.exec(out) ?? assert.fail(out);
+      const back = await at.run([...command.split(' '), '--yes']);
+      assert.equal(back.code, 0, back.out + back.err);
+      assert.deepEqual([await valueOf('back/one'), await valueOf('back/two')], ['new', '']);
+    }
   });
 
   it('checks the restore with another token if the current token is not in the backup', async () => {

@@ -5,7 +5,7 @@ import { applicableEntries, noticeText } from '../../../src/core/sheet';
 import { planNotices } from '../../../src/sheets/planLines';
 import {
   replacedContentsSheet,
-  restoreNotices,
+  restoreNotice,
   restoreVerdict as verdict,
 } from '../../../src/sheets/restore';
 import { conflictPolicyChoice } from '../../../src/sheets/restoreChanges';
@@ -82,10 +82,10 @@ describe('A restore plan', () => {
   it('names what is deleted first, and counts the names that it leaves out', () => {
     const differences = { key: { added: 1, removed: 300, changed: 0 } };
     const differingPaths = { added: ['kv/a'], removed: ['kv/b', 'kv/c', 'kv/d'], changed: [] };
-    const { sections } = replacedContentsSheet({ ...plan([]), differences, differingPaths }, 2);
+    const { sections } = replacedContentsSheet({ ...plan([]), differences, differingPaths });
     const notices = applicableEntries(applicableEntries(sections)[0]?.notices);
     assert.deepEqual(notices.map(noticeText), [
-      'Deleted: 300 keys.\nkv/b\nkv/c\nand 298 more; "cluster-backup diff" lists all',
+      'Deleted: 300 keys.\nkv/b\nkv/c\nkv/d\nand 297 more; "cluster-backup diff" lists all',
       'Created: 1 key.\nkv/a',
     ]);
   });
@@ -94,7 +94,8 @@ describe('A restore plan', () => {
     const options = ['a', 'b'].map((value) => ({ value, label: value }));
     const selected = (severity: PlanLine['severity'], more = {}) => {
       const questions = [{ answer: 'x', title: 'X', value: 'a', options, ...more }];
-      const [notice] = restoreNotices(plan([{ ...item(severity, 'x'), questions }]));
+      const line = { ...item(severity, 'x'), questions };
+      const notice = restoreNotice(plan([line]), line, {});
       return applicableEntries(notice?.questions)[0]?.value;
     };
     assert.equal(selected('info'), 'a');

@@ -103,9 +103,9 @@ describe('The rows of a plan for selected objects', () => {
     assert.deepEqual(asked([], ['imageMissing']), [['warning', 'imageMissing']]);
   });
 
-  it('are summed up in a sentence', () => {
+  it('are summed up in the verdict', () => {
     const told = verdict(itemisedPlan(CHANGES));
-    assert.match(told.text ?? '', /create 1 object\.\n3 chosen .*can’t be restored/);
+    assert.match(JSON.stringify(told.facts), /Creates.*To decide/);
     const title = (...changes: ReturnType<typeof change>[]) => verdict(itemisedPlan(changes)).title;
     assert.equal(title(change('service/a', { action: 'leave' })), 'Nothing to do');
     assert.equal(title(change('service/a', { chosen: false })), 'Nothing is chosen');

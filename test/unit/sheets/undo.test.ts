@@ -4,11 +4,12 @@ import { changeResultsOf, revertOfUndo } from '../../../src/core/operations/undo
 import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
 import type { UndoChange, UndoPlan } from '../../../src/core/plan';
 import { applicableEntries, factsWithValues } from '../../../src/core/sheet';
-import { restoreConfirmation, restoreSheet } from '../../../src/sheets/restore';
+import { restoreConfirmation } from '../../../src/sheets/restore';
 import { undoneMessage } from '../../../src/sheets/undo';
 import { conflictsSection } from '../../../src/webview/plan/conflicts';
 import { planSections, planVerdict } from '../../../src/webview/plan/planSheet';
 import { PlanState } from '../../../src/webview/plan/planState';
+import { planForms } from '../../../src/sheets/printedPlan';
 
 function planOf(...changes: Partial<UndoChange>[]): UndoPlan {
   const usual = { kind: 'key', change: 'changed', action: 'update', chosen: true } as const;
@@ -48,7 +49,7 @@ function pageOf(plan: UndoPlan): PlanState {
 describe('the plan of an undo', () => {
   it('lists what is deleted with an object, and does not promise that nothing is lost', () => {
     const plan = planOf({ action: 'delete', deletes: ['shop/orders'] });
-    assert.match(JSON.stringify(restoreSheet(plan)), /Also deletes.*shop\/orders/);
+    assert.match(JSON.stringify(planForms(plan).usual()), /Also deletes.*shop\/orders/);
     const { question, losses } = restoreConfirmation(plan);
     assert.match(question, /This undo will delete 1 object/);
     assert.doesNotMatch(losses.join(), /No existing data|unchanged/);

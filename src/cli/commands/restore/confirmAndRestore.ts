@@ -9,13 +9,7 @@ import { manualLine } from '../../../core/planLines';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { countActions, secondPlanChoices } from '../../../core/restoreChoices';
 import { hostedProblems } from '../../../sheets/hosted';
-import {
-  isAlreadyRestored,
-  restoredNotice,
-  restoreSheet,
-  restoreResultSheet,
-  notWorkingLines,
-} from '../../../sheets/restore';
+import { isAlreadyRestored, restoredNotice, notWorkingLines } from '../../../sheets/restore';
 import { statusCountsText } from '../../../sheets/restoreChanges';
 import { hasNothingToDo } from '../../../sheets/unfinished';
 import { counted, truncatedListText } from '../../../text/figures';
@@ -28,6 +22,9 @@ import { askPlanQuestions } from '../../terminal/planQuestions';
 import { promptLine } from '../../terminal/prompt';
 import { assertNoneChosen, confirmPlan } from './confirmPlan';
 import { EXIT } from '../../cliErrors';
+import { planForms, resultForms } from '../../../sheets/printedPlan';
+import { revertOf } from '../../../core/operations/restore/revert';
+import { stepAfterRestore } from '../../../sheets/afterRestore';
 
 /** The options that all restores have. */
 export interface RestoreOptions extends ChoiceOptions {
@@ -73,7 +70,7 @@ export async function confirmAndRestore(
   const { plan } = canAsk
     ? await askPlanQuestions(cli, initialPlan, answers, planWith)
     : { plan: initialPlan };
-  out.sheet(restoreSheet(plan), services.clock.now());
+  out.fitted(planForms(plan), services.clock.now());
   const baseDocument = { ...document, plan: planDocument(plan) };
   if (dryRun || !plan.possible) {
     report({ ...baseDocument, restored: false });
@@ -103,14 +100,17 @@ export async function confirmAndRestore(
       report({ ...baseDocument, restored: false, changes, unfinished });
     if (changes !== undefined) {
       out.text('\n');
-      out.sheet(restoreResultSheet(plan, changes));
+      out.fitted(resultForms(plan, { changes }));
     }
     throw error;
   }
   report({ ...baseDocument, restored: true, ...result });
   out.text('\n');
-  const verdict = restoredNotice(plan, result);
-  out.sheet({ ...restoreResultSheet(plan, result.changes, result.checks), verdict });
+  const system = (await services.systems()).find(({ id }) => id === plan.system);
+  // The safety backup of a way out has half-restored files.
+  const revert = step ? undefined : system && revertOf(plan, result, system.capabilities);
+  const next = stepAfterRestore(plan.cluster, result, revert);
+  out.fitted(resultForms(plan, result, { ...restoredNotice(plan, result), ...next }));
   if (result.changes?.some(({ problem }) => problem)) cli.outcome.exit = EXIT.incomplete;
   if (!step) warnOfSkippedObjects(cli, plan);
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);

@@ -7,7 +7,6 @@ import type { KeyOptions } from '../../options/keys';
 import type { Cli, WithCli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { startedText } from '../../../sheets/databases';
-import { restoreSheet } from '../../../sheets/restore';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import {
   resolveSource,
@@ -17,6 +16,7 @@ import {
 } from '../../lookup/source';
 import type { ResolvedSource, DecryptionOptions } from '../../lookup/source';
 import { assertRestorePossible } from './confirmAndRestore';
+import { planForms } from '../../../sheets/printedPlan';
 
 interface RehearseOptions extends DecryptionOptions, KeyOptions {
   dryRun?: boolean;
@@ -120,7 +120,7 @@ async function rehearseOnPlatform(
   if (!dryRun) assertCanConfirm(cli, yes, 'A rehearsal on a platform');
   const plan = await operations.planHostedRehearsal({ cluster, ref }, context);
   const { rehearsedIn: environment, source: backup } = plan;
-  out.sheet(restoreSheet(plan), cli.services.clock.now());
+  out.fitted(planForms(plan), cli.services.clock.now());
   if (dryRun || !plan.possible) {
     out.document({ plan, place: environment, rehearsed: false });
     assertRestorePossible(plan);

@@ -5,12 +5,11 @@ import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
 import { selectorsOf } from '../../../core/operations/undo/selection';
 import { assertNotBlocked } from '../../../core/operations/planGuards';
-import { NOW } from '../../../core/operations/undo/undoResult';
+import { NOW, changeResultsOf } from '../../../core/operations/undo/undoResult';
 import type { UndoChange, UndoChoices, UndoPlan } from '../../../core/plan';
 import { chosenWith } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
-import { restoreSheet } from '../../../sheets/restore';
-import { revertCommand, undoResultSheet } from '../../../sheets/undo';
+import { revertCommand, undoResultNotice } from '../../../sheets/undo';
 import type { Cli, GlobalOptions, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -28,6 +27,7 @@ import type { ChoiceOptions } from '../../options/restoreChoices';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm } from '../../terminal/prompt';
 import { assertNoneChosen, confirmPlan } from './confirmPlan';
+import { planForms, resultForms } from '../../../sheets/printedPlan';
 
 interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'answer'> {
   to?: string;
@@ -112,7 +112,7 @@ async function confirmAndUndo(
     [only, except, overwrite].flatMap((paths) => paths ?? []),
     plan,
   );
-  out.sheet(restoreSheet(plan), services.clock.now());
+  out.fitted(planForms(plan), services.clock.now());
   const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) =>
     source ? sourceDocument(source) : { name: NOW, live: true },
   );
@@ -143,7 +143,8 @@ async function confirmAndUndo(
     ...command,
   });
   out.text('\n');
-  out.sheet(undoResultSheet(plan, result, repeated));
+  const changes = changeResultsOf(result);
+  out.fitted(resultForms(plan, { changes }, undoResultNotice(plan, result, repeated)));
   const id = revert?.to ?? result.safetyBackup;
   if (id !== undefined && error?.category !== 'cancelled')
     await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);

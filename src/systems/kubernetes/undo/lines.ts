@@ -47,6 +47,7 @@ export function undoLines(
         'kubernetes.stops',
         'The workloads of the deleted claims are stopped first',
         'So a safety backup has their last writes. Those that are kept start again afterwards.',
+        { stops: users.map(({ name }) => name) },
       ),
     running.size > 0 &&
       toConfirm(

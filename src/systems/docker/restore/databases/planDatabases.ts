@@ -97,6 +97,8 @@ export async function planDatabases(
         warning(
           'swarm.stoppedForFiles',
           `Stopped, and started again: ${listText([...new Set(stopped)])}`,
+          undefined,
+          { stops: [...new Set(stopped)] },
         ),
       active.length > 0 &&
         loadLine(

@@ -98,6 +98,7 @@ export function stoppedForFilesLines(planned: readonly PlannedFiles[]): PlanLine
       'swarm.stoppedForFiles',
       `Stopped, and started again: ${listText([...new Set(names)])}`,
       'They could write to the files that are replaced.',
+      { stops: [...new Set(names)] },
     ),
   ];
 }

@@ -241,6 +241,7 @@ function linesOf(
         'kubernetes.stops',
         `Stopped, and started again: ${truncatedListText(stops)}`,
         'If the restore does not finish, they stay stopped. Pause Argo CD or Flux first.',
+        { stops },
       ),
     live.length > 0 &&
       warning(

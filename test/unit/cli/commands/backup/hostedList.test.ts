@@ -210,7 +210,6 @@ describe('hosted restore', () => {
     assert.equal(
       outcome.out,
       `Restore plan: prod
-
 Backup   nightly, on the platform
 ID       aaaaaa1111
 Group    main
@@ -219,13 +218,12 @@ Created  2026-11-20 12:00:00Z (1 day ago)
 Size     1.50 MB (1500000 bytes)
 Origin   manual
 
+Possible, with 1 warning
+
+The platform makes a safety backup first.
 WARNING: It is old [p.old]
 note: It goes where it came from [p.target]
   Another environment: --answer target=stage
-The platform makes a safety backup first.
-
-Possible, with 1 warning
-  Read the warning before you go on.
 `,
     );
     assert.deepEqual(outline(outcome), ['listHosted', 'planRestore']);

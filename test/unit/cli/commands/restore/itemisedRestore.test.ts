@@ -71,11 +71,8 @@ describe('a restore of selected objects on the command line', () => {
     // The restore would leave out a chosen object.
     assert.equal(code, 3);
     assert.match(err, /\b1 chosen object can't be restored .*"prod".* secret\/web_key\./);
-    assert.match(out, /2 chosen objects can’t be restored/);
-    assert.match(
-      out,
-      /^Objects +1 create, 1 update, 1 keep, 1 conflict, 1 blocked, 1 not chosen\n\nStack web \(/m,
-    );
+    assert.match(out, /To decide +1 conflict, 1 blocked object/);
+    assert.match(out, /^Stack web \(1 create, 1 keep, 1 conflict, 1 blocked\)/m);
     assert.match(out, /\ncreate: service\/web_db \(as web_db2\)\n/);
     assert.match(out, /\nupdate: volume\/node1\/data \(1\.50 MB, DESTRUCTIVE\)\n/);
     assert.match(out, /\nnot chosen: config\/other\n/);
@@ -269,7 +266,7 @@ describe('a restore of selected objects on the command line', () => {
       itemised({ possible: false, changes: [change('service/a', { action })] });
     const again = await run([...to, '--yes'], world({}, only('leave')));
     assert.equal(again.code, 0, again.err);
-    assert.match(again.out, /Nothing to do\n {2}.*already matches.*\n$/);
+    assert.match(again.out, /Nothing to do\n {2}.*already matches/);
     const stuck = await run([...to, '--yes'], world({}, only('cannot')));
     assert.equal(stuck.code, 3);
     assert.match(stuck.err, /\(1 blocked\)/);

@@ -28,27 +28,21 @@ describe('restore on the command line', () => {
     assert.equal(
       outcome.out,
       `Restore plan: prod
+Backup  prod.snap
+Made    2026-11-20 12:00:00Z (1 day ago)
 
-Backup         prod.snap
-ID             ${ID}
-Made           2026-11-20 12:00:00Z (1 day ago)
-Size           2.00 kB
-Content        3.79 kB in 40 records
-Index          3272
-Cluster index  4000
+Ready to restore
+  The backup is intact. There are no blockers.
+  Replaces  everything in "prod"; what was written since the backup is lost
+
+A safety backup is made first.
+note: The cluster is stable [consul.health]
 
 Contents
 WHAT        NOW  AFTER   CHANGE
 Keys (KVS)   41     40  1 fewer
 
-What will be replaced:
-Everything in "prod" will be replaced with the backup, even where the numbers are the same. Anything written since the backup was made will be lost.
-
-note: The cluster is stable [consul.health]
-A safety backup is made first.
-
-Ready to restore
-  The backup is intact. There are no blockers.
+Add --verbose to see the details.
 `,
     );
     assert.equal(paramsOfCall(outcome, 'restore'), undefined);

@@ -1,0 +1,97 @@
+// What a plan does to the cluster, in the few lines that the terminal and the page show first.
+import { isHostedPlan, isUndoPlan } from '../core/plan';
+import type { AnyPlan, PlannedChange, RestorePlan } from '../core/plan';
+import { countActions, isActiveChange } from '../core/restoreChoices';
+import { applicableEntries } from '../core/sheet';
+import type { Fact } from '../core/sheet';
+import { counted, countText, pluralOf } from '../text/figures';
+
+const MAX_NAMES = 3;
+
+const EFFECTS = [
+  { change: 'removed', verb: 'delete', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
+  { change: 'changed', verb: 'change', word: 'Changed', tone: 'info', icon: 'diff-modified' },
+  { change: 'added', verb: 'create', word: 'Created', tone: 'info', icon: 'diff-added' },
+] as const;
+const LABELS = { removed: 'Deletes', changed: 'Changes', added: 'Creates' };
+
+/** Returns what a restore deletes, changes and creates, each with a text such as `1 key, 2 policies`. */
+export function effectsOf({ differences = {} }: RestorePlan) {
+  return EFFECTS.flatMap((effect) => {
+    const counts = Object.entries(differences).flatMap(([kind, { [effect.change]: count }]) =>
+      count ? counted(count, kind, pluralOf(kind)) : [],
+    );
+    const total = Object.values(differences).reduce((sum, one) => sum + one[effect.change], 0);
+    return total === 0 ? [] : { ...effect, total, text: counts.join(', ') };
+  });
+}
+
+export const overwrittenName = ({ id, target }: PlannedChange) =>
+  applicableEntries([id, target]).join(' as ');
+
+/** @param pathText escapes the name of an object for its target */
+export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = String): Fact[] {
+  const isHopeless = plan.items.some(
+    ({ severity, acceptable, questions, asks }) =>
+      severity === 'blocker' && !(acceptable ?? questions ?? asks),
+  );
+  // What a platform replaces is in the lines of its plan.
+  if (isHopeless || isHostedPlan(plan)) return [];
+  const names = (all: readonly string[], total = all.length) => {
+    const shown = all.slice(0, MAX_NAMES).map(pathText);
+    const more = total - shown.length;
+    return shown.join(', ') + (more > 0 && shown.length > 0 ? ` and ${countText(more)} more` : '');
+  };
+  const active = (plan.changes ?? []).filter(isActiveChange);
+  const stops = new Set([
+    ...active.flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]),
+    ...plan.items.flatMap(({ stops = [] }) => stops),
+  ]);
+  return [
+    ...(isUndoPlan(plan) || plan.changes ? objectFacts(active, names) : wholeFacts(plan, names)),
+    ['Stops', names([...stops])],
+    ['To decide', decisionsText(plan), { tone: 'warning' }],
+  ];
+}
+
+type Names = (all: readonly string[], total?: number) => string;
+
+function objectFacts(active: readonly PlannedChange[], names: Names): Fact[] {
+  const idsOf = (isWanted: (change: PlannedChange) => boolean) =>
+    active.filter(isWanted).map(overwrittenName);
+  const replaces = ({ action, destructive }: PlannedChange) =>
+    action !== 'delete' && destructive === true;
+  const deleted = [
+    ...idsOf(({ action }) => action === 'delete'),
+    ...active.flatMap(({ deletes = [] }) => deletes),
+  ];
+  return [
+    ['Replaces', names(idsOf(replaces)), { tone: 'warning' }],
+    ['Deletes', names(deleted), { tone: 'warning' }],
+    ['Changes', names(idsOf((one) => one.action === 'update' && !replaces(one)))],
+    ['Creates', names(idsOf((one) => one.action === 'create' && !replaces(one)))],
+  ];
+}
+
+function wholeFacts(plan: RestorePlan, names: Names): Fact[] {
+  const everything = `everything in "${plan.cluster}"; what was written since the backup is lost`;
+  // A comparison with another backup does not show what happens to the cluster.
+  const effects = plan.comparedWith ? [] : effectsOf(plan);
+  return [
+    ['Replaces', everything, { tone: 'warning' }],
+    ...effects.map(({ change, total, text }): Fact => {
+      const paths = names(plan.differingPaths?.[change] ?? [], total);
+      return [LABELS[change], paths === '' ? text : `${text}: ${paths}`];
+    }),
+  ];
+}
+
+function decisionsText({ items, changes = [] }: AnyPlan): string {
+  const { conflict, cannot } = countActions(changes);
+  const blockers = items.filter(({ severity }) => severity === 'blocker').length;
+  return applicableEntries([
+    blockers > 0 && counted(blockers, 'blocker'),
+    conflict > 0 && counted(conflict, 'conflict'),
+    cannot > 0 && counted(cannot, 'blocked object'),
+  ]).join(', ');
+}

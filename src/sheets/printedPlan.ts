@@ -1,0 +1,186 @@
+// Plans and results for a terminal, which can't fold anything. Each comes in three lengths.
+import type { ChangeResult, RestoreChoices } from '../core/model';
+import { isHostedPlan, isUndoPlan } from '../core/plan';
+import type { AnyPlan, PlanLine } from '../core/plan';
+import type { RestoreCheck } from '../core/ports';
+import { applicableEntries } from '../core/sheet';
+import type { Fact, Notice, Section, Sheet, SheetForms } from '../core/sheet';
+import { counted, truncatedListText } from '../text/figures';
+import { wordsOf } from './planWords';
+import { planNotices } from './planLines';
+import {
+  checksTable,
+  comparisonFacts,
+  contentsTable,
+  followUpNotices,
+  replacedContentsSheet,
+  restoreFacts,
+  restoreNotice,
+  restoreVerdict,
+  safetyBackupNotice,
+} from './restore';
+import {
+  CHANGE_STATUSES,
+  changeNotice,
+  changeReasonText,
+  changeSections,
+  changeStatusOf,
+  groupChanges,
+  groupKindOf,
+  resultsSection,
+  statusCountsText,
+} from './restoreChanges';
+import type { Change, ChangeStatus } from './restoreChanges';
+import { undoSections } from './undo';
+
+const MAIN_FACTS = ['Backup', 'Made', 'Before the change', 'After the change', 'Not chosen'];
+const MAX_GROUPS = 6;
+const MAX_NOTES = 4;
+/** More objects with the same status and cause share one notice. */
+const MAX_ALIKE = 3;
+
+export function planForms(plan: AnyPlan): SheetForms {
+  const { changes, choices = {}, items } = plan;
+  const facts = restoreFacts(plan);
+  const isWhole = !isHostedPlan(plan) && !isUndoPlan(plan) && !changes;
+  const mainFacts = [
+    ...facts.filter(([name]) => isHostedPlan(plan) || MAIN_FACTS.includes(name)),
+    ...(isWhole ? comparisonFacts(plan) : []),
+  ];
+  const noticesOf = (lines: readonly PlanLine[]) => [
+    plan.possible && safetyBackupNotice(plan),
+    ...planNotices(lines, (line) => restoreNotice(plan, line, choices)),
+  ];
+  const head = {
+    title: `${wordsOf(plan).title} plan: ${plan.cluster}`,
+    verdict: restoreVerdict(plan),
+    startsWithVerdict: true,
+  };
+  const listing = (isComplete: boolean): Partial<Sheet> => {
+    if (isUndoPlan(plan)) return { sections: undoSections(plan) };
+    if (changes) return { sections: changeSections(changes, choices, isComplete) };
+    if (isComplete) return replacedContentsSheet(plan);
+    // Without a comparison of the objects, only the counts show that much would be lost.
+    return { tables: ['differences' in plan ? undefined : contentsTable(plan)] };
+  };
+  const { lines, hidden } = shortLines(items);
+  const rest = applicableEntries([
+    changes ? `all ${counted(changes.length, 'object')}` : 'the details',
+    hidden > 0 && counted(hidden, 'more note'),
+  ]);
+  const footnote = `Add --verbose to see ${rest.join(' and ')}.`;
+  return {
+    complete: () => ({ ...head, facts, notices: noticesOf(items), ...listing(true) }),
+    usual: () => ({
+      ...head,
+      facts: mainFacts,
+      notices: noticesOf(items),
+      ...listing(false),
+      footnote: isWhole ? 'Add --verbose to see the details.' : undefined,
+    }),
+    short: () => ({
+      ...head,
+      facts: mainFacts,
+      notices: [...noticesOf(lines), ...dangerNotices(changes ?? [], choices)],
+      sections: [changes && countsSection(changes)],
+      footnote,
+    }),
+  };
+}
+
+/** Keeps all that warns or asks. Of other notes, it keeps a few titles. */
+function shortLines(items: readonly PlanLine[]): { lines: PlanLine[]; hidden: number } {
+  const isNote = ({ severity, questions, commands, asks, afterwards }: PlanLine) =>
+    severity === 'info' && !(questions ?? commands ?? asks ?? afterwards);
+  const notes = items.filter((line) => isNote(line) && line.stops === undefined);
+  const titles = notes
+    .slice(0, MAX_NOTES)
+    .map(({ severity, code, title }) => ({ severity, code, title }));
+  return {
+    lines: [...items.filter((line) => !isNote(line)), ...titles],
+    hidden: notes.length - titles.length,
+  };
+}
+
+const isDanger = (change: Change) =>
+  change.chosen &&
+  (!['create', 'update', 'delete', 'leave'].includes(changeStatusOf(change)) ||
+    (change.action !== 'leave' && Boolean(change.destructive ?? change.code ?? change.asks)));
+
+function dangerNotices(changes: readonly Change[], choices: RestoreChoices): Notice[] {
+  // Each secret has an option of its own.
+  const causeOf = (one: Change) => [changeStatusOf(one), one.code, one.asks && one.id].join();
+  return merged(changes.filter(isDanger), causeOf, (one) => ({
+    ...changeNotice(one, choices),
+    groups: [],
+  }));
+}
+
+/** @param causeOf objects with the same cause can share a notice, which has the reason of the first */
+function merged<T extends { id: string }>(
+  all: readonly T[],
+  causeOf: (one: T) => string,
+  toNotice: (one: T) => Notice,
+): Notice[] {
+  const byCause = new Map<string, T[]>(all.map((one) => [causeOf(one), []]));
+  for (const one of all) byCause.get(causeOf(one))?.push(one);
+  return [...byCause.values()].flatMap((alike) => {
+    const [first] = alike;
+    if (first === undefined || alike.length <= MAX_ALIKE) return alike.map(toNotice);
+    const notice = toNotice(first);
+    const ids = alike.map(({ id }) => id);
+    const text = notice.text && `The first: ${notice.text}`;
+    return { ...notice, title: truncatedListText(ids, MAX_ALIKE), text, actions: [] };
+  });
+}
+
+function countsSection(changes: readonly Change[]): Section {
+  const chosen = changes.filter((one) => one.chosen);
+  const by = groupKindOf(chosen) === undefined ? 'kind' : 'group';
+  const groups = groupChanges(chosen, { by, filter: '', statuses: [] });
+  const others = groups.length > MAX_GROUPS ? groups.splice(MAX_GROUPS - 1) : [];
+  const facts = groups.map(({ title, counts }): Fact => [title, counts]);
+  const rest = others.flatMap((group) => group.changes);
+  return {
+    id: 'counts',
+    title: 'Objects',
+    facts: [...facts, others.length > 0 && [`${others.length} more`, statusCountsText(rest)]],
+  };
+}
+
+const PLAIN_RESULTS: readonly ChangeStatus[] = ['done', 'left'];
+
+/** @param verdict absent if an error follows */
+export function resultForms(
+  plan: AnyPlan,
+  { changes, checks = [] }: { changes?: ChangeResult[] | undefined; checks?: RestoreCheck[] },
+  verdict?: Notice,
+): SheetForms {
+  const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
+  const results = changes?.map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
+  const sheet = (section: Section | undefined): Partial<Sheet> => ({
+    tables: [checksTable(checks)],
+    sections: [section],
+    notices: followUpNotices(plan),
+    verdict,
+  });
+  const short = (all: readonly ChangeResult[]): Section => ({
+    ...resultsSection(all, []),
+    text: `${counted(all.length, 'object')} in all. Those that need no attention are not listed.`,
+    notices: merged(
+      all.filter((one) => !PLAIN_RESULTS.includes(changeStatusOf(one))),
+      // The command can't be repeated to see the other reasons.
+      (one) => [changeStatusOf(one), changeReasonText(one)].join(),
+      (one) => ({
+        ...CHANGE_STATUSES[changeStatusOf(one)],
+        title: one.id,
+        text: changeReasonText(one),
+      }),
+    ),
+  });
+  return {
+    complete: () => sheet(results && resultsSection(results, results)),
+    usual: () => sheet(results && resultsSection(results)),
+    short: () => sheet(results && short(results)),
+  };
+}

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { renderSheet } from '../../../src/cli/terminal/renderSheet';
+import type { PlanLine } from '../../../src/core/plan';
+import type { Sheet } from '../../../src/core/sheet';
+import { planForms, resultForms } from '../../../src/sheets/printedPlan';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
+
+const printed = (sheet: Partial<Sheet>) => renderSheet(sheet, { width: 80, now: new Date() });
+const many = <T>(length: number, make: (at: number) => T) =>
+  Array.from({ length }, (_, at) => make(at));
+
+describe('A large plan in a terminal', () => {
+  const inGroup = (at: number) => ({ group: `team${at % 9}`, groupKind: 'namespace' });
+  const changes = [
+    ...many(300, (at) => change(`config/new${at}`, { ...inGroup(at), path: `config/new${at}` })),
+    ...many(40, (at) =>
+      change(`service/other${at}`, { ...inGroup(at), action: 'conflict', reason: 'It differs.' }),
+    ),
+    change('volume/db', { action: 'update', destructive: true, stops: ['shop_db'] }),
+  ];
+  const items: PlanLine[] = [
+    { severity: 'info', code: 'a', title: 'A note', detail: 'Its long text.' },
+    { severity: 'warning', code: 'b', title: 'The only warning', detail: 'Read this.' },
+  ];
+  const plan = { ...itemisedPlan(changes), items };
+
+  it('starts with what is replaced, stopped and to decide, and fits one screen', () => {
+    const text = printed(planForms(plan).short());
+    assert.ok(text.split('\n').length <= 30, text);
+    assert.match(
+      text,
+      /Replaces +volume\/db\n.*297 more\n +Stops +shop_db\n +To decide +40 conflicts\n[^]*The only warning[^]*CONFLICT: .*37 more[^]*Namespace team0 +34 create, 5 conflict[^]*--verbose/,
+    );
+  });
+
+  it('has every object in its complete form', () => {
+    const text = printed(planForms(plan).complete());
+    assert.deepEqual(
+      changes.filter(({ id }) => !text.includes(id)),
+      [],
+    );
+  });
+
+  it('has a short result, with each different failure and the verdict last', () => {
+    const results = changes.map(({ id }, at) =>
+      at < 5
+        ? ({ id, result: 'failed', message: `Cause ${at}.` } as const)
+        : ({ id, result: 'done' } as const),
+    );
+    const verdict = { tone: 'bad', title: 'It failed.', next: 'Do this.' } as const;
+    const text = printed(resultForms(plan, { changes: results }, verdict).short());
+    assert.ok(text.split('\n').length <= 30, text);
+    assert.match(text, /336 done, 5 failed[^]*Cause 0[^]*Cause 4[^]*Next: Do this\.\n$/);
+  });
+});
