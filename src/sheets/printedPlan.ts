@@ -112,7 +112,8 @@ function dangerNotices(changes: readonly Change[], choices: RestoreChoices): Not
   const causeOf = (one: Change) => [changeStatusOf(one), one.code, one.asks && one.id].join();
   return merged(changes.filter(isDanger), causeOf, (one) => ({
     ...changeNotice(one, choices),
-    groups: [],
+    // The differences are needed only for a decision.
+    ...(one.action !== 'conflict' && { groups: [] }),
   }));
 }
 
@@ -130,7 +131,7 @@ function merged<T extends { id: string }>(
     const notice = toNotice(first);
     const ids = alike.map(({ id }) => id);
     const text = notice.text && `The first: ${notice.text}`;
-    return { ...notice, title: truncatedListText(ids, MAX_ALIKE), text, actions: [] };
+    return { ...notice, title: truncatedListText(ids, MAX_ALIKE), text, groups: [], actions: [] };
   });
 }
 

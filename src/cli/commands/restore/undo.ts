@@ -144,7 +144,10 @@ async function confirmAndUndo(
   });
   out.text('\n');
   const changes = changeResultsOf(result);
-  out.fitted(resultForms(plan, { changes }, undoResultNotice(plan, result, repeated)));
+  const forms = resultForms(plan, { changes }, undoResultNotice(plan, result, repeated));
+  // After a stop, only the list shows which objects were written.
+  if (error === undefined) out.fitted(forms);
+  else out.sheet(forms.complete());
   const id = revert?.to ?? result.safetyBackup;
   if (id !== undefined && error?.category !== 'cancelled')
     await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
