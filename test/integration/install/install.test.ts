@@ -15,7 +15,7 @@ const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
 async function commandsOf(title: string): Promise<string> {
   const page = await readFile(join(repositoryRoot, 'docs', 'server.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
-  const block = /^```sh\n(.*?)^```$/ms.exec(section)?.[1];
+  const block = /^```(?:sh|crontab)\n(.*?)^```$/ms.exec(section)?.[1];
   assert.ok(block, title);
   return block;
 }
@@ -111,8 +111,7 @@ describe('The program on a server, with the documented commands', function () {
   });
 
   it('is started by cron, with cron’s own environment', async () => {
-    // Captures the crontab, and runs its line as cron would.
-    const given = await sh(`crontab() { cat; }; ${await commandsOf('Cron')}`);
+    const given = await commandsOf('Cron');
     const [, path = ''] = /^PATH=(.*)$/m.exec(given) ?? [];
     const [, line = ''] = /^\*\/15 \* \* \* \* (.*)$/m.exec(given) ?? [];
     const before = await sh('cluster-backup list prod --quiet');
