@@ -26,7 +26,7 @@ export const cliErrors = errorTable('cli', {
   },
   /** An option names an environment variable that is not set. */
   variableMissing: { category: 'usage', next: 'Set the variable, or use another one.' },
-  /** A cluster did not respond to `clusters` within the timeout. */
+  /** A cluster did not respond to `status` within the timeout. */
   noAnswer: {
     category: 'failed',
     next: 'Check the address and the network, or wait longer with --timeout SECONDS.',
@@ -43,7 +43,7 @@ export const cliErrors = errorTable('cli', {
   },
   /** `diff` found a difference. */
   different: { category: 'failed', next: 'The lines above show the differences.' },
-  /** `doctor` found a problem. */
+  /** `status --deep` found a problem. */
   unwell: { category: 'failed', next: 'The messages above say what to do.' },
   /** `backup --all` could not back up every cluster. */
   someFailed: { category: 'failed', next: 'The messages above say what failed and what to do.' },

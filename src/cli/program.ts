@@ -115,6 +115,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'init prod --encrypt --system consul --set address=https://consul:8501',
     'init prod --encrypt --system swarm --set host=ssh://ops@manager1',
   ],
+  status: ['status', 'status prod --verbose', 'status --deep'],
+  repair: [
+    'repair',
+    'repair prod --finish',
+    'repair prod --refill --dry-run',
+    'repair prod --acknowledge volume/node1/cache',
+  ],
   backup: ['backup prod --label before-upgrade', 'backup --all --quiet'],
   list: [
     'list prod --since 7d',

@@ -220,7 +220,7 @@ export const coreErrors = errorTable('core', {
   /** Data is half restored, or a program that a restore has stopped did not start again. */
   restoreUnfinished: {
     category: 'failed',
-    next: advise`Run ${commandPart('resume', 'resume CLUSTER')} to see how to finish the restore or to go back.`,
+    next: advise`Run ${commandPart('resume', 'repair CLUSTER')} to see how to finish the restore or to go back.`,
   },
   /** A volume, folder or claim has files, although the plan expected none. They were kept. */
   placeHasFiles: {

@@ -36,7 +36,7 @@ export const copyErrors = errorTable('copies', {
   /** A file of an incremental backup's repository is missing or damaged, so the backup was not copied. */
   damagedRepository: {
     category: 'failed',
-    next: advise`Verify the backups of this cluster. Then get the file back from an earlier copy with ${commandPart('refill', 'refill')}, or make a new backup.`,
+    next: advise`Verify the backups of this cluster. Then get the file back from an earlier copy with ${commandPart('refill', 'repair --refill')}, or make a new backup.`,
   },
   /** The list of files or the password of a copy's repository is lost, also in the bucket's older versions. */
   hiddenData: {

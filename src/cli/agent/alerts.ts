@@ -16,7 +16,7 @@ const ALERTS: readonly Alert[] = [
     expr: 'cluster_backup_verdict{state!="restorable"} == 1',
     // A new cluster needs time for its first backup.
     for: '15m',
-    summary: `The verdict of ${CLUSTER_LABEL} is {{ $labels.state }}. For the reason, run "cluster-backup doctor".`,
+    summary: `The verdict of ${CLUSTER_LABEL} is {{ $labels.state }}. For the reason, run "cluster-backup status --deep".`,
   },
   {
     name: 'BackupOverdue',

@@ -19,7 +19,7 @@ import type { Clock, Log } from '../../core/ports';
 import type { Output } from '../terminal/output';
 
 export interface PreparedAgent {
-  /** @param runner recorded in the backup folder, for `doctor` */
+  /** @param runner recorded in the backup folder, for `status --deep` */
   deps: (runner: RunnerKind) => AgentDependencies;
   configuration: AgentConfiguration;
   /** The absolute path of the configuration file. */

@@ -7,7 +7,7 @@ const CHECK_INTERVAL_MS = 5 * 60_000;
 const MAX_RESULT_AGE_MS = 3 * CHECK_INTERVAL_MS;
 export const SEVERITY = { ok: 0, warning: 1, bad: 2, unknown: 3 };
 
-/** The results of `doctor` for a cluster, without the messages, which contain paths and addresses. */
+/** The results of `status --deep` for a cluster, without the messages, which contain paths and addresses. */
 export interface Readiness {
   state: keyof typeof SEVERITY;
   checked?: string;

@@ -130,7 +130,7 @@ function policySummary({ policy: { schedules = [], verify } }: AgentCluster): st
   ].join(', ');
 }
 
-/** Runs the checks of `doctor`, one cluster at a time, without prompts, progress or repeated warnings. */
+/** Runs the checks of `status --deep`, one cluster at a time, without prompts, progress or repeated warnings. */
 async function* runReadinessChecks(
   cli: Cli,
   backupFolder: string,

@@ -167,7 +167,7 @@ export interface Health {
     /** By cluster. The texts of the reasons are left out, because they may contain paths and addresses. */
     verdicts: Record<string, Omit<VerdictReport, 'reasons'> & { reasons: { code: string }[] }>;
     problems?: HealthProblem[];
-    /** What `doctor` reports, by cluster. It does not change the status. */
+    /** What `status --deep` reports, by cluster. It does not change the status. */
     readiness?: Record<string, Readiness>;
   };
 }

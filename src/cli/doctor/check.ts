@@ -1,7 +1,7 @@
 import type { RunnerKind } from '../../backupFolder/runners';
 import type { VerdictReport } from '../../core/verdict/verdictReport';
 
-/** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
+/** The result of one check of `status --deep`, as in the `--json` output. Fields may be added, never changed. */
 export interface Check {
   /** `configuration`, or the name of a cluster or a backup folder. */
   of: string;

@@ -22,7 +22,7 @@ import type { Check, CheckFinding } from './check';
 import { checkIncremental } from './checkIncremental';
 
 /**
- * Checks whether a cluster could be restored today, and what would prevent it. Used by `doctor`, the metrics and
+ * Checks whether a cluster could be restored today, and what would prevent it. Used by `status --deep`, the metrics and
  * `/healthz`.
  */
 export async function checkCluster(
@@ -94,7 +94,7 @@ export function checkConnection(
   if (health === 'healthy')
     return { ...check, state: warnings.length === 0 ? 'ok' : 'warning', message };
   const next = definition?.capabilities.recovery
-    ? `Run "cluster-backup recover ${clusterName}".`
+    ? `Run "cluster-backup repair ${clusterName}".`
     : 'Check the cluster in the console of its platform.';
   return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
 }

@@ -54,7 +54,7 @@ export async function checkRestore(
     encryption.privateKeyFile === undefined
   ) {
     const next =
-      'Run "cluster-backup doctor" on the machine with the private key, or set "privateKeyFile".';
+      'Run "cluster-backup status --deep" on the machine with the private key, or set "privateKeyFile".';
     return { state: 'warning', message, next };
   }
   return { state: 'bad', message, next: errors[0]?.next };

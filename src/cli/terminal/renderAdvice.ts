@@ -10,7 +10,7 @@ export interface GivenOptions {
   secretEnv?: [name: string, variable: string][];
 }
 
-/** The commands that report an unfinished restore, and whose options mean the same for `resume`. */
+/** The commands that report an unfinished restore, and whose options mean the same for `repair`. */
 export const COMMANDS_WITH_ADVICE = [
   'restore',
   'undo',

@@ -29,12 +29,19 @@ export function flawsText(backup: Flaws): string {
   return texts.filter(Boolean).join(' ');
 }
 
-export function resumeCommand(cluster: string, way?: 'finish' | 'go-back' | 'keep'): AdvicePart {
-  const args = `resume ${shellWord(cluster)}${way === undefined ? '' : ` --${way}`}`;
+export function resumeCommand(
+  cluster: string,
+  way: 'finish' | 'go-back' | 'keep' | 'clean-up' = 'clean-up',
+): AdvicePart {
+  const args = `repair ${shellWord(cluster)} --${way}`;
   const readsBackup = way === 'finish' || way === 'go-back';
   return { ...commandPart('resume', args), needs: readsBackup ? 'secrets' : 'config' };
 }
 
 export function resumeAdvice(cluster: string): Advice {
-  return advise`To see how to finish the restore or go back, run ${resumeCommand(cluster)}.`;
+  const repair: AdvicePart = {
+    ...commandPart('resume', `repair ${shellWord(cluster)}`),
+    needs: 'config',
+  };
+  return advise`To see how to finish the restore or go back, run ${repair}.`;
 }

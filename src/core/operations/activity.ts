@@ -65,8 +65,8 @@ export interface ActivityWriter {
 export interface ActivityStore {
   /** @throws if the log can't be written; the operation still runs */
   start(activity: NewActivity): Promise<ActivityWriter>;
-  /** Newest first. */
-  list(limit?: number): Promise<Activity[]>;
+  /** Newest first. @param since only those that started at this time or later, in milliseconds since 1970 */
+  list(limit?: number, since?: number): Promise<Activity[]>;
   /** Returns the full log of one activity. */
   log(id: string): Promise<string>;
   watch(listener: () => void): { dispose(): void };

@@ -37,7 +37,7 @@ export interface ProtectedCluster {
   selection?: Selection | undefined;
   /** See `Observations.existing`. */
   existing?: readonly string[] | undefined;
-  policy?: Pick<PolicyConfig, 'parts' | 'verify' | 'schedules'> | undefined;
+  policy?: Pick<PolicyConfig, 'parts' | 'verify' | 'schedules' | 'mode'> | undefined;
 }
 
 interface Judged {
@@ -66,7 +66,7 @@ export function protectionOf(
   const latest = newer?.incomplete === undefined ? backup : newer;
   const { stored = {}, excluded = [] } = backup.inventory ?? {};
   const { acknowledged = [] } = newestInventoried(backups)?.inventory ?? {};
-  const losses = lostPlaces(backups, cluster.name, backup);
+  const losses = lostPlaces(backups, cluster, backup);
   const gapsWith = (code: 'gap' | 'stopped') =>
     (latest.gaps ?? [])
       .filter(({ cause }) => (cause === 'stopped' ? cause : 'gap') === code)
@@ -127,7 +127,7 @@ export function inventoryReasons(
   const { lost = [], acknowledged = [] } = inventory ?? {};
   const losses = lost.map((loss) => ({ loss, keptIn: loss.of }));
   return reasonsOf([
-    ...emptiedPlaces(losses, name),
+    ...emptiedPlaces(losses, { name }),
     ...lackingPlaces(inventory, acknowledged, { name }),
   ]);
 }
@@ -143,7 +143,7 @@ function unprotected(ids: readonly string[], reason: ProtectionReason): Protecti
 
 function lostPlaces(
   backups: readonly PolicyBackup[],
-  cluster: string,
+  cluster: ProtectedCluster,
   { inventory }: PolicyBackup,
 ): Protection[] {
   const losses = lossesOf(backups).map(({ loss, backup }) => ({ loss, keptIn: backup?.id }));
@@ -154,11 +154,14 @@ function lostPlaces(
   return [...emptiedPlaces(losses, cluster), ...gone];
 }
 
-function emptiedPlaces(losses: readonly KeptLoss[], cluster: string): Protection[] {
+function emptiedPlaces(
+  losses: readonly KeptLoss[],
+  { name, policy }: ProtectedCluster,
+): Protection[] {
   return (['unmounted', 'allGone', 'emptied', 'unlabelled', 'moved'] as const).flatMap((code) => {
     const own = losses.filter(({ loss }) => loss.cause === code);
     if (own.length === 0) return [];
-    const reason = lossReason(code, own, cluster);
+    const reason = lossReason(code, own, name, policy?.mode);
     return own.map((one): Protection => ({ ...entryOf(one), state: 'unprotected', reason }));
   });
 }
@@ -178,7 +181,7 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     next: `${backUp} If these parts are enough, set "parts" in the policy.`,
   };
   return [
-    ...(incompletePlaces(backup) ?? (newer && incompletePlaces(newer)) ?? []),
+    ...(incompletePlaces(backup, backUp) ?? (newer && incompletePlaces(newer, backUp)) ?? []),
     ...unprotected(lacksParts(backup, cluster) ? [CLUSTER_ID] : [], partial),
     ...folderReasons(backup, { name: cluster.name, decisions: folders }, backUp).flatMap(
       ({ ids, ...reason }) => unprotected(ids, reason),
@@ -212,21 +215,21 @@ function newPlaces(
   });
 }
 
-function incompletePlaces(backup: PolicyBackup): Protection[] | undefined {
+function incompletePlaces(backup: PolicyBackup, backUp: string): Protection[] | undefined {
   const missing = missingObjectsOf(backup);
   if (missing === undefined) return undefined;
   return unprotected(missing, {
     code: 'incomplete',
     label: 'backup incomplete',
     text: `Objects are missing from ${backupName(backup)}. ${missingObjectsText(missing)}`,
-    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it. ${backUp}`,
   });
 }
 
 function lackingPlaces(
   inventory: Inventory | undefined,
   acknowledged: NonNullable<Inventory['acknowledged']>,
-  { name, selection }: ProtectedCluster,
+  { name, selection, policy }: ProtectedCluster,
   backUp = '',
 ): Protection[] {
   const lacks = (inventory?.lacking ?? [])
@@ -243,7 +246,7 @@ function lackingPlaces(
     const isPending = cause === 'liveDatabase' && selection?.areDumpsOn === true;
     const reason = isPending
       ? dumpsPendingReason(own, backUp)
-      : lackReason(cause, own, name, inventory?.lost);
+      : lackReason(cause, own, name, inventory?.lost, policy?.mode);
     return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
   });
 }

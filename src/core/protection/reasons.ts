@@ -1,6 +1,6 @@
 import { shellWord } from '../../text/escape';
 import { bytesText, counted, truncatedListText } from '../../text/figures';
-import { advise, commandPart, nextStep } from '../advice';
+import { advise, cliOnly, commandPart, nextStep } from '../advice';
 import type { Advice, AdvicePart, NextStep } from '../advice';
 import type { Lack, LackCause, Loss } from '../inventory';
 import { isDumpId } from '../dumpId';
@@ -33,9 +33,11 @@ const MAX_NAMED = 5;
 export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advice {
   const name = shellWord(cluster);
   if (ids.length <= MAX_NAMED)
-    return [commandPart('acknowledge', `acknowledge ${name} ${ids.map(shellWord).join(' ')}`)];
+    return [
+      commandPart('acknowledge', `repair ${name} --acknowledge ${ids.map(shellWord).join(' ')}`),
+    ];
   const listed = { text: ` with the IDs from "cluster-backup status ${name}"`, editorText: '' };
-  return advise`${commandPart('acknowledge', `acknowledge ${name} ID…`)}${listed}`;
+  return advise`${commandPart('acknowledge', `repair ${name} --acknowledge ID…`)}${listed}`;
 }
 
 /** The command that turns dumps on. */
@@ -43,10 +45,21 @@ export function dumpsPart(cluster: string): AdvicePart {
   return commandPart('dumpDatabases', `manage databases ${shellWord(cluster)} --dump`);
 }
 
+/** The arguments that make a backup as the policy does. */
+export function backUpArguments(cluster: string, mode: string | undefined): string[] {
+  return ['backup', cluster, ...(mode === undefined ? [] : ['--mode', mode])];
+}
+
+export function backUpAgain(cluster: string, mode: string | undefined): Advice {
+  const command = backUpArguments(cluster, mode).map(shellWord).join(' ');
+  return advise`back up again${cliOnly(` with "cluster-backup ${command}"`)}`;
+}
+
 interface Words {
   label: string;
   /** What comes before the list of IDs. */
   text: string;
+  /** Without a full stop, a new backup has to follow it. */
   fix: string;
 }
 
@@ -59,42 +72,42 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   databaseNotDumped: {
     label: 'database not dumped',
     text: 'These databases were not dumped, and their files were read while they could change',
-    fix: 'Fix that, or give them a dump command of your own, and back up again.',
+    fix: 'Fix that, or give them a dump command of your own',
   },
   databaseCrashed: {
     label: 'database has crashed',
     text: 'The servers of these databases have failed, so they were not dumped, and their files may be damaged',
-    fix: 'Start the servers, or restore an earlier backup, and back up again.',
+    fix: 'Start the servers, or restore an earlier backup',
   },
   dumpInexact: {
     label: 'dump not exact',
     text: 'The dumps of these databases do not keep all values exactly',
-    fix: 'Change the type of such columns to DOUBLE, or use the mode "consistent", and back up again.',
+    fix: 'Change the type of such columns to DOUBLE, or use the mode "consistent"',
   },
   notReached: {
     label: 'node not reached',
     text: 'Data on nodes without a configured engine is not backed up',
-    fix: 'Add the engines of these nodes to "engines", and back up again.',
+    fix: 'Add the engines of these nodes to "engines"',
   },
   writtenOutside: {
     label: 'data outside of volumes',
     text: 'Programs write files outside of their volumes and mounted folders, which are not backed up',
-    fix: 'Copy the files into a volume, mount it at their path, and back up again.',
+    fix: 'Copy the files into a volume, mount it at their path',
   },
   mountedOver: {
     label: 'data outside of volumes',
     text: 'Other volumes are mounted inside these, and their files are not backed up',
-    fix: 'Copy the files into a volume that is backed up, mount it at their path, and back up again.',
+    fix: 'Copy the files into a volume that is backed up, mount it at their path',
   },
   staleMount: {
     label: 'container misses its disk',
     text: 'Containers were started before the disks of these folders were mounted, so they write where no backup reads',
-    fix: 'Copy the new files out of the running containers, restart them, and back up again.',
+    fix: 'Copy the new files out of the running containers, restart them',
   },
   noFiles: {
     label: 'volume without files',
     text: 'These are in use, but have no files, so their programs may write elsewhere',
-    fix: 'Mount them at the path where the programs write, and back up again.',
+    fix: 'Mount them at the path where the programs write',
   },
   imageNotSaved: {
     label: 'image not backed up',
@@ -133,6 +146,7 @@ export function lackReason(
   lacks: readonly Lack[],
   cluster: string,
   lost: readonly Loss[] = [],
+  mode?: string,
 ): ProtectionReason {
   const isKnown = Object.hasOwn(LACK_WORDS, cause);
   const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
@@ -146,8 +160,8 @@ export function lackReason(
     `${truncatedListText(lacks.flatMap((one) => (one.problem === problem ? one.id : [])))}: ${problem}`;
   const explained = problems.length > 1 ? problems.slice(0, MAX_NAMED).map(whose) : problems;
   const dumps = UNDUMPED.includes(cause) ? lastDumpsText(lost) : undefined;
-  const step =
-    cause === 'liveDatabase' ? advise`${fix} with ${dumpsPart(cluster)}, and back up again.` : fix;
+  const first = cause === 'liveDatabase' ? advise`${fix} with ${dumpsPart(cluster)}` : fix;
+  const step = fix.endsWith('.') ? fix : advise`${first}, and ${backUpAgain(cluster, mode)}.`;
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
@@ -204,6 +218,7 @@ export function lossReason(
   cause: keyof typeof LOSS_WORDS,
   losses: readonly KeptLoss[],
   cluster: string,
+  mode?: string,
 ): ProtectionReason {
   const names = losses.map(({ loss: { id, mount = '/', inner = [], node, files, bytes } }) => {
     if (cause === 'moved') return `${id} (was on ${node ?? 'another node'})`;
@@ -227,7 +242,7 @@ export function lossReason(
     label,
     text: `${text}: ${truncatedListText(names)}. ${kept}`,
     ...nextStep(
-      advise`${fix}, and back up again. If this was intended, run ${acknowledgeAdvice(cluster, ids)}.`,
+      advise`${fix}, and ${backUpAgain(cluster, mode)}. If this was intended, run ${acknowledgeAdvice(cluster, ids)}.`,
     ),
   };
 }

@@ -1,6 +1,7 @@
 import { advise, nextStep } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { halfRestoredText, resumeAdvice } from '../backups/halfRestored';
+import { backUpAgain } from '../protection/reasons';
 
 /** The verdict's reason if a restore into the cluster still needs one of its backups. */
 export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluster: string) {
@@ -13,12 +14,16 @@ export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluste
   } as const;
 }
 
-export function halfRestoredReason({ id, halfRestored }: PolicyBackup, cluster: string) {
+export function halfRestoredReason(
+  { id, halfRestored }: PolicyBackup,
+  cluster: string,
+  mode?: string,
+) {
   if (halfRestored === undefined) return undefined;
   return {
     code: 'halfRestored',
     label: 'backup of half-restored data',
     text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
-    ...nextStep(advise`${resumeAdvice(cluster)} Then back up again.`),
+    ...nextStep(advise`${resumeAdvice(cluster)} Then ${backUpAgain(cluster, mode)}.`),
   } as const;
 }

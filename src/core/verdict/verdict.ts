@@ -1,11 +1,11 @@
-import { pickNextStep, type Advice } from '../advice';
+import { advise, cliOnly, nextStep, pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
 import type { OffSetting } from '../config/offSettings';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
 import { protectionOf, reasonsOf } from '../protection/protection';
 import type { Protection } from '../protection/protection';
-import { LASTING, type ProtectionCode } from '../protection/reasons';
+import { backUpAgain, LASTING, type ProtectionCode } from '../protection/reasons';
 import type { Selection } from '../protection/selection';
 import { overdueCopies } from '../policy/copyDue';
 import type { PolicyBackup } from '../backups/policyBackup';
@@ -126,8 +126,12 @@ export function verdictOf<B extends PolicyBackup>(
     other === undefined && onlyCopyReason(backup, cluster, backUp),
     unopenedReason(backup, observed),
     keysChangedReason(backup, observed, backUp),
-    rehearsalReason(backup),
-    halfRestoredReason(backup, cluster.name) ?? (newer && halfRestoredReason(newer, cluster.name)),
+    rehearsalReason(backup, cluster),
+    halfRestoredReason(
+      backup.halfRestored ? backup : (newer ?? backup),
+      cluster.name,
+      cluster.policy?.mode,
+    ),
     ...unprotected.filter(({ code }) => !LASTING.has(code)),
     // The next step of an overdue backup already asks for an agent.
     ageReason(backup, cluster, now, backUp) ?? notRunningReason(list, cluster, now),
@@ -217,7 +221,7 @@ function missingReason(
 }
 
 function lossAdvice(cluster: string): string {
-  return `Find out who deleted the files. To get them back from their copies, run "cluster-backup refill ${cluster}". To accept the loss, run "cluster-backup acknowledge ${cluster}".`;
+  return `Find out who deleted the files. To get them back from their copies, run "cluster-backup repair ${cluster} --refill". To accept the loss, run "cluster-backup repair ${cluster} --acknowledge".`;
 }
 
 function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
@@ -254,17 +258,24 @@ function onlyCopyReason(
       ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
       : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
   const isLost = backup.missing || backup.copyOnly !== undefined;
-  const next = isLost ? `To get it back, run "cluster-backup refill ${name}". ${backUp}` : backUp;
+  const next = isLost
+    ? `To get it back, run "cluster-backup repair ${name} --refill". ${backUp}`
+    : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, next };
 }
 
-function rehearsalReason(backup: PolicyBackup): VerdictReason | undefined {
+function rehearsalReason(
+  backup: PolicyBackup,
+  { name, policy }: JudgedCluster,
+): VerdictReason | undefined {
   if (backup.rehearsed?.isGood !== false) return undefined;
   return {
     code: 'rehearsalFailed',
     label: 'rehearsal failed',
     text: `The restore rehearsal of ${backupName(backup)} failed.`,
-    next: `To see the reason, run "cluster-backup show ${backup.id}". Then make a new backup and rehearse again.`,
+    ...nextStep(
+      advise`To see the reason, run "cluster-backup show ${backup.id}". Then ${backUpAgain(name, policy?.mode)}, and rehearse again${cliOnly(` with "cluster-backup verify ${name} --restore"`)}.`,
+    ),
   };
 }
 

@@ -55,10 +55,12 @@ export function protectionCounts(protection: readonly Protection[]) {
 }
 
 /** The state and the backup: `Restorable from backup 01M7…, made 38 minutes ago.` */
-export function verdictHeadline({ state, backupId, ageSeconds }: VerdictReport): string {
+export function verdictHeadline({ state, backupId, ageSeconds, reasons }: VerdictReport): string {
   if (state === 'unknown') return 'Unknown whether the cluster can be restored.';
   if (backupId === undefined) return `${VERDICT_TITLES[state]}.`;
   const made = ageSeconds === undefined ? '' : `, made ${ageText(0, ageSeconds * 1000)}`;
+  if (reasons.some(({ code }) => code === 'rehearsalFailed'))
+    return `At risk: backup ${backupId}${made && `${made},`} could not be restored in its rehearsal.`;
   const title = state === 'atRisk' ? 'At risk, but restorable' : VERDICT_TITLES[state];
   return `${title} from backup ${backupId}${made}.`;
 }

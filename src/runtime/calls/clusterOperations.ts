@@ -61,7 +61,7 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
       const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
       const warnings = [...status.warnings, ...warningTexts];
       if (status.health === 'noLeader') return { ...status, warnings };
-      // An account that only makes backups may not read the records. `doctor` reports that.
+      // An account that only makes backups may not read the records. `status --deep` reports that.
       const unfinished = await listUnfinished(deps, c).catch((error: unknown) => {
         throwIfCancelled(c.signal);
         c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);

@@ -1,6 +1,7 @@
 import { constants, watch } from 'node:fs';
 import { access, mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { encodeTime } from 'ulid';
 import type { Activity, ActivityStore } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import { bytesText } from '../../text/figures';
@@ -99,10 +100,11 @@ export function openActivityFolder(options: {
       const from = options.from?.();
       return startActivityWriter(folder, clock, { ...(from && { from }), ...activity });
     },
-    list: (limit = 200) =>
+    list: (limit = 200, since = 0) =>
       withReadTimeout(async () => {
         const activities: Activity[] = [];
         for (const name of (await listFileNames()).slice(0, limit)) {
+          if (name < encodeTime(since)) break;
           const read = await readLines(name);
           if (read === undefined) continue;
           const isAlive = Date.now() - read.touched < STALE_MS;

@@ -52,7 +52,7 @@ export interface AgentWorkOptions {
   clock: Clock;
   log: Log;
   listings?: ListingGuard;
-  /** Recorded in the backup folder, for the verdict and `doctor`. */
+  /** Recorded in the backup folder, for the verdict and `status --deep`. */
   runner?: RunnerKind;
 }
 

@@ -38,7 +38,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The server is sealed. */
   sealed: {
     category: 'refused',
-    next: advise`Unseal the server with "vault operator unseal", or with ${commandPart('recover', 'recover CLUSTER --step unseal')}. With auto-unseal, check that the server can reach its key service.`,
+    next: advise`Unseal the server with "vault operator unseal", or with ${commandPart('recover', 'repair CLUSTER --step unseal')}. With auto-unseal, check that the server can reach its key service.`,
   },
   /** The server is not initialized, so it has no data. */
   notInitialized: {

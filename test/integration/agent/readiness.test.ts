@@ -7,7 +7,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { runDoctor, runSuggestedFix, assertReported } from './support/doctorChecks';
 import { startAgent, type RunningAgent } from './support/runningAgent';
 import { run } from '../../programs/processes';
-import type { ClusterDocument } from '../../../src/cli/commands/setup/clusters';
+import type { ClusterDocument } from '../../../src/cli/doctor/clusterReport';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 
 async function reasonsOf(at: CliWorkspace, env: Record<string, string> = {}): Promise<string[]> {

@@ -107,7 +107,7 @@ describe('What is protected on a machine with Compose', () => {
     assert.match(out, new RegExp(`${first}.*keep.*contents of volume/node1/shop_data`));
     assert.match(out, /keep.*contents of stack\/shop/);
     await acknowledge();
-    assert.match((await at.run(['status'])).out, /acknowledge shop stack\/shop/);
+    assert.match((await at.run(['status'])).out, /repair shop --acknowledge stack\/shop/);
     await at.json(['acknowledge', 'shop', 'stack/*', '--yes']);
     assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
   });

@@ -35,7 +35,7 @@ describe('The printed ways out of an unfinished restore', () => {
 
   async function runPrinted(text: string, flag: string, on = at) {
     assert.match((await project.machine.containers()).join(), /shop-db-1 \w+ exited/);
-    const line = new RegExp(`"(cluster-backup resume shop ${flag}[^"]*)"`).exec(text)?.[1];
+    const line = new RegExp(`"(cluster-backup repair shop ${flag}[^"]*)"`).exec(text)?.[1];
     assert.ok(line, text);
     const shown = await onTerminal(on, line, [[/Type the cluster's name/, 'shop']]);
     assert.equal(shown.code, 0, shown.text);
@@ -61,7 +61,7 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.equal(code, 130, err);
     assert.match(err, /Half restored: .*Kept stopped: .*shop-db-1/);
     assert.match((await run('clusters')).out, /RESTORE UNFINISHED/);
-    assert.match((await run('doctor')).out, /resume shop --go-back --config/);
+    assert.match((await run('doctor')).out, /repair shop --go-back --config/);
 
     await runPrinted(err, '--go-back');
     assert.deepEqual(await project.states(), ['live']);

@@ -143,7 +143,7 @@ describe('Restores of PostgreSQL', () => {
     const { out } = await at.cli.run(['status']);
     assert.match(out, /have\s+failed/);
     assert.match(out, new RegExp(`^${DUMP} .*${backup}`, 'm'));
-    assert.doesNotMatch(out, /acknowledge\s+shop\s+dump/);
+    assert.doesNotMatch(out, /--acknowledge\s+dump/);
     assert.notEqual((await at.cli.run(['acknowledge', 'shop', DUMP, '--yes'])).code, 0);
     const failed = await at.cli.run(['rehearse', 'shop']);
     assert.equal(failed.code, 3);

@@ -116,7 +116,7 @@ describe('A rehearsal of a database', () => {
     };
     assert.match(await messageFor('SELECT * FROM invoices'), /the query has failed\.$/);
     assert.match(await messageFor('SELECT max(n) > 1000 FROM orders'), /nothing, 0 or false\.$/);
-    assert.match((await at.cli.run(['status'])).out, /rehearsal of .* failed.*At risk/s);
+    assert.match((await at.cli.run(['status'])).out, /At risk: .*rehearsal of .* failed/s);
     assert.match(await messageFor('SELECT max(n) = 1000 FROM orders'), /^Only the databases/);
   });
 

@@ -53,7 +53,7 @@ describe('A Kubernetes backup that selects by label', () => {
     await site.backUp();
     assert.match(
       await output('status', 'prod'),
-      /labels have changed: namespace\/labels-b[^]*At risk/,
+      /At risk[^]*labels have changed: namespace\/labels-b/,
     );
     await output('acknowledge', 'prod', 'namespace/labels-b', '--yes');
     assert.match(await output('status', 'prod'), /^Restorable/m);

@@ -161,7 +161,7 @@ describe('Vault: backups', function () {
       await cli.run(['create', 'prod']);
       assert.match((await cli.run(['status'])).out, /Restorable/);
       await rekey(keys);
-      assert.match((await cli.run(['status'])).out, /keys were replaced[^]*At risk/);
+      assert.match((await cli.run(['status'])).out, /At risk[^]*keys were replaced/);
     } finally {
       await own.stop();
     }

@@ -83,7 +83,7 @@ describe('The argument parser of the command line', () => {
 
   it('points a new user to init, and to the names of the clusters', async () => {
     assert.match((await run([], {})).err, /^Next: .*"cluster-backup init"/m);
-    assert.match((await run(['create'], {})).err, /^Next: .*"cluster-backup clusters"/m);
+    assert.match((await run(['create'], {})).err, /^Next: .*"cluster-backup status"/m);
   });
 
   it('prints help and version on stdout, and exits with 0', async () => {

@@ -5,7 +5,7 @@ import { fromErrorInfo } from '../../../core/errors';
 import type { Table } from '../../../core/sheet';
 import { counted } from '../../../text/figures';
 import { utcTimeText } from '../../../text/terminal';
-import type { WithCli } from '../../cli';
+import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { folderErrorOf, listStoredBackups, unknownTexts } from '../../lookup/allBackups';
 import type { ClusterBackups } from '../../lookup/lookupTypes';
@@ -13,7 +13,7 @@ import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { acknowledgePlaces } from './acknowledgePlaces';
 import { cliErrors } from '../../cliErrors';
 
-interface Options {
+export interface AcknowledgeOptions {
   yes?: boolean;
   always?: boolean;
   undo?: boolean;
@@ -28,7 +28,7 @@ interface LostBackup {
 }
 
 export function acknowledgeCommand(program: Command, withCli: WithCli): void {
-  program
+  const command = program
     .command('acknowledge')
     .description(
       'accept that backups have vanished, or that data is gone or not backed up, and stop reporting it',
@@ -37,43 +37,62 @@ export function acknowledgeCommand(program: Command, withCli: WithCli): void {
     .argument(
       '[objects...]',
       'IDs as in "status", with * for any text; default: the vanished backups',
-    )
-    .addOption(new Option('--always', 'also accept that these are emptied again').conflicts('undo'))
-    .option('--undo', 'report these again')
-    .option('--yes', 'do not ask for confirmation')
-    .action(
-      withCli<Options>(async (cli, args, { yes, always, undo }) => {
-        const [name = '', ...places] = args.flat();
-        const { out } = cli;
-        const config = requireCluster(await cli.configuration(), name);
-        if (places.length > 0) {
-          const how = undo ? 'undo' : always ? 'always' : 'once';
-          return acknowledgePlaces(cli, config, places, { how, yes });
-        }
-        if (always ?? undo) {
-          const next = `To see the IDs, run "cluster-backup status ${name}".`;
-          throw cliErrors.usage({ message: '--always and --undo need at least one ID.', next });
-        }
-        const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
-        const failure = folderErrorOf(list);
-        if (failure !== undefined) throw fromErrorInfo(failure);
-        for (const text of unknownTexts(list.unknown)) out.warn(text);
-        const lost = lostBackupsOf(list);
-        if (lost.length === 0) out.text(`No backup of "${name}" has vanished.\n`);
-        else {
-          const count = counted(lost.length, 'vanished backup');
-          out.sheet({ tables: [lostTable(lost)] });
-          assertCanConfirm(cli, yes, 'Accepting the loss');
-          const question = `${count} will no longer be reported. Copies are kept. Type the cluster's name to confirm: `;
-          await confirmByTyping(cli, yes, question, name);
-          const ids = lost.map(({ id }) => id);
-          const params = { backupFolder: config.backupFolder, cluster: name, ids };
-          await (await cli.operations()).acknowledgeVanished(params, cli.context);
-          out.text(`\nAcknowledged ${count} of "${name}".\n`);
-        }
-        out.document({ cluster: name, acknowledged: lost });
-      }),
     );
+  withAcknowledgeOptions(command).action(
+    withCli<AcknowledgeOptions>((cli, args, options) => {
+      const [name = '', ...places] = args.flat();
+      return acknowledge(cli, name, places, options);
+    }),
+  );
+}
+
+export function withAcknowledgeOptions(command: Command): Command {
+  return command
+    .addOption(
+      new Option(
+        '--always',
+        'with --acknowledge: also accept that these are emptied again',
+      ).conflicts('undo'),
+    )
+    .option('--undo', 'with --acknowledge: report these again')
+    .option('--yes', 'do not ask for confirmation');
+}
+
+/** @param places IDs or patterns; none for the vanished backups */
+export async function acknowledge(
+  cli: Cli,
+  name: string,
+  places: readonly string[],
+  { yes, always, undo }: AcknowledgeOptions,
+): Promise<void> {
+  const { out } = cli;
+  const config = requireCluster(await cli.configuration(), name);
+  if (places.length > 0) {
+    const how = undo ? 'undo' : always ? 'always' : 'once';
+    return acknowledgePlaces(cli, config, places, { how, yes });
+  }
+  if (always ?? undo) {
+    const next = `To see the IDs, run "cluster-backup status ${name}".`;
+    throw cliErrors.usage({ message: '--always and --undo need at least one ID.', next });
+  }
+  const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
+  const failure = folderErrorOf(list);
+  if (failure !== undefined) throw fromErrorInfo(failure);
+  for (const text of unknownTexts(list.unknown)) out.warn(text);
+  const lost = lostBackupsOf(list);
+  if (lost.length === 0) out.text(`No backup of "${name}" has vanished.\n`);
+  else {
+    const count = counted(lost.length, 'vanished backup');
+    out.sheet({ tables: [lostTable(lost)] });
+    assertCanConfirm(cli, yes, 'Accepting the loss');
+    const question = `${count} will no longer be reported. Copies are kept. Type the cluster's name to confirm: `;
+    await confirmByTyping(cli, yes, question, name);
+    const ids = lost.map(({ id }) => id);
+    const params = { backupFolder: config.backupFolder, cluster: name, ids };
+    await (await cli.operations()).acknowledgeVanished(params, cli.context);
+    out.text(`\nAcknowledged ${count} of "${name}".\n`);
+  }
+  out.document({ cluster: name, acknowledged: lost });
 }
 
 function lostBackupsOf({ backups, vanished }: ClusterBackups): LostBackup[] {

@@ -165,7 +165,7 @@ function warnAboutCluster({ out }: Cli, list: ClusterBackups, isFolderFilled: bo
   if (vanished.length === 0 || cluster.system === '') return;
   const ids = truncatedListText(vanished.map(({ id }) => id));
   out.warn(
-    `${counted(vanished.length, 'backup')} of "${cluster.name}" vanished from the backup folder: ${ids}. To see them and accept the loss, run "cluster-backup acknowledge ${cluster.name}".`,
+    `${counted(vanished.length, 'backup')} of "${cluster.name}" vanished from the backup folder: ${ids}. To see them and accept the loss, run "cluster-backup repair ${cluster.name} --acknowledge".`,
   );
 }
 

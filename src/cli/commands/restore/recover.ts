@@ -11,7 +11,7 @@ import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
 import { RECOVERY_VERDICTS, answerFlag, recoveryStepNotices } from '../../../sheets/recovery';
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../../core/ports';
 
-interface Options extends KeyOptions {
+export interface RecoverOptions extends KeyOptions {
   step?: string;
   answer?: [string, string][];
   answerEnv?: [string, string][];
@@ -22,8 +22,18 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('recover')
     .description('recover a cluster that has lost its quorum or is sealed, step by step')
-    .argument('<cluster>', 'name of a cluster of the configuration')
-    .option('--step <id>', 'run this step')
+    .argument('<cluster>', 'name of a cluster of the configuration');
+  withRecoverOptions(command).action(
+    withCli<RecoverOptions>((cli, [name = ''], options) => recover(cli, name, options)),
+  );
+}
+
+export function withRecoverOptions(command: Command): Command {
+  command
+    .option(
+      '--step <id>',
+      'run this step to recover a cluster that has lost its quorum or is sealed',
+    )
     .option('--answer <field=value>', 'answer to a question of the step; repeatable', collectPairs)
     .option(
       '--answer-env <field=variable>',
@@ -31,35 +41,33 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
       collectPairs,
     )
     .option('--yes', 'do not ask for confirmation');
-  withKeyOptions(command).action(
-    withCli<Options>(async (cli, [name = ''], options) => {
-      const { out, context } = await withKeys(cli, options);
-      const { step: id, yes, answer = [], answerEnv = [] } = options;
-      if (id === undefined && answer.length + answerEnv.length > 0) {
-        throw cliErrors.usage({ message: '--answer needs --step.', next: 'Add --step ID.' });
-      }
-      if (id !== undefined) assertCanConfirm(cli, yes, 'A step of a recovery');
-      const cluster = await resolveClusterSecrets(
-        cli,
-        requireCluster(await cli.configuration(), name),
-      );
-      const operations = await cli.operations();
-      const before = await operations.recovery({ cluster }, context);
-      if (id === undefined) {
-        out.document({ cluster: name, recovery: before });
-        printRecovery(cli, before);
-        return;
-      }
-      const step = findRunnableStep(before, id);
-      const answers = await collectAnswers(cli, step, options, yes ?? false);
-      if (!yes) out.note(`${step.title}: ${step.consequence ?? step.detail}`);
-      const warning = step.destructive ? 'This cannot be undone. ' : '';
-      await confirmByTyping(cli, yes, `${warning}Type ${name} to confirm: `, name);
-      const recovery = await operations.recover({ cluster, step: id, answers }, context);
-      out.document({ cluster: name, taken: id, recovery });
-      printRecovery(cli, recovery);
-    }),
-  );
+  return withKeyOptions(command);
+}
+
+/** Runs the step that the options name, and prints all steps. */
+export async function recover(cli: Cli, name: string, options: RecoverOptions): Promise<void> {
+  const { out, context } = await withKeys(cli, options);
+  const { step: id, yes, answer = [], answerEnv = [] } = options;
+  if (id === undefined && answer.length + answerEnv.length > 0) {
+    throw cliErrors.usage({ message: '--answer needs --step.', next: 'Add --step ID.' });
+  }
+  if (id !== undefined) assertCanConfirm(cli, yes, 'A step of a recovery');
+  const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
+  const operations = await cli.operations();
+  const before = await operations.recovery({ cluster }, context);
+  if (id === undefined) {
+    out.document({ cluster: name, recovery: before });
+    printRecovery(cli, before);
+    return;
+  }
+  const step = findRunnableStep(before, id);
+  const answers = await collectAnswers(cli, step, options, yes ?? false);
+  if (!yes) out.note(`${step.title}: ${step.consequence ?? step.detail}`);
+  const warning = step.destructive ? 'This cannot be undone. ' : '';
+  await confirmByTyping(cli, yes, `${warning}Type ${name} to confirm: `, name);
+  const recovery = await operations.recover({ cluster, step: id, answers }, context);
+  out.document({ cluster: name, taken: id, recovery });
+  printRecovery(cli, recovery);
 }
 
 function findRunnableStep({ steps }: Recovery, id: string): RecoveryStep {
@@ -93,7 +101,7 @@ function findRunnableStep({ steps }: Recovery, id: string): RecoveryStep {
 async function collectAnswers(
   cli: Cli,
   { id, questions = [] }: RecoveryStep,
-  { answer = [], answerEnv = [] }: Pick<Options, 'answer' | 'answerEnv'>,
+  { answer = [], answerEnv = [] }: Pick<RecoverOptions, 'answer' | 'answerEnv'>,
   yes: boolean,
 ): Promise<Record<string, string>> {
   const unknownAnswer = [...answer, ...answerEnv].find(
@@ -152,7 +160,7 @@ async function askQuestion(cli: Cli, question: RecoveryQuestion): Promise<string
   return answer;
 }
 
-function printRecovery({ out }: Cli, recovery: Recovery): void {
+export function printRecovery({ out }: Cli, recovery: Recovery): void {
   const state = { ...RECOVERY_VERDICTS[recovery.state], title: recovery.summary };
   const notices = [state, ...recoveryStepNotices(recovery)];
   out.text(notices.map((verdict) => out.sheetText({ verdict })).join('\n'));

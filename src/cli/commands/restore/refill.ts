@@ -17,7 +17,7 @@ import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { parseLocationOption } from '../../options/optionValues';
 import { availableDecryption } from '../../options/keys';
 
-interface Options {
+export interface RefillOptions {
   from?: string;
   all?: boolean;
   dryRun?: boolean;
@@ -39,60 +39,73 @@ interface RefillDocument {
 }
 
 export function refillCommand(program: Command, withCli: WithCli): void {
-  program
+  const command = program
     .command('refill')
     .description(
       'download lost backups from their copies into the backup folder; replaces nothing that is intact',
     )
-    .argument('[cluster]', 'download only the backups of this cluster')
-    .option('--from <address>', 'download from this location instead of those in "copies"')
-    .option('--all', 'also download backups that were deleted or pruned')
+    .argument('[cluster]', 'download only the backups of this cluster');
+  withRefillOptions(command).action(
+    withCli<RefillOptions>((cli, [name], options) => refill(cli, name, options)),
+  );
+}
+
+export function withRefillOptions(command: Command): Command {
+  return command
+    .option(
+      '--from <address>',
+      'with --refill: download from this location instead of those in "copies"',
+    )
+    .option('--all', 'with --refill: also download backups that were deleted or pruned')
     .option('--dry-run', 'only show what would be downloaded')
-    .option('--yes', 'create the backup folder without asking, if it is gone')
-    .action(
-      withCli<Options>(async (cli, [name], options) => {
-        const configuration = await cli.configuration();
-        const from =
-          options.from === undefined ? undefined : parseLocationOption(cli, options.from);
-        const clusters = (
-          name === undefined ? configuration.clusters : [requireCluster(configuration, name)]
-        )
-          .map(({ name: cluster, system, backupFolder, policy, connection }) => ({
-            name: cluster,
-            system,
-            backupFolder,
-            bucket: incrementalSettingsIn(connection)?.bucket,
-            policy: { copies: from === undefined ? policy?.copies : [{ to: from }] },
-          }))
-          .filter((cluster) => locationsOf(cluster).length > 0);
-        if (clusters.length === 0) {
-          if (name === undefined) assertAllClustersValid(cli.out, configuration);
-          throw cliErrors.usage({
-            message: 'No location for copies is configured.',
-            next: 'Add "copies" to the configuration, or use --from.',
-          });
-        }
-        const results: RefillDocument[] = [];
-        for (const cluster of clusters) results.push(await refillCluster(cli, cluster, options));
-        cli.out.document({ dryRun: options.dryRun === true, results });
-        const incomplete = results.filter(
-          ({ failed, damaged, unknown }) => failed.length + damaged.length + unknown.length > 0,
-        );
-        if (incomplete.length > 0) {
-          throw cliErrors.someFailed({
-            message: `Backups of ${listText(incomplete.map(({ cluster }) => cluster))} may still be missing.`,
-            next: 'Fix the problems above, and run "cluster-backup refill" again. It continues with what is missing.',
-          });
-        }
-        if (name === undefined) assertAllClustersValid(cli.out, configuration);
-      }),
-    );
+    .option('--yes', 'create the backup folder without asking, if it is gone');
+}
+
+/** @param name default: all clusters that have copies */
+export async function refill(
+  cli: Cli,
+  name: string | undefined,
+  options: RefillOptions,
+): Promise<void> {
+  const configuration = await cli.configuration();
+  const from = options.from === undefined ? undefined : parseLocationOption(cli, options.from);
+  const clusters = (
+    name === undefined ? configuration.clusters : [requireCluster(configuration, name)]
+  )
+    .map(({ name: cluster, system, backupFolder, policy, connection }) => ({
+      name: cluster,
+      system,
+      backupFolder,
+      bucket: incrementalSettingsIn(connection)?.bucket,
+      policy: { copies: from === undefined ? policy?.copies : [{ to: from }] },
+    }))
+    .filter((cluster) => locationsOf(cluster).length > 0);
+  if (clusters.length === 0) {
+    if (name === undefined) assertAllClustersValid(cli.out, configuration);
+    throw cliErrors.usage({
+      message: 'No location for copies is configured.',
+      next: 'Add "copies" to the configuration, or use --from.',
+    });
+  }
+  const results: RefillDocument[] = [];
+  for (const cluster of clusters) results.push(await refillCluster(cli, cluster, options));
+  cli.out.document({ dryRun: options.dryRun === true, results });
+  const incomplete = results.filter(
+    ({ failed, damaged, unknown }) => failed.length + damaged.length + unknown.length > 0,
+  );
+  if (incomplete.length > 0) {
+    throw cliErrors.someFailed({
+      message: `Backups of ${listText(incomplete.map(({ cluster }) => cluster))} may still be missing.`,
+      next: 'Fix the problems above, and run "cluster-backup repair --refill" again. It continues with what is missing.',
+    });
+  }
+  if (name === undefined) assertAllClustersValid(cli.out, configuration);
 }
 
 async function refillCluster(
   cli: Cli,
   cluster: RefilledCluster,
-  { all, dryRun, yes }: Options,
+  { all, dryRun, yes }: RefillOptions,
 ): Promise<RefillDocument> {
   const { out, context } = cli;
   const { name } = cluster;

@@ -14,7 +14,7 @@ import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { runWayOut, type WayOutOptions } from './wayOut';
 
-interface Options extends WayOutOptions {
+export interface ResumeOptions extends WayOutOptions {
   finish?: boolean;
   goBack?: boolean;
   keep?: boolean;
@@ -34,7 +34,14 @@ export function resumeCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('resume')
     .description('clean up after an interrupted run; finish an unfinished restore, or go back')
-    .argument('<cluster>', 'name of a cluster of the configuration')
+    .argument('<cluster>', 'name of a cluster of the configuration');
+  withResumeOptions(command).action(
+    withCli<ResumeOptions>((cli, [name = ''], options) => resume(cli, name, options)),
+  );
+}
+
+export function withResumeOptions(command: Command): Command {
+  command
     .option('--finish', 'finish an unfinished restore')
     .addOption(
       new Option('--go-back', 'go back to the state before an unfinished restore').conflicts(
@@ -57,12 +64,11 @@ export function resumeCommand(program: Command, withCli: WithCli): void {
     )
     .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs);
-  withDecryptionOptions(withSecretValueOptions(command)).action(
-    withCli<Options>((cli, [name = ''], options) => resume(cli, name, options)),
-  );
+  return withDecryptionOptions(withSecretValueOptions(command));
 }
 
-async function resume(cli: Cli, name: string, options: Options): Promise<void> {
+/** Cleans up after an interrupted run, and takes the chosen way out of an unfinished restore. */
+export async function resume(cli: Cli, name: string, options: ResumeOptions): Promise<void> {
   const { finish = false, goBack = false, keep = false, dryRun = false, yes } = options;
   const mustEnd = (finish || goBack || keep) && !dryRun;
   if (mustEnd) assertCanConfirm(cli, yes, keep ? 'Keeping half-restored files' : 'A restore');

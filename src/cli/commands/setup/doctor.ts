@@ -6,7 +6,7 @@ import { checkCluster } from '../../doctor/checkCluster';
 import type { Check } from '../../doctor/check';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { invalidConfigError, configuredBackupFolders } from '../../configuration';
+import { invalidConfigError, configuredBackupFolders, requireCluster } from '../../configuration';
 import { checkBackupFolder } from '../../doctor/checkBackupFolder';
 import { printable } from '../../../text/escape';
 import { findDamage } from '../../doctor/checkRestore';
@@ -25,30 +25,36 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
       'check the configuration, backup folders, connections, backups and copies, and suggest fixes',
     )
     .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
-    .action(
-      withCli<Options>(async (cli, _, { timeout }) => {
-        const { clusters } = await cli.configuration();
-        const statusResults = queryClusterStatuses(cli, clusters, timeout);
-        const checks = await checkConfiguration(cli);
-        for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
-        for (const backupFolder of configuredBackupFolders(await cli.configuration())) {
-          checks.push(
-            ...(await checkBackupFolder(cli, backupFolder.folder, backupFolder.clusters)),
-          );
-        }
-        for (const [at, statusResult] of (await statusResults).entries()) {
-          checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
-        }
-        cli.out.document({ checks });
-        cli.out.text(checks.map(checkText).join(''));
-        const bad = checks.filter(({ state }) => state === 'bad').length;
-        if (bad > 0) {
-          throw cliErrors.unwell({
-            message: `${bad} of ${counted(checks.length, 'check')} found a problem.`,
-          });
-        }
-      }),
-    );
+    .action(withCli<Options>((cli, _, { timeout }) => checkEverything(cli, undefined, timeout)));
+}
+
+/** `status --deep`. @param name default: all clusters */
+export async function checkEverything(
+  cli: Cli,
+  name: string | undefined,
+  timeout: number,
+): Promise<void> {
+  const configuration = await cli.configuration();
+  const clusters =
+    name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
+  const statusResults = queryClusterStatuses(cli, clusters, timeout);
+  const checks = await checkConfiguration(cli);
+  for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
+  for (const backupFolder of configuredBackupFolders(configuration)) {
+    if (name !== undefined && backupFolder.folder !== clusters[0]?.backupFolder) continue;
+    checks.push(...(await checkBackupFolder(cli, backupFolder.folder, backupFolder.clusters)));
+  }
+  for (const [at, statusResult] of (await statusResults).entries()) {
+    checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
+  }
+  cli.out.document({ checks });
+  cli.out.text(checks.map(checkText).join(''));
+  const bad = checks.filter(({ state }) => state === 'bad').length;
+  if (bad > 0) {
+    throw cliErrors.unwell({
+      message: `${bad} of ${counted(checks.length, 'check')} found a problem.`,
+    });
+  }
 }
 
 function checkText({ of, what, state, message, next }: Check): string {

@@ -1,77 +1,175 @@
-import type { Command } from 'commander';
-import { acknowledgeAdvice } from '../../../core/protection/reasons';
+import { Option, type Command } from 'commander';
+import { isStored } from '../../../core/backups/backup';
+import { locationsOf } from '../../../core/copies/copyAddress';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
+import { acknowledgeAdvice } from '../../../core/protection/reasons';
+import type { Notice, Table } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
-import { withStopped } from '../../../core/verdict/stopped';
-import { verdictReport, type VerdictReport } from '../../../core/verdict/verdictReport';
-import { protectionSheet } from '../../../sheets/protection';
-import type { WithCli } from '../../cli';
-import { assertAllClustersValid, requireCluster } from '../../configuration';
+import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictReport';
+import { startedTexts } from '../../../sheets/databases';
+import { protectionSummary, protectionTable } from '../../../sheets/protection';
+import { verdictTone } from '../../../sheets/verdict';
+import { ageText, counted } from '../../../text/figures';
+import type { Cli, WithCli } from '../../cli';
 import { EXIT } from '../../cliErrors';
-import { judgeCluster } from '../../lookup/clusterVerdict';
-import { queryClusterStatuses } from '../../lookup/clusterStatuses';
+import { assertAllClustersValid, requireCluster } from '../../configuration';
+import { healthText, reportClusters, type ClusterReport } from '../../doctor/clusterReport';
+import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
 import { parsePositiveInteger } from '../../options/optionValues';
 
-/** A cluster in the `--json` output. Fields may be added, never changed. */
-interface StatusDocument {
-  name: string;
-  verdict: VerdictReport;
-  protection: ReturnType<typeof protectionDocument>[];
+interface Options {
+  timeout: number;
+  deep?: boolean;
+  offline?: boolean;
 }
+
+type Status = ClusterReport & { problems: Problem[] };
+
+/** The rows that fit one screen below the answer. */
+const MAX_ROWS = 12;
 
 export function statusCommand(program: Command, withCli: WithCli): void {
   program
     .command('status')
-    .description('show whether you could restore, what is protected, and what to do if not')
+    .description('show whether you could restore, and what to do now')
     .argument('[cluster]', 'name of a cluster of the configuration; default: all')
+    .option('--deep', 'also check the configuration, permissions, keys, free space and copies')
+    .addOption(new Option('--offline', 'do not connect to the clusters').conflicts('deep'))
     .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
-      withCli<{ timeout: number }>(async (cli, [name], { timeout }) => {
+      withCli<Options>(async (cli, [name], { deep, timeout, offline }) => {
+        if (deep) return (await import('./doctor')).checkEverything(cli, name, timeout);
         const { out } = cli;
         const configuration = await cli.configuration();
         const clusters =
           name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
-        // The verdict uses what the clusters report, such as new volumes or keys.
-        const asked = await queryClusterStatuses(cli, clusters, timeout, {
-          testAccess: false,
+        const all: Status[] = [];
+        for (const one of await reportClusters(cli, clusters, {
+          timeout,
+          offline,
           keysMaxAgeMs: 0,
-        });
-        const judged = await Promise.all(
-          clusters.map(async (one, at) => {
-            const { error, status } = asked[at] ?? {};
-            const options = { platformError: error, platformTimeoutMs: timeout * 1000 };
-            const { verdict } = await judgeCluster(cli, one, options);
-            return {
-              name: one.name,
-              error,
-              verdict: withStopped(verdict, status?.stopped, one.name),
-            };
-          }),
-        );
-        const now = cli.services.clock.now();
-        const documents = judged.map(({ name: cluster, verdict, error }, at): StatusDocument => {
-          const { protection = [] } = verdict;
-          if (at > 0) out.text('\n');
-          out.sheet(protectionSheet(cluster, verdict, now));
-          if (error !== undefined)
-            out.note(`${cluster} was not asked for changes since its backup: ${error.message}`);
-          const gone = protection.flatMap((one) =>
-            one.isGone && canAcknowledge(one) ? one.id : [],
-          );
-          if (gone.length > 0) {
-            const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
-            out.text(`\nIf you no longer need what newer backups lack, run ${command}.\n`);
-          }
-          if (verdict.state !== 'restorable') cli.outcome.exit = EXIT.incomplete;
-          const report = verdictReport(verdict, now);
-          return { name: cluster, verdict: report, protection: protection.map(protectionDocument) };
-        });
-        out.document({ clusters: documents });
-        if (clusters.length === 0)
+        }))
+          all.push({ ...one, problems: await problemsOf(cli, one) });
+        out.document({ clusters: all.map(statusDocument) });
+        const [first, second] = all;
+        if (first === undefined)
           out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
+        else if (second === undefined) printCluster(cli, first);
+        else printClusters(cli, all);
+        if (all.some(({ verdict }) => verdict.state !== 'restorable'))
+          cli.outcome.exit = EXIT.incomplete;
         if (name === undefined) assertAllClustersValid(out, configuration);
       }),
     );
+}
+
+function printClusters(cli: Cli, all: readonly Status[]): void {
+  const { out } = cli;
+  out.sheet({ tables: [statusTable(all, cli.services.clock.now())] });
+  for (const status of all) {
+    const { name } = status.config;
+    const [first, ...others] = status.problems;
+    const more = `To see ${counted(others.length, 'more problem')}, run "cluster-backup status ${name}".`;
+    const notices = [
+      ...(first ? [{ ...problemNotice(first), ...(others.length > 0 && { text: more }) }] : []),
+      ...warningNotices(status),
+    ].map((notice) => ({ ...notice, title: `${name}: ${notice.title}` }));
+    if (notices.length > 0) out.text(`\n${out.sheetText({ notices })}`);
+  }
+}
+
+function printCluster(cli: Cli, status: Status): void {
+  const { out } = cli;
+  const { config, verdict, document, problems } = status;
+  const now = cli.services.clock.now();
+  const started = startedTexts(verdict, now).map((text): Notice => ({
+    tone: 'good',
+    title: `${text}.`,
+  }));
+  const notices = [...problems.map(problemNotice), ...warningNotices(status), ...started];
+  const blocks = [
+    out.sheetText({
+      verdict: { tone: verdictTone(verdict), title: verdictHeadline(document.verdict) },
+    }),
+    out.sheetText({ tables: [statusTable([status], now)] }),
+    ...notices.map((notice) => out.sheetText({ notices: [notice] })),
+    ...protectionTexts(cli, config.name, verdict.protection ?? []),
+  ];
+  out.text(blocks.join('\n'));
+}
+
+/** What needs a decision is always listed, and the rest if there is room. */
+function protectionTexts(
+  { out }: Cli,
+  cluster: string,
+  protection: readonly Protection[],
+): string[] {
+  if (protection.length === 0) return [];
+  const listed =
+    out.options.verbose || protection.length <= MAX_ROWS
+      ? protection
+      : protection.filter(({ state, isGone }) => state === 'unprotected' || isGone);
+  const texts = listed.length > 0 ? [out.sheetText({ tables: [protectionTable(listed)] })] : [];
+  if (listed.length < protection.length)
+    texts.push(`${protectionSummary(protection)}. To list all, add --verbose.\n`);
+  const gone = protection.flatMap((one) => (one.isGone && canAcknowledge(one) ? one.id : []));
+  if (gone.length > 0) {
+    const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
+    texts.push(`If you no longer need what newer backups lack, run ${command}.\n`);
+  }
+  return texts;
+}
+
+function warningNotices({ document }: Status): Notice[] {
+  return (document.status?.warnings ?? []).map((title) => ({ tone: 'warning', title }));
+}
+
+function statusTable(all: readonly Status[], now: Date): Table {
+  const titles = ['Cluster', 'Verdict', 'Restore from', 'Encrypted', 'Copies', 'Health'];
+  const rows = all.map((status) => {
+    const { config, verdict } = status;
+    const { isEncrypted, copies } = backupFacts(status);
+    const wanted = locationsOf(config).length;
+    return {
+      cells: [
+        config.name,
+        { text: VERDICT_TITLES[verdict.state], tone: verdictTone(verdict) },
+        backupCell(status, now),
+        isEncrypted === undefined ? '-' : isEncrypted ? 'yes' : 'no',
+        copies === undefined ? '-' : copies < wanted ? `${copies} of ${wanted}` : String(copies),
+        healthText(status),
+      ],
+    };
+  });
+  const columns = titles.map((title) => ({ title }));
+  return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
+}
+
+function backupCell({ verdict: { backup } }: Status, now: Date): string {
+  if (backup === undefined) return '-';
+  const id = isStored(backup) ? backup.id.slice(-6).toLowerCase() : backup.id;
+  if (backup.rehearsed?.isGood === false) return `${id}, rehearsal failed`;
+  return backup.undated ? id : `${id}, ${ageText(backup.created, now)}`;
+}
+
+/** Of the backup to restore from, unless the platform stores it. */
+function backupFacts({ verdict: { backup } }: Status): { isEncrypted?: boolean; copies?: number } {
+  if (backup === undefined || !isStored(backup)) return {};
+  const locations = new Set([...(backup.copies ?? []), ...[backup.intactCopy ?? []].flat()]);
+  return {
+    isEncrypted: backup.files[0].manifest.encryption.kind !== 'none',
+    copies: locations.size,
+  };
+}
+
+/** A cluster in the `--json` output. Fields may be added, never changed. */
+function statusDocument(status: Status) {
+  return {
+    ...status.document,
+    ...backupFacts(status),
+    problems: status.problems.map(problemDocument),
+    protection: (status.verdict.protection ?? []).map(protectionDocument),
+  };
 }
 
 function protectionDocument({ id, state, backupId, amount, isGone, reason }: Protection) {

@@ -131,7 +131,7 @@ export function defectTexts({ to, defects = [] }: Pick<CopyReport, 'to' | 'defec
     const outcome = repaired
       ? `${it} ${was} made again.`
       : isHidden
-        ? `${it} can still be restored from hidden versions. To repair this, run "cluster-backup refill --all", then "cluster-backup manage copy".`
+        ? `${it} can still be restored from hidden versions. To repair this, run "cluster-backup repair --refill --all", then "cluster-backup manage copy".`
         : `${it} could not be made again${why}.`;
     const advice = isHidden ? ' Find out who has the keys of the bucket.' : '';
     return `${counted(others.length + 1, 'copy', 'copies')} at ${locationText(to)} ${has} ${DEFECT_TEXTS[cause]}: ${ids}. ${outcome}${advice}`;

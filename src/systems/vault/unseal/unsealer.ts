@@ -84,6 +84,6 @@ export function unsealAdvice({ target }: VaultCluster, clients: readonly VaultCl
     .filter((address) => !target.addresses.includes(address));
   const answer =
     others.length === 0 ? '' : ` --answer ${shellWord(`${SERVERS_FIELD}=${others.join(',')}`)}`;
-  const args = `recover ${shellWord(target.name)} --step ${UNSEAL_STEP}${answer}`;
+  const args = `repair ${shellWord(target.name)} --step ${UNSEAL_STEP}${answer}`;
   return advise`To unseal, run ${commandPart('recover', args)}.${cliOnly(' In a script, add --yes, and --keys-file or --keys-env.')}`;
 }

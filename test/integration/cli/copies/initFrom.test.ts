@@ -259,7 +259,7 @@ describe('init --from', function () {
     const second = await machine('second');
     await addTo(second, ...OPEN);
     await create(second);
-    assert.match(await said(second, 'status', 'prod'), /off since the recovery: copies\..*At risk/);
+    assert.match(await said(second, 'status', 'prod'), /At risk.*off since the recovery: copies\./);
     assert.deepEqual((await addTo(await machine('new'), ...OPEN)).off, ['copies']);
     const text = await readFile(second.config, 'utf8');
     await writeFile(second.config, text.replace(/^ *\/\/ .*\n/gm, ''));

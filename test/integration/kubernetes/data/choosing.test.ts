@@ -317,7 +317,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       await kubectl('delete', 'deploy/once');
       assert.match(/^Warning: .*/m.exec(err)?.[0] ?? err, /choosing\/once does not run again/);
       assert.equal(code, 4);
-      assert.match(await output('status', 'prod'), /does not run again[^]*At risk/);
+      assert.match(await output('status', 'prod'), /At risk[^]*does not run again/);
     });
 
     it("reads a claim whose pod can't be stopped while it is in use, and is not green", async () => {

@@ -131,7 +131,7 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     assert.equal(items.find(({ severity }) => severity === 'blocker')?.code, 'core.noSpace');
     await assert.rejects(restore(site, backup, { ...REPLACE_ALL, accept: ['core.noSpace'] }), {
       message: /Half restored: volume\/replacing\/web\. Kept stopped: Deployment replacing\/web/,
-      next: /"cluster-backup resume prod --finish"/,
+      next: /"cluster-backup repair prod --finish"/,
     });
     assert.equal((await onOtherMachine('resume', 'prod')).code, 0);
     assert.deepEqual([await replicas(), await isSuspended()], [0, true]);

@@ -130,7 +130,7 @@ describe('Restoring Vault with audit devices', function () {
       assert.match(text, /then sealed itself.*audit devices/);
       assert.match(text, /In a script, add --yes, and --keys-file/);
       await repair(text, vault);
-      const unseal = printed(text, 'cluster-backup recover').split(' ').slice(1);
+      const unseal = printed(text, 'cluster-backup repair').split(' ').slice(1);
       await site.run(0, [...unseal, '--yes', ...WITH_KEYS], vault.keys);
       assert.equal(await readMark(vault), 'saved');
     });

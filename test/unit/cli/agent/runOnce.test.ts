@@ -75,7 +75,10 @@ describe('agent --once', () => {
 
   it('fails for a vanished backup, and still backs up', async () => {
     world.backups.set('one', [madeAt('2026-11-22T08:00:00Z', { missing: true })]);
-    assert.match((await run()).error?.message ?? '', /"one" have vanished.*acknowledge one/);
+    assert.match(
+      (await run()).error?.message ?? '',
+      /"one" have vanished.*repair one --acknowledge/,
+    );
     assert.equal(world.of('one').length, 2);
   });
 

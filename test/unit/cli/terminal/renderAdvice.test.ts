@@ -11,12 +11,12 @@ describe('Advice on the command line', () => {
   it('repeats the options for secrets only in commands that read a backup', () => {
     const ways = advise`${resumeCommand('a', 'finish')} or ${resumeCommand('a', 'keep')}`;
     const text =
-      '"cluster-backup resume a --finish --passphrase-env P" or "cluster-backup resume a --keep"';
+      '"cluster-backup repair a --finish --passphrase-env P" or "cluster-backup repair a --keep"';
     assert.deepEqual(withRenderedAdvice(warning('c', 'T', ways), render), warning('c', 'T', text));
   });
 
   it('does not change data from a cluster', () => {
-    const value = { next: '"cluster-backup resume a --finish"', advice: [null] };
+    const value = { next: '"cluster-backup repair a --finish"', advice: [null] };
     assert.equal(withRenderedAdvice(value, render), value);
   });
 });

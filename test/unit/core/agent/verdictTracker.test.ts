@@ -30,7 +30,7 @@ describe('the agent, on the verdict', () => {
     await wake();
     await world.clock.advance(2 * HOUR);
     assert.deepEqual(told(), ['vanished notRestorable']);
-    assert.match(world.notices[0]?.text ?? '', /Not restorable\. .*acknowledge prod/);
+    assert.match(world.notices[0]?.text ?? '', /Not restorable\. .*repair prod --acknowledge/);
     assert.equal(world.state().verdict.state, 'atRisk');
     assert.equal(world.state().verdict.backupId, world.of().at(-1)?.id);
     vanished = [];

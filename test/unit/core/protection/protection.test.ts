@@ -34,7 +34,10 @@ describe('A place that loses its contents', () => {
     backUpWith();
     const [reason] = cluster.verdict.reasons;
     assert.match(reason?.text ?? '', new RegExp(`${ID} \\(had 2 files, 2.* MB\\).*${good}`));
-    assert.match(reason?.next ?? '', /"cluster-backup acknowledge prod folder\/a\/photos"/);
+    assert.match(
+      reason?.next ?? '',
+      /"cluster-backup repair prod --acknowledge folder\/a\/photos"/,
+    );
     assert.match(cluster.prune().join(), /the last with the contents of folder\/a\/photos/);
   });
 

@@ -35,7 +35,7 @@ describe('A backup of half-restored data', () => {
       [state, backup?.id, reasons.map(({ code }) => code)],
       ['atRisk', good.manifest.id, ['halfRestored']],
     );
-    assert.match(reasons[0]?.next ?? '', /"cluster-backup resume prod"/);
+    assert.match(reasons[0]?.next ?? '', /"cluster-backup repair prod"/);
     assert.equal(verdictFor(mixed).state, 'atRisk');
     assert.equal(decideOldest({ maxBackups: 1 }, good, mixed)?.keep, true);
   });

@@ -84,10 +84,10 @@ describe('doctor, on the cluster', () => {
   const status = (health: 'healthy' | 'noLeader') => () =>
     Promise.resolve({ health, servers: [], warnings: [] });
 
-  it('suggests recover if there is no leader', async () => {
+  it('suggests repair if there is no leader', async () => {
     const config = { clusters: [cluster({ system: 'parted' })] };
     const { out } = await run(['doctor'], { config, operations: { status: status('noLeader') } });
-    assert.match(out, /^BAD .*connection.*\n.*"cluster-backup recover prod"/m);
+    assert.match(out, /^BAD .*connection.*\n.*"cluster-backup repair prod"/m);
   });
 
   it('reports a platform without backups', async () => {

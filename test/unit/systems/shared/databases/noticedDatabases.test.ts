@@ -44,7 +44,10 @@ describe('The databases in the files of a backup', () => {
     const { lacking } = databaseInventory({ ...live, noticed, stateOf });
     assert.deepEqual(lacking, [{ id: PLACE, cause: 'liveDatabase', detail: 'PostgreSQL in pg' }]);
     const { next } = lackReason('liveDatabase', lacking, 'shop');
-    assert.match(next, /databases shop --dump.*acknowledge shop volume\/node1\/data/);
+    assert.match(
+      next,
+      /databases shop --dump.*backup shop".*repair shop --acknowledge volume\/node1\/data/,
+    );
     for (const state of ['quiet', 'ownDump', 'declined'] as const)
       assert.deepEqual(databaseInventory({ ...live, noticed, stateOf: () => ({ state }) }), {
         databases: [{ id: PLACE, title: 'PostgreSQL', path: 'pg', state }],

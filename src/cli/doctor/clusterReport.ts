@@ -1,0 +1,121 @@
+import pLimit from 'p-limit';
+import { isStored } from '../../core/backups/backup';
+import type { ClusterConfig } from '../../core/config/parse';
+import { throwIfCancelled, type ErrorInfo } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import { defined } from '../../core/util/defined';
+import { withStopped } from '../../core/verdict/stopped';
+import { verdictReport, type VerdictReport } from '../../core/verdict/verdictReport';
+import { HEALTH_DISPLAY } from '../../sheets/cluster';
+import { storageText } from '../../text/figures';
+import type { Cli } from '../cli';
+import { backupDocument, type BackupDocument } from '../lookup/backupOutput';
+import { queryClusterStatuses, type StatusResult } from '../lookup/clusterStatuses';
+import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
+
+/** A cluster in the `--json` output. Fields may be added, never changed. */
+export interface ClusterDocument {
+  name: string;
+  system: string;
+  vault: string;
+  verdict: VerdictReport;
+  /** Omitted if the cluster was not asked, and if `error` is set. */
+  status?: ClusterStatus;
+  error?: Omit<ErrorInfo, 'detail'>;
+  backups: number;
+  /** The newest backup of any kind. The one to restore from is in `verdict`. */
+  lastBackup?: BackupDocument;
+}
+
+/** A cluster's verdict and health. */
+export interface ClusterReport extends JudgedBackups {
+  config: ClusterConfig;
+  document: ClusterDocument;
+  errorLabel: string | undefined;
+  /** Its type has steps for a lost quorum. */
+  canRecover: boolean;
+}
+
+interface ReportOptions {
+  /** Seconds, for each cluster. */
+  timeout: number;
+  offline?: boolean | undefined;
+  keysMaxAgeMs?: number;
+}
+
+const PARALLEL_LISTINGS = 8;
+
+const NOT_ASKED: ErrorInfo = {
+  code: 'cli.usage',
+  category: 'usage',
+  message: 'The backups are on the platform, which was not asked.',
+  next: 'Run "cluster-backup status" without --offline.',
+};
+
+/** Asks the clusters first, because the verdict uses what they report, such as new volumes or keys. */
+export async function reportClusters(
+  cli: Cli,
+  clusters: readonly ClusterConfig[],
+  { timeout, offline, ...keys }: ReportOptions,
+): Promise<ClusterReport[]> {
+  const results = offline
+    ? []
+    : await queryClusterStatuses(cli, clusters, timeout, { testAccess: false, ...keys });
+  const systems = await cli.services.systems();
+  const reports = await pLimit(PARALLEL_LISTINGS).map(clusters, async (config, index) => {
+    const result = results[index];
+    const { list, verdict } = await judgeCluster(cli, config, {
+      platformError: offline ? NOT_ASKED : result?.error,
+      platformTimeoutMs: timeout * 1000,
+    });
+    const judged = { list, verdict: withStopped(verdict, result?.status?.stopped, config.name) };
+    const definition = systems.find(({ id }) => id === config.system);
+    return {
+      ...judged,
+      config,
+      errorLabel: result?.error && definition?.errorLabels?.[result.error.code],
+      canRecover: definition?.capabilities.recovery !== undefined,
+      document: clusterDocument(config, judged, result, cli.services.clock.now()),
+    };
+  });
+  throwIfCancelled(cli.context.signal);
+  return reports;
+}
+
+function clusterDocument(
+  { name, system, backupFolder }: ClusterConfig,
+  { list, verdict }: JudgedBackups,
+  result: StatusResult | undefined,
+  now: Date,
+): ClusterDocument {
+  const stored = list.backups.filter(isStored);
+  const inFolder = stored.filter(({ copyOnly }) => copyOnly === undefined);
+  const backups = inFolder.length > 0 ? inFolder : stored;
+  const last = backups[0]?.files[0];
+  return {
+    name,
+    system,
+    vault: backupFolder,
+    verdict: verdictReport(verdict, now),
+    ...result,
+    backups: backups.length,
+    ...defined({
+      lastBackup:
+        last && backupDocument({ backupFolder: last.location ?? backupFolder, backup: last }),
+    }),
+  };
+}
+
+/** A cluster's health for a row. */
+export function healthText({ document: { status, error }, errorLabel }: ClusterReport): string {
+  if (status === undefined) return errorLabel ?? error?.code ?? 'not asked';
+  const { health, quorum, storage, unfinished } = status;
+  const { word, tone } = HEALTH_DISPLAY[health];
+  const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';
+  return (
+    (tone === 'good' ? word : word.toUpperCase()) +
+    voters +
+    (storage ? `, ${storageText(storage)}` : '') +
+    (unfinished ? ', RESTORE UNFINISHED' : '')
+  );
+}

@@ -1,0 +1,126 @@
+import { dirname } from 'node:path';
+import { advise } from '../../core/advice';
+import { isStored } from '../../core/backups/backup';
+import { resumeCommand } from '../../core/backups/halfRestored';
+import { hasIntactFile, isProtection } from '../../core/backups/restorable';
+import { toErrorInfo } from '../../core/errors';
+import type { Activity } from '../../core/operations/activity';
+import { unfinishedText } from '../../core/operations/replace/unfinishedText';
+import { waysOutAdvice } from '../../core/operations/replace/waysOut';
+import { backUpArguments } from '../../core/protection/reasons';
+import { applicableEntries, type Notice } from '../../core/sheet';
+import { ageText } from '../../text/figures';
+import type { Cli } from '../cli';
+import type { ClusterReport } from './clusterReport';
+import {
+  backUpStep,
+  cleanUpStep,
+  commandText,
+  stepsOfReason,
+  wayOutSteps,
+  type Step,
+} from './steps';
+
+/** Something that is broken or unfinished. */
+export interface Problem {
+  /** Stable: that of a verdict's reason, `connection`, `health`, `interrupted` or `backupFailed`. */
+  code: string;
+  text: string;
+  next: string;
+  /** What `repair` offers to run. */
+  steps: Step[];
+}
+
+/** As many as the activity log keeps. */
+const MAX_ACTIVITIES = 500;
+
+const FAILED: readonly Activity['state'][] = ['failed', 'refused', 'interrupted'];
+
+/** Returns a cluster's problems in the order in which to fix them: a backup needs a cluster that works. */
+export async function problemsOf(cli: Cli, report: ClusterReport): Promise<Problem[]> {
+  const unfinished = unfinishedProblem(cli, report);
+  const reasons = report.verdict.reasons
+    .filter(({ code }) => code !== 'unfinishedRestore' || unfinished === undefined)
+    .map((reason): Problem => {
+      const { code, text, next } = reason;
+      return { code, text, next, steps: stepsOfReason(reason, report) };
+    });
+  // The verdict of a platform that does not respond already has this error.
+  const health = healthProblem(report);
+  return applicableEntries([
+    !reasons.some(({ text }) => text === health?.text) && health,
+    unfinished,
+    await failedBackupProblem(cli, report),
+    ...reasons,
+  ]);
+}
+
+export function problemNotice({ text, next }: Problem): Notice {
+  return { tone: 'warning', title: text, next };
+}
+
+/** A problem in the `--json` output. Fields may be added, never changed. */
+export function problemDocument({ steps, ...problem }: Problem) {
+  return { ...problem, commands: steps.map(({ args }) => commandText(args)) };
+}
+
+/** @param text what was left, as a sentence */
+export function interruptedProblem(cli: Cli, cluster: string, text: string): Problem {
+  const next = cli.out.adviceText(advise`Run ${resumeCommand(cluster)}.`);
+  return { code: 'interrupted', text, next, steps: [cleanUpStep(cluster)] };
+}
+
+function healthProblem({ document, canRecover }: ClusterReport): Problem | undefined {
+  const { name, status, error } = document;
+  if (error) return { code: 'connection', text: error.message, next: error.next, steps: [] };
+  if (status === undefined || status.health === 'healthy') return undefined;
+  const state = status.health === 'noLeader' ? 'has no leader' : 'is degraded';
+  const next = canRecover
+    ? `To see the steps, run "${commandText(['repair', name])}".`
+    : 'Check the cluster with the tools of its platform.';
+  return { code: 'health', text: status.reason ?? `The cluster ${state}.`, next, steps: [] };
+}
+
+function unfinishedProblem({ out }: Cli, { document }: ClusterReport): Problem | undefined {
+  const { name, status: { unfinished } = {} } = document;
+  if (unfinished === undefined) return undefined;
+  return {
+    code: 'unfinishedRestore',
+    text: `A restore is unfinished. ${unfinishedText(unfinished)}`,
+    next: out.adviceText(waysOutAdvice(name, unfinished)),
+    steps: wayOutSteps(name, unfinished),
+  };
+}
+
+/** A failed backup leaves nothing in the backup folder, so only the activity log of this machine has it. */
+async function failedBackupProblem(
+  cli: Cli,
+  { config, list }: ClusterReport,
+): Promise<Problem | undefined> {
+  const now = cli.services.clock.now();
+  const good = list.backups.find(
+    (one) => isProtection(one) && hasIntactFile(one) && one.created <= now.getTime(),
+  );
+  // An attempt that was refused because this backup was running does not count.
+  const since =
+    good && isStored(good) ? Date.parse(good.files[0].manifest.finished) : good?.created;
+  const log = await cli.services.activities();
+  const activities = await log.list(MAX_ACTIVITIES, since).catch((error: unknown) => {
+    cli.out.warn(`It is not known whether a backup has failed. ${toErrorInfo(error).message}`);
+    return [];
+  });
+  const folder = dirname(config.file);
+  const last = activities.find(
+    ({ kind, cluster, state, from = folder }) =>
+      kind === 'backup' && cluster === config.name && from === folder && state !== 'cancelled',
+  );
+  if (last === undefined || !FAILED.includes(last.state)) return undefined;
+  const { error, started } = last;
+  const again = commandText(backUpArguments(config.name, config.policy?.mode));
+  return {
+    code: 'backupFailed',
+    text: `The last backup attempt, ${ageText(started, now)}, ${error ? `failed: ${error.message}` : 'was interrupted.'}`,
+    next: error ? `${error.next} To try again, run "${again}".` : `Run "${again}".`,
+    steps: [backUpStep(config)],
+  };
+}
