@@ -69,6 +69,8 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     process.env,
     () => services.ui,
   );
+  client.storedBucketKeys = () => secrets.buckets.all();
+  context.subscriptions.push(secrets.onDidChange(() => secrets.buckets.invalidate()));
   const store = new ClusterStore(client, secrets, log, process.env);
   const contents = new OnDemandStore(store, secrets, async (cluster, id) => ({
     groups: await (id === undefined

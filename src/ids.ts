@@ -50,6 +50,7 @@ export const commands = {
   openDatabase: 'clusterBackup.backup.openDatabase',
   rehearseRestore: 'clusterBackup.backup.rehearse',
   addLocation: 'clusterBackup.cluster.addLocation',
+  enterBucketKeys: 'clusterBackup.cluster.enterBucketKeys',
   copyBackups: 'clusterBackup.cluster.copyBackups',
   refillFolder: 'clusterBackup.cluster.refill',
   saveRecoverySheet: 'clusterBackup.sheet.save',
@@ -65,6 +66,19 @@ export const commands = {
   cancelActivity: 'clusterBackup.activity.cancel',
   showActivityLog: 'clusterBackup.activity.showLog',
   showLog: 'clusterBackup.log.show',
+  compareFiles: 'clusterBackup.file.compare',
+  open: 'clusterBackup.open',
+  verify: 'clusterBackup.verify',
+  repair: 'clusterBackup.repair',
+  manage: 'clusterBackup.manage',
+} as const;
+
+/** The palette searches only titles. These IDs give commands a longer title there, with the words that people type. */
+export const paletteAliases = {
+  'clusterBackup.palette.backUp': commands.createBackup,
+  'clusterBackup.palette.restore': commands.restoreBackup,
+  'clusterBackup.palette.undo': commands.undoChanges,
+  'clusterBackup.palette.manage': commands.manage,
 } as const;
 
 /** Old command IDs that keep working, and the commands that they now run. No menu shows them. */

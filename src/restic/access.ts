@@ -29,7 +29,7 @@ async function bucketAccess({
   options,
 }: Extract<CopyAddress, { kind: 's3' }>): Promise<ResticAccess> {
   const { readAwsSettings } = await import('../backupFolder/copies/s3/awsSettings');
-  const { client, caFile } = await readAwsSettings(options);
+  const { client, caFile } = await readAwsSettings(options, bucket);
   const { credentials, endpoint, region, forcePathStyle } = client;
   const keys =
     typeof credentials !== 'function'

@@ -186,7 +186,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
           { detail: `imported ${time(manifest.created)}`, row: 'age not known' },
         ]
       : ['Created', takenAt, { as: 'time', row: true }],
-    changes && ['Since previous backup', changesText(changes), { row: changeSigns(changes) }],
+    changes && ['Since previous backup', changesText(changes), { row: true }],
     ...sizeFacts(manifest),
     ['Raft index', snapshot.index],
     ['Raft term', snapshot.term],
@@ -378,7 +378,6 @@ function rehearsalFact(manifest: Manifest, { system, time = utcTimeText }: Backu
   ];
 }
 
-const SIGNS = { added: '+', removed: '−', changed: '~' };
 const changeKindsOf = (changes: Differences) =>
   (['added', 'removed', 'changed'] as const).filter((kind) => changes[kind] > 0);
 
@@ -386,10 +385,4 @@ const changeKindsOf = (changes: Differences) =>
 export function changesText(changes: Differences): string {
   const parts = changeKindsOf(changes).map((kind) => `${countText(changes[kind])} ${kind}`);
   return parts.join(', ') || 'unchanged';
-}
-
-/** `+12 −3`. */
-export function changeSigns(changes: Differences): string {
-  const parts = changeKindsOf(changes).map((kind) => SIGNS[kind] + countText(changes[kind]));
-  return parts.join(' ') || 'unchanged';
 }

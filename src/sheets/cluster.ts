@@ -2,8 +2,9 @@ import { backupFolderErrorOf } from '../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
-import type { Fact } from '../core/sheet';
-import { ageText, counted, spanText, storageText } from '../text/figures';
+import type { Fact, List } from '../core/sheet';
+import { VERDICT_TITLES } from '../core/verdict/verdictReport';
+import { ageText, capitalised, counted, spanText, storageText } from '../text/figures';
 import { timeText } from '../text/localTime';
 import { nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
 import type { ClusterState } from './clusterState';
@@ -66,12 +67,13 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
     tone,
     icon: definition.icon,
     verdict: { tone, icon, title: label, text: lines[0]?.text },
-    words: [label, word !== HEALTH_DISPLAY.healthy.word && word, ...others],
+    words: rowWords(state, label, word === HEALTH_DISPLAY.healthy.word ? undefined : word, others),
     facts: [
       [
         'Restore from',
         backup && (backup.undated ? 'age not known' : timeText(backup.created, now)),
       ],
+      ['Problems', applicableEntries(others).join(', ')],
       ['Next backup', state.next !== undefined && nextBackupText(state.next, now)],
       rehearsalFact(cluster, now),
       ['Health', word, { detail: healthDetail(health) }],
@@ -79,6 +81,22 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
       backupFolderLabels(definition) && ['Backup folder', config.backupFolder],
     ],
   };
+}
+
+/**
+ * A side bar has room for about 25 characters after the name, so a problem takes the place of what is routine. The
+ * row's sign shows the verdict, and the rows below it show all problems.
+ */
+function rowWords(
+  { verdict }: ClusterState,
+  label: string,
+  health: string | undefined,
+  others: List<string>,
+): List<string> {
+  const [reason] = verdict?.reasons ?? [];
+  if (reason !== undefined) return [capitalised(reason.label), health];
+  const problem = health ?? applicableEntries(others)[0];
+  return [verdict && problem ? VERDICT_TITLES[verdict.state] : label, problem];
 }
 
 function healthDetail(health: ClusterEntry['health']): string | undefined {

@@ -14,7 +14,7 @@ export function verdictTone({ state }: Pick<Verdict, 'state'>): Tone {
   return TONES[state];
 }
 
-/** A verdict for a row: `Restorable · 38 min`, `At risk · backup overdue`, `No backup`. */
+/** A verdict for a row: `Restorable · 38 min old`, `At risk · backup overdue`, `No backup`. */
 export function verdictLabel({ state, backup, reasons: [reason] }: Verdict, now: Date): string {
   if (reason?.code === 'noBackup') return 'No backup';
   const detail = reason?.label ?? (backup && shortAgeText(now.getTime() - backup.created));
@@ -33,5 +33,5 @@ export function verdictNotice(verdict: Verdict, now: Date): Notice {
 }
 
 function shortAgeText(ms: number): string {
-  return ms < 60_000 ? 'just now' : spanText(ms / 1000).replace(/minutes?/, 'min');
+  return ms < 60_000 ? 'just now' : `${spanText(ms / 1000).replace(/minutes?/, 'min')} old`;
 }

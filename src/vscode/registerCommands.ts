@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { aliases, backupEditor, commands } from '../ids';
+import { aliases, backupEditor, commands, paletteAliases } from '../ids';
 import { toErrorInfo } from '../core/errors';
 import type { CommandId } from '../ids';
 import { pathOnDisk } from './documents/pathOnDisk';
@@ -10,6 +10,7 @@ import type { ActivityNode } from './activity/activityTree';
 import type { ProblemNode } from './tree/nodes';
 import { FOCUSED } from './tree/focusedRows';
 import type { BackupArgument, ClusterArgument } from './commands/choose';
+import type { COMMAND_GROUPS } from './commands/commandGroups';
 import type { SearchRow } from './history/searchRows';
 
 /** @param selected all selected rows, if the command was run on a multiple selection */
@@ -40,6 +41,9 @@ const fileCommand =
         : await services.ui.openFile({ title: 'Choose a backup file', openLabel: 'Choose' });
     if (uri !== undefined) await run(services, pathOnDisk(uri));
   };
+
+const groupCommand = (group: keyof typeof COMMAND_GROUPS) =>
+  clusterCommand(async (s, a) => (await import('./commands/pickCommand')).pickCommand(s, group, a));
 
 const loadRestore = () => import('./restore/restoreBackup');
 const loadVerify = () => import('./backup/verifyBackup');
@@ -198,6 +202,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.addLocation]: clusterCommand(async (s, a) =>
     (await import('./copies/addLocation')).addLocation(s, a),
   ),
+  [commands.enterBucketKeys]: clusterCommand(async (s, a) =>
+    (await import('./copies/bucketKeys')).enterBucketKeys(s, a),
+  ),
   [commands.copyBackups]: clusterCommand(async (s, a) =>
     (await import('./copies/copyBackups')).copyBackupsNow(s, a),
   ),
@@ -241,6 +248,12 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.showActivityLog]: activityCommand(async (s, n) =>
     (await loadActivities()).showActivityLog(s, n),
   ),
+  [commands.open]: groupCommand('open'),
+  [commands.verify]: groupCommand('verify'),
+  [commands.manage]: groupCommand('manage'),
+  [commands.repair]: groupCommand('repair'),
+  [commands.compareFiles]: async (s, _, selected) =>
+    (await import('./contents/compareBackups')).compareFiles(s, selected),
   [commands.showLog]: (services) => {
     services.log.show();
     return Promise.resolve();
@@ -249,6 +262,7 @@ const HANDLERS: Record<CommandId, Handler> = {
 
 /** Read-only commands, which may run in an untrusted workspace. */
 const ALLOWED_UNTRUSTED = new Set<CommandId>([
+  commands.open,
   commands.openFile,
   commands.showLog,
   commands.showActivityLog,
@@ -256,7 +270,9 @@ const ALLOWED_UNTRUSTED = new Set<CommandId>([
 
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);
-  const aliasHandlers = Object.entries(aliases).map(([old, id]) => [old, HANDLERS[id]] as const);
+  const aliasHandlers = Object.entries({ ...aliases, ...paletteAliases }).map(
+    ([alias, id]) => [alias, HANDLERS[id]] as const,
+  );
   const registrations = [...Object.entries(HANDLERS), ...aliasHandlers].map(([id, handler]) =>
     vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>
       runCommand(services, id, () => handler(services, argument, multiSelectionOf(selected)), {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PALETTE_CAPABILITIES } from '../../src/vscode/commands/paletteCapabilities';
-import { aliases, commands, contextKeys, settings, views } from '../../src/ids';
+import { aliases, commands, contextKeys, paletteAliases, settings, views } from '../../src/ids';
+import { COMMAND_GROUPS } from '../../src/vscode/commands/commandGroups';
 import { editors } from '../../src/systems/formats';
 import { PALETTE_WORDS } from '../support/editor/paletteWords';
 
@@ -38,13 +39,16 @@ function paletteCommands(text: string): string[] {
     }))
     .filter(({ label }) => label.toLowerCase().includes(text))
     .sort((a, b) => a.label.localeCompare(b.label, 'en'))
-    .map(({ command }) => command);
+    .map(({ command }) => (paletteAliases as Record<string, string>)[command] ?? command);
 }
 
 describe('ids and package.json', () => {
   it('have the same commands', () => {
     const declared = contributes.commands.map((c) => c.command).sort();
-    assert.deepEqual(declared, [...Object.values(commands), ...Object.keys(aliases)].sort());
+    assert.deepEqual(
+      declared,
+      [...Object.values(commands), ...Object.keys({ ...aliases, ...paletteAliases })].sort(),
+    );
   });
 
   it('have the same views, editors and settings', () => {
@@ -61,7 +65,10 @@ describe('ids and package.json', () => {
   });
 
   it('have only existing commands in menus', () => {
-    const known = new Set<string>([...Object.values(commands), ...Object.keys(aliases)]);
+    const known = new Set<string>([
+      ...Object.values(commands),
+      ...Object.keys({ ...aliases, ...paletteAliases }),
+    ]);
     const used = Object.values(contributes.menus).flatMap((list) =>
       list.flatMap((m) => m.command ?? []),
     );
@@ -87,7 +94,10 @@ describe('ids and package.json', () => {
     const entries = Object.values(menus).flatMap((l) =>
       l.filter((m) => !m.group?.startsWith('inline')),
     );
-    const reachable = [...shown, ...entries.map(({ command }) => command)];
+    const grouped = Object.values(COMMAND_GROUPS).flatMap((group) => group.map(([id]) => id));
+    // Open Backup and Show Log do what these do.
+    const merged = [commands.lookInside, commands.showLog];
+    const reachable = [...shown, ...entries.map(({ command }) => command), ...grouped, ...merged];
     assert.deepEqual(
       Object.values(commands).filter((id) => !reachable.includes(id)),
       [],
@@ -99,6 +109,16 @@ describe('ids and package.json', () => {
       ([word, id]) => !paletteCommands(word).includes(id),
     );
     assert.deepEqual(missed, []);
+  });
+
+  it('have a short palette, in which no two titles start with the same two words', () => {
+    const texts = JSON.parse(read('package.nls.json')) as Record<string, string>;
+    const starts = paletteCommands('').map((id) => {
+      const { title = '' } = contributes.commands.find(({ command }) => command === id) ?? {};
+      return texts[title.slice(1, -1)]?.split(' ', 2).join(' ');
+    });
+    assert.ok(starts.length <= 16, starts.join());
+    assert.equal(new Set(starts).size, starts.length, starts.join());
   });
 
   it('list the commands to back up and to restore first in the palette', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
 import type { HostedBackup } from '../../src/core/model';
 import { views } from '../../src/ids';
-import type { ClusterProblem } from '../../src/sheets/clusterState';
+import { commandsOf } from '../../src/vscode/commands/commandGroups';
 import { systems } from '../../src/systems/registry';
 import { backupMenu, backupsMenu, clusterMenu, hostedMenu } from '../../src/vscode/tree/menus';
 import { remedyFor } from '../../src/vscode/ui/remedies';
@@ -53,8 +53,10 @@ function menuOf(row: string, menu?: string): string {
 
 const withBackup = (system: string, config: Partial<ClusterEntry['config']> = {}) =>
   sampleEntry(system, config, system === 'upsun' ? [] : [sampleBackup()]);
-const clusterRow = (entry: ClusterEntry, ...codes: string[]) =>
-  clusterMenu(entry, { lines: codes.map((code) => ({ code }) as ClusterProblem) });
+const actionsOf = (group: 'manage' | 'repair', entry: ClusterEntry) =>
+  commandsOf(group, [entry])
+    .map(({ command }) => lastPart(command))
+    .join(' ');
 const withoutHistory = (menu: string) => menu.replace(/history\(.*?\)/, 'history');
 const ready: HostedBackup = { id: '1', name: '1', state: 'ready', stateText: '', facts: [] };
 const damaged = sampleBackup({
@@ -63,52 +65,35 @@ const damaged = sampleBackup({
 
 describe('The menus of the Clusters view', () => {
   it('offer for a cluster what its type can do', () => {
-    const inFolder = 'addLocation encryptBackups refresh openConfig';
-    const mounting = inFolder.replace('encrypt', 'chooseFolders encrypt');
-    assert.deepEqual(
-      systems.map(({ id }) => `${id}: ${withoutHistory(menuOf(clusterRow(withBackup(id))))}`),
-      [
-        `consul: create restore show history edit manage(showProtection ${inFolder} recover remove)`,
-        `nomad: create restore show history edit manage(showProtection ${inFolder} remove)`,
-        `vault: create restore show edit manage(showProtection ${inFolder} recover remove)`,
-        `docker: create restore show history edit manage(showProtection ${mounting} remove)`,
-        `swarm: create restore show history edit manage(showProtection ${mounting} recover remove)`,
-        `kubernetes: create restore show history edit manage(showProtection ${inFolder} remove)`,
-        `etcd: create restore show history edit manage(showProtection ${inFolder} remove)`,
-        `ucp: create restore show history edit manage(showProtection ${inFolder} recover remove)`,
-        `dcos: create restore show history edit manage(showProtection ${inFolder} remove)`,
-        'upsun: create restore show edit edit manage(showProtection refresh openConfig remove)',
-        `openbao: create restore show edit manage(showProtection ${inFolder} recover remove)`,
-      ],
-    );
+    const others: Record<string, string> = {
+      vault: 'create restore repair show edit manage',
+      openbao: 'create restore repair show edit manage',
+      upsun: 'create restore repair show edit edit manage',
+    };
+    for (const { id } of systems) {
+      const expected = others[id] ?? 'create restore repair show history edit manage';
+      assert.equal(withoutHistory(menuOf(clusterMenu(withBackup(id)))), expected, id);
+    }
+    const offering = (group: 'manage' | 'repair', action: RegExp) =>
+      systems.map(({ id }) => id).filter((id) => action.test(actionsOf(group, withBackup(id))));
+    assert.deepEqual(offering('repair', /recover/), ['consul', 'vault', 'swarm', 'ucp', 'openbao']);
+    assert.deepEqual(offering('manage', /chooseFolders/), ['docker', 'swarm']);
+    assert.doesNotMatch(actionsOf('manage', withBackup('upsun')), /addLocation|encrypt/);
   });
 
-  it('offer nothing that needs a backup before there is one', () => {
-    const entry = sampleEntry('consul', {
-      policy: { manualCount: 1, copies: [{ to: '/b' }] } as never,
-    });
-    assert.doesNotMatch(menuOf(clusterRow(entry)), /restore|history|prune|copyBackups/);
+  it('offer no restore and no history before there is a backup', () => {
+    const entry = sampleEntry('consul');
+    assert.doesNotMatch(menuOf(clusterMenu(entry)), /restore|history/);
     assert.equal(menuOf(backupsMenu(entry)), 'create refresh');
-    assert.match(
-      menuOf(clusterRow({ ...entry, backups: [sampleBackup()] })),
-      /restore .*history.*prune copyBackups/,
-    );
   });
 
   it('offer to change a passphrase or enter a secret only if there is one', () => {
     const entry = withBackup('consul', { encryption: { passphrase: { secret: 'one' } } });
-    assert.match(menuOf(clusterRow(entry)), /changePassphrase enterSecrets/);
+    assert.match(actionsOf('manage', entry), /enterSecrets changePassphrase/);
+    assert.doesNotMatch(actionsOf('manage', withBackup('consul')), /Secrets|Passphrase|Keys/);
   });
 
-  it('offer a fix only while its problem exists', () => {
-    const entry = withBackup('consul', { policy: { copies: [{ to: '/b' }] } as never });
-    assert.doesNotMatch(menuOf(clusterRow(entry)), /refill|acknowledge/);
-    assert.match(menuOf(clusterRow(entry, 'notRunning', 'vanished')), / start refill acknowledge /);
-  });
-
-  it('offer to choose folders at the top while some are undecided', () => {
-    const menu = menuOf(clusterRow(withBackup('swarm'), 'foldersUndecided'));
-    assert.match(menu, /^create restore chooseFolders (?!.*chooseFolders)/);
+  it('offer to choose folders in the row of undecided ones', () => {
     const row = remedyFor('foldersUndecided', undefined, { backups: [], vanished: [] })?.menu ?? '';
     assert.deepEqual(
       entriesOf(row).map(({ command }) => lastPart(command)),
@@ -133,16 +118,13 @@ describe('The menus of the Clusters view', () => {
       menuOf(backupMenu(sampleEntry(system), backup));
     const manage = 'manage(label pin export reveal copyPath) delete';
     for (const system of ['consul', 'swarm'])
-      assert.equal(of(system), `restore planRestore rehearse lookInside compare verify ${manage}`);
+      assert.equal(of(system), `restore planRestore rehearse open compare verify ${manage}`);
     assert.equal(
       of('swarm', sampleBackup({ databases: ['dump/db/postgres'] })),
-      `restore rehearse lookInside openDatabase compare verify ${manage.replace('(', '(planRestore ')}`,
+      `restore rehearse open openDatabase compare verify ${manage.replace('(', '(planRestore ')}`,
     );
-    assert.equal(of('ucp'), `restore planRestore lookInside compare verify ${manage}`);
-    assert.equal(
-      of('dcos'),
-      'lookInside compare verify manage(label export reveal copyPath) delete',
-    );
+    assert.equal(of('ucp'), `restore planRestore open compare verify ${manage}`);
+    assert.equal(of('dcos'), 'open compare verify manage(label export reveal copyPath) delete');
     assert.equal(of('consul', damaged), `verify ${manage}`);
     assert.equal(of('consul', sampleBackup({}, 'missing')), 'delete');
   });
@@ -156,12 +138,17 @@ describe('The menus of the Clusters view', () => {
     assert.equal(of('upsun', { state: 'deleting' }), 'open copyId');
   });
 
+  it('have submenus of at most eight entries', () => {
+    for (const [id, entries] of Object.entries(menus))
+      if (id.startsWith('clusterBackup.')) assert.ok(entries.length <= 8, id);
+  });
+
   it('have at most eight entries and one button, and no empty submenu', () => {
     for (const { id } of systems) {
       const entry = withBackup(id);
       const stored = [sampleBackup(), damaged, sampleBackup({ pin: true }, 'missing')];
       const rows = [
-        clusterRow(entry),
+        clusterMenu(entry),
         backupsMenu(entry),
         hostedMenu(entry, { ...ready, restore: true, fetch: true }),
         ...stored.map((one) => backupMenu(entry, one)),

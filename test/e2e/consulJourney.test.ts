@@ -195,7 +195,7 @@ describe('A person with a Consul cluster @repeatable', function () {
 
   it('restores from the palette, with the plan first and a safety backup', async () => {
     await workbench.runCommand('View: Close All Editors');
-    await workbench.runCommand('Cluster Backup: Restore…');
+    await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
     await workbench.pick('prod');
     await workbench.pick('before-upgrade');
     const frame = workbench.customEditorFrame();
@@ -290,6 +290,10 @@ describe('A person with a Consul cluster @repeatable', function () {
     await frame.getByRole('heading', { name: 'Undid 2 changes in "prod".' }).waitFor();
     assert.equal(await value(CHANGED_KEY), 'a mistake');
     assert.equal(await value('app/feature/item-1'), undefined);
-    assert.ok((await workbench.paletteEntries('undo')).includes('Cluster Backup: Undo Changes…'));
+    assert.ok(
+      (await workbench.paletteEntries('undo')).includes(
+        'Cluster Backup: Undo Changes Since a Backup (Revert)…',
+      ),
+    );
   });
 });

@@ -57,7 +57,7 @@ describe('A person who has lost a table @repeatable', function () {
     await started().waitFor();
     await workbench.screenshotsInThemes('database-overview');
     await workbench.runCommand('View: Close All Editors');
-    await workbench.runCommand('Cluster Backup: Show What Is Protected');
+    await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
     await workbench.pick('shop');
     await started().waitFor();
   });
@@ -115,7 +115,7 @@ describe('A person who has lost a table @repeatable', function () {
     const { backupFolder } = at.cli;
     await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*database without a dump/ });
-    await workbench.runCommand('Cluster Backup: Turn On Database Dumps…');
+    await workbench.runCommand('Cluster Backup: Manage', 'Turn On Database Dumps…');
     await workbench.pick('shop');
     assert.match(await workbench.dialogText(), /Dump the databases of shop\?/);
     await workbench.screenshot('database-turn-on');

@@ -231,7 +231,7 @@ describe('A person with backup files and no cluster @repeatable', function () {
       await workbench.contextMenu(
         EXPLORER,
         'tuesday',
-        'Inspect Backup File…',
+        'Open as Backup',
         tabs().filter({ hasText: 'tuesday' }),
       );
       await inspected('tuesday');

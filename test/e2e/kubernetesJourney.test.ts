@@ -149,7 +149,7 @@ describe('A person with Kubernetes @repeatable', function () {
   });
 
   it('undoes the change since the backup', async () => {
-    await workbench.runCommand('Cluster Backup: Undo Changes…');
+    await workbench.runCommand('Cluster Backup: Undo Changes Since a Backup (Revert)…');
     await workbench.pick('prod');
     await workbench.quickPickItem(/^(?!.*Safety).*single objects/s).click();
     await workbench.pick('prod now');

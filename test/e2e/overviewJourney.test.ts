@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Manifest } from '../../src/core/model';
 import { timeText } from '../../src/text/localTime';
@@ -49,7 +49,7 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
     assert.match(
       await lane('prod').innerText(),
-      /Restorable.*Next due \d.*1 copy.*Not rehearsed.*7 backups/s,
+      /Restorable.*Next due \d.*1 copy.*Not encrypted.*Not rehearsed.*7 backups/s,
     );
     await track()
       .getByRole('option', { name: /restorable · 2 added/ })
@@ -62,7 +62,7 @@ describe('A person who opens the overview @repeatable', function () {
 
   it('opens the page that shows what is protected', async () => {
     await workbench.hideNotifications();
-    await workbench.runCommand('Cluster Backup: Show What Is Protected');
+    await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
     await workbench.pick('prod');
     await activeTab('Protection: prod').waitFor();
     await page()
@@ -102,8 +102,45 @@ describe('A person who opens the overview @repeatable', function () {
     await track()
       .getByRole('option', { name: /file missing, intact copy/ })
       .waitFor();
-    await lane('prod').getByRole('button', { name: 'Refill from Copies…' }).click();
+    await lane('prod').getByRole('button', { name: 'Refill from Copies…' }).waitFor();
+    await workbench.runCommand('Cluster Backup: Repair…');
+    await workbench.quickPickItem(/prod: backup file missing.*Refill from Copies…/).waitFor();
+    await workbench.screenshotsInThemes('repair');
+    await workbench.pick('prod: backup file missing');
+    await workbench.answerDialog('Cancel');
+    await workbench.contextMenu(
+      'Clusters',
+      /^prod/,
+      'Manage… > Show What Is Protected',
+      activeTab('Protection'),
+    );
+    await page().getByRole('button', { name: 'Refill from Copies…' }).first().waitFor();
+    await workbench.screenshotsInThemes('protection-fix');
+    await page().getByRole('button', { name: 'Refill from Copies…' }).first().click();
     await workbench.answerDialog('Download');
-    await page().getByText('2 restorable', { exact: true }).first().waitFor();
+    await page()
+      .getByRole('heading', { name: /^Restorable from backup/ })
+      .waitFor();
+  });
+
+  it('compares two snapshot files that are selected in the Explorer', async () => {
+    for (const [name, backup] of [
+      ['a.snap', backups[0]],
+      ['b.snap', backups.at(-1)],
+    ] as const)
+      await copyFile(
+        join(folder.path, 'backups', 'prod', backup?.file ?? ''),
+        join(workbench.workspace, name),
+      );
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.openView('Explorer');
+    for (const name of ['b.snap', 'a.snap'])
+      await (await workbench.row('Files Explorer', name)).click({ modifiers: ['Control'] });
+    await workbench.contextMenu(
+      'Files Explorer',
+      'b.snap',
+      'Compare as Backups',
+      activeTab('a.snap ↔ b.snap'),
+    );
   });
 });

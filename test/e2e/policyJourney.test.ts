@@ -162,14 +162,14 @@ describe('A person with a policy @repeatable', function () {
 
   it('finds the intended command first in the palette, and a short menu on a backup', async () => {
     const [backUp] = await workbench.paletteEntries('backup');
-    assert.equal(backUp, 'Cluster Backup: Back Up Now…');
+    assert.equal(backUp, 'Cluster Backup: Back Up Now (Create Backup)…');
     const [restore] = await workbench.paletteEntries('restore');
-    assert.equal(restore, 'Cluster Backup: Restore…');
+    assert.equal(restore, 'Cluster Backup: Restore a Backup (Rollback)…');
     assert.deepEqual(await workbench.contextMenuEntries(VIEW, SCHEDULED), [
       'Restore…',
       'Show Restore Plan (Dry Run)…',
       'Test Restore (Rehearse)…',
-      'Browse Backup…',
+      'Open Backup',
       'Compare Backups (Diff)…',
       'Verify Backup',
       'Manage',
@@ -179,9 +179,7 @@ describe('A person with a policy @repeatable', function () {
 
   it('finds each feature in the palette by its word', async () => {
     await key('F1');
-    // Consul has no mounted folders and no databases, so the palette hides their commands.
-    const hidden = ['folders', 'database'];
-    for (const word of Object.keys(PALETTE_WORDS).filter((one) => !hidden.includes(one))) {
+    for (const word of Object.keys(PALETTE_WORDS)) {
       await workbench.typeIntoPick(`>${word}`);
       await workbench.quickPickItem(new RegExp(`Cluster Backup: .*${word}`, 'i')).waitFor();
     }
@@ -198,7 +196,7 @@ describe('A person with a policy @repeatable', function () {
     await writePolicy({ schedules: [{ interval: '1d', count: 1 }] });
     await workbench.row(VIEW, /to be pruned/);
     const plan = workbench.page.getByPlaceholder(/^Uncheck to keep/);
-    await workbench.contextMenu(VIEW, /^prod/, 'Manage > Prune Backups…', plan);
+    await workbench.contextMenu(VIEW, /^prod/, 'Manage… > Prune Backups…', plan);
     await workbench.quickPickItem(/newer backup|limit of 1/).waitFor();
     await key('Enter');
     assert.match(await workbench.dialogText(), /Delete \d+ backups? of cluster "prod"\?/);
@@ -243,7 +241,7 @@ describe('A person with a policy @repeatable', function () {
   it('opens the cluster at a time as a folder, and compares and copies its files', async () => {
     const { page: window, workspace } = workbench;
     await workbench.hideNotifications();
-    await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.runCommand('Cluster Backup: Open (', 'Open Cluster at a Time…');
     await workbench.pick('prod');
     await workbench.quickPickItem(/pinned/).waitFor();
     await workbench.screenshotsInThemes('cluster-at-a-time-backups');
@@ -264,7 +262,7 @@ describe('A person with a policy @repeatable', function () {
     await other.getByRole('treeitem', { name: 'kv', exact: true }).waitFor({ timeout: 90_000 });
     await other.close();
 
-    await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.runCommand('Cluster Backup: Open (', 'Open Cluster at a Time…');
     await workbench.pick('prod');
     await workbench.pick(/newest/i);
     await workbench.answerDialog('Reload This Window');

@@ -243,7 +243,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     assert.match(await workbench.dialogText(), /lack 1 folder that you have not decided on/);
     await workbench.dialog().getByRole('button', { name: 'Choose Folders…' }).waitFor();
     await workbench.answerDialog(/^Back Up$/);
-    await workbench.row(VIEW, /^prod.*At risk · 1 folder not backed up/);
+    await workbench.row(VIEW, /^prod.*1 folder not backed up/);
     await workbench.answerNotification('lacks 1 folder', 'Choose Folders…');
     const photos = workbench.quickPickItem(/photos/);
     assert.match(await photos.innerText(), /3\.0\d MB · undecided.*used by gallery on node1/);

@@ -1,5 +1,6 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { KeyRequest, ProgressUpdate, SnapshotReport } from '../../core/ports';
+import type { BucketKeys } from '../../core/copies/bucketKeys';
 
 /** From the caller to the operations process. */
 export type WorkerRequest =
@@ -14,6 +15,7 @@ export type WorkerRequest =
       asks: string[];
       /** The caller answers `askKey`. */
       hasKeys: boolean;
+      bucketKeys?: BucketKeys | undefined;
     }
   | { type: 'cancel'; id: number }
   /** A requested callback has finished or failed. */

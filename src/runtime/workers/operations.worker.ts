@@ -3,6 +3,7 @@ import type { RunContext } from '../../core/ports';
 import { createOperations } from '../operations';
 import type { Operations } from '../operations';
 import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
+import { enteredKeys } from '../../core/copies/bucketKeys';
 
 // Runs the table of operations in a separate process, for the caller that started it.
 
@@ -92,8 +93,10 @@ process.on('message', (message: WorkerRequest) => {
   if (message.type === 'start') {
     operations = createOperations({ ...message.options, workers: __dirname });
   } else if (message.type === 'cancel') running.get(message.id)?.abort();
-  else if (message.type === 'call') void runOperation(message);
-  else {
+  else if (message.type === 'call') {
+    enteredKeys.current = message.bucketKeys ?? {};
+    void runOperation(message);
+  } else {
     const waiting = pendingCallbacks.get(message.ask);
     pendingCallbacks.delete(message.ask);
     if (message.error === undefined) waiting?.resolve(message.value);

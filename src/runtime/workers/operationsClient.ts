@@ -7,6 +7,7 @@ import type { AskKey, Log, Progress } from '../../core/ports';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations, OperationsOptions } from '../operations';
 import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
+import type { BucketKeys } from '../../core/copies/bucketKeys';
 
 /** How long a cancelled operation may clean up before its process is killed. */
 const CANCEL_GRACE_MS = 10_000;
@@ -21,6 +22,8 @@ export interface CallOptions {
   askKey?: AskKey | undefined;
   /** Runs the call in a dedicated process that ends with it: for long work that must always be cancellable. */
   own?: boolean;
+  /** Replaces the stored keys. Needs `own`, because they apply to the whole process. */
+  bucketKeys?: BucketKeys | undefined;
 }
 
 type Params<M extends keyof Operations> = Parameters<Operations[M]>[0];
@@ -41,6 +44,8 @@ type Callback = (...args: unknown[]) => Promise<unknown>;
 
 /** Calls operations in child processes. Worker threads would share garbage collection with the editor, and pause it. */
 export class OperationsClient {
+  /** Returns the keys of buckets that the editor has stored, if there are any. */
+  storedBucketKeys: () => Promise<BucketKeys> | undefined = () => undefined;
   #shared: OperationsProcess | undefined;
   readonly #dedicated = new Set<OperationsProcess>();
 
@@ -58,8 +63,10 @@ export class OperationsClient {
   async call<M extends keyof Operations>(
     method: M,
     params: Params<M>,
-    options: CallOptions = {},
+    given: CallOptions = {},
   ): Promise<Result<M>> {
+    const stored = this.storedBucketKeys();
+    const options = stored === undefined ? given : { bucketKeys: await stored, ...given };
     if (!options.own) {
       if (this.#shared?.ended !== false) this.#shared = this.#start(IDLE_TIMEOUT_MS);
       return this.#shared.call(method, params, options) as Promise<Result<M>>;
@@ -167,6 +174,7 @@ class OperationsProcess {
           params: plain,
           asks: [...callbacks.keys()],
           hasKeys,
+          bucketKeys: options.bucketKeys,
         });
       });
     } finally {

@@ -3,7 +3,7 @@ import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
 import { applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';
 import { timeText } from '../../text/localTime';
-import { backupSheet, changeSigns, changesText } from '../backup';
+import { backupSheet, changesText } from '../backup';
 import type { BackupContext } from '../backup';
 import { rowFacts, rowTitle } from '../row';
 import type { RowSheet } from '../row';
@@ -14,7 +14,15 @@ import { isVerified } from '../../core/backups/policyBackup';
 export const NEWEST_RESTORABLE = 'newest restorable';
 
 /** The facts that are alike for most backups. A quick pick has room for them, a row of the tree has not. */
-const ROUTINE_FACTS = new Set(['Made by', 'Created', 'Size', 'Added', 'Mode', 'Encryption']);
+const ROUTINE_FACTS = new Set([
+  'Made by',
+  'Created',
+  'Size',
+  'Added',
+  'Mode',
+  'Encryption',
+  'Since previous backup',
+]);
 
 /** A tooltip has these facts, and those that a row can show. */
 const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal']);
@@ -58,15 +66,15 @@ export function backupTreeRow(
   const { sheet, problem, label, words, time } = backupRow(backup, now, context);
   const facts = factsWithValues(sheet.facts);
   const special = facts.filter(([name]) => !ROUTINE_FACTS.has(name));
-  const signs = changes && changeSigns(changes);
   const shown = rowFacts(
     {
       words: [
         // Safety backups share their name, and those of an undo also their minute.
-        ...(backup.safety ? [...words, time, signs] : [signs, time, ...words]),
+        ...(backup.safety ? [...words, time] : [time, ...words]),
         backup.undated && 'age not known',
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
+        changes && changesText(changes),
         incrementalSizeText(backup.files[0].manifest),
       ],
     },
@@ -79,7 +87,7 @@ export function backupTreeRow(
     words: shown,
     spoken: [
       backup.safety ? label : rowTitle(problem, `${noun} ${sheet.title}`),
-      ...shown.map((word) => (changes && word === signs ? changesText(changes) : word)),
+      ...shown,
       isEncrypted ? 'encrypted' : 'not encrypted',
       sheet.verdict.title === 'Verified' && 'verified',
     ],

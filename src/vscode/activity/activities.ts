@@ -12,11 +12,13 @@ export async function cancelActivity(services: Services, node?: ActivityNode): P
   if (id !== undefined) services.activities.cancel(id);
 }
 
-/** Opens the log of an activity. */
-export async function showActivityLog(services: Services, node?: ActivityNode): Promise<void> {
-  const chosen = node ?? (await pickAnyActivity(services));
-  if (chosen === undefined) return;
-  const { activity } = chosen;
+/** *Show Log*: opens the log of an activity. The title bar of a view may pass a row that is no activity. */
+export async function showActivityLog(
+  services: Services,
+  node?: Partial<ActivityNode>,
+): Promise<void> {
+  const activity = node?.activity ?? (await pickAnyActivity(services))?.activity;
+  if (activity === undefined) return;
   const uri = vscode.Uri.from({
     scheme: ACTIVITY_LOG_SCHEME,
     path: `/${activityTitle(activity)}.log`,
@@ -29,33 +31,30 @@ export async function showActivityLog(services: Services, node?: ActivityNode): 
 async function pickRunningActivity(services: Services): Promise<ActivityNode | undefined> {
   const all = await services.activities.list();
   const cancellable = all.filter(({ id }) => services.activities.isLocal(id));
-  return pickActivity(
-    services,
-    cancellable,
-    'Select an activity to cancel',
-    'Nothing runs in this window.',
-  );
-}
-
-async function pickAnyActivity(services: Services): Promise<ActivityNode | undefined> {
-  const all = await services.activities.list();
-  return pickActivity(services, all, 'Select an activity to show its log', 'Nothing has run yet.');
-}
-
-async function pickActivity(
-  services: Services,
-  activities: readonly Activity[],
-  placeHolder: string,
-  emptyMessage: string,
-) {
-  if (activities.length === 0) {
-    void services.ui.info(emptyMessage);
+  if (cancellable.length === 0) {
+    void services.ui.info('Nothing runs in this window.');
     return undefined;
   }
-  const items = activities.map((activity) => ({
+  const placeHolder = 'Select an activity to cancel';
+  return (await services.ui.pick(cancellable.map(activityItem), { placeHolder }))?.node;
+}
+
+/** Also offers the full log, and opens it if that is picked or nothing has run yet. */
+async function pickAnyActivity(services: Services): Promise<ActivityNode | undefined> {
+  const full = { label: 'Full Log', description: 'all messages of this window', node: undefined };
+  const items = (await services.activities.list()).map(activityItem);
+  const picked =
+    items.length === 0
+      ? full
+      : await services.ui.pick([full, ...items], { placeHolder: 'Select a log' });
+  if (picked === full) services.log.show();
+  return picked?.node;
+}
+
+function activityItem(activity: Activity) {
+  return {
     label: activityTitle(activity),
     description: `${activity.state} · ${ageText(new Date(activity.started), new Date())}`,
     node: { kind: 'activity', activity } as const,
-  }));
-  return (await services.ui.pick(items, { placeHolder }))?.node;
+  };
 }

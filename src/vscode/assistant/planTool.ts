@@ -62,7 +62,7 @@ export const restorePlanTool = defineTool(
       backup: shown,
       ...planResult(plan, input, context),
       notRead: notListed(list, context),
-      next: 'Nothing was changed. To see the values and to restore, the user runs "Cluster Backup: Restore…".',
+      next: 'Nothing was changed. To see the values and to restore, the user runs "Cluster Backup: Restore a Backup (Rollback)…".',
     };
   },
 );

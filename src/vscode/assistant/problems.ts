@@ -9,7 +9,7 @@ export interface ShownProblem {
   next: string;
 }
 
-const SEE_LOG = 'Ask the user to run "Cluster Backup: Show Full Log", which has the details.';
+const SEE_LOG = 'Ask the user to run "Cluster Backup: Show Log", which has the details.';
 const NO_SECRETS_IN_CHAT = 'Never ask for the secret in the chat.';
 
 /** Stands for a warning of a platform's listing, which has no code of its own. */
@@ -25,12 +25,12 @@ const PROBLEMS: readonly [code: RegExp, problem: string, next: string][] = [
   [
     /^config\.secretMissing$/,
     'A token, password or passphrase of the cluster is not available.',
-    `Ask the user to run "Cluster Backup: Enter Secrets…", or to set the environment variable that the configuration names. ${NO_SECRETS_IN_CHAT}`,
+    `Ask the user to select "Enter Secrets…" in "Cluster Backup: Manage", or to set the environment variable that the configuration names. ${NO_SECRETS_IN_CHAT}`,
   ],
   [
     /^core\.needs(Passphrase|Key)$|^openpgp\.wrongPassphrase$/,
     'The backup is encrypted, and no stored passphrase or configured key opens it.',
-    `Ask the user to run "Cluster Backup: Enter Secrets…", or to open the backup in the editor. ${NO_SECRETS_IN_CHAT}`,
+    `Ask the user to select "Enter Secrets…" in "Cluster Backup: Manage", or to open the backup in the editor. ${NO_SECRETS_IN_CHAT}`,
   ],
   [
     /^contents\.notThere$/,

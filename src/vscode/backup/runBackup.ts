@@ -11,6 +11,7 @@ import { CHOOSE_FOLDERS } from '../ui/remedies';
 import { initialProgressText, hasWarnings } from './backupPlanText';
 import { notify } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
+import { nextSetupStep } from '../ui/setupStep';
 import { finishWalkthroughStep } from '../ui/walkthrough';
 import { runCommand } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
@@ -109,8 +110,13 @@ function notifyBackupDone(
   const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
   const [level, message] = resultMessage(sheet);
   const first = undecidedFoldersOf(backup.manifest).length > 0 ? CHOOSE_FOLDERS.title : OPEN;
-  void services.ui[level](message, first, ...offered).then(async (answer) => {
-    if (answer === CHOOSE_FOLDERS.title) {
+  const isFirst = entry.backups.every(({ id }) => id === backup.manifest.id);
+  const step = isFirst ? nextSetupStep(entry) : undefined;
+  const buttons = applicableEntries([first, ...offered, step?.[0]]);
+  void services.ui[level](message, ...buttons).then(async (answer) => {
+    if (step && answer === step[0]) {
+      await vscode.commands.executeCommand(step[1], step[2]);
+    } else if (answer === CHOOSE_FOLDERS.title) {
       await vscode.commands.executeCommand(CHOOSE_FOLDERS.command, { entry });
     } else if (answer === OPEN) {
       await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });

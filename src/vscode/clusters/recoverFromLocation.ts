@@ -87,9 +87,9 @@ export async function recoverFromLocation(services: Services): Promise<void> {
 function askLocation(services: Services) {
   const { client, store, ui } = services;
   const inputs = { title, problemOf: () => undefined, loadRemotes: () => loadRemotes(services) };
-  return askUntilItWorks(services, new LocationWizard(ui, inputs), async (address, signal) => {
+  return askUntilItWorks(services, new LocationWizard(ui, inputs), async (address, options) => {
     const at = isRemote(address) ? address : resolveConfigPath(store.folders.configFile, address);
-    return { at, clusters: await client.call('findClustersAt', { at }, { signal }) };
+    return { at, clusters: await client.call('findClustersAt', { at }, options) };
   });
 }
 

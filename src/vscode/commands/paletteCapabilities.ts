@@ -6,8 +6,11 @@ import { backupFolderLabels, restoresFromBackupFolder } from '../../sheets/backu
 
 type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups' | 'vanished'>;
 
-const isSecret = (value: unknown) =>
-  typeof value === 'object' && value !== null && 'secret' in value;
+/** Whether a configuration names a stored secret anywhere. `secretNeeds` would load the schemas at activation. */
+function refersToSecret(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return 'secret' in value || Object.values(value).some(refersToSecret);
+}
 
 /**
  * Keywords that the `when` clauses of the palette and of menus look for in `contextKeys.can`. No keyword may be a substring of
@@ -15,9 +18,7 @@ const isSecret = (value: unknown) =>
  */
 export const PALETTE_CAPABILITIES = {
   cluster: () => true,
-  secret: ({ config: { connection, encryption }, definition }) =>
-    definition.secretFields.some((field) => isSecret(connection[field])) ||
-    (typeof encryption === 'object' && Object.values(encryption).some(isSecret)),
+  secret: ({ config }) => refersToSecret(config),
   recover: ({ definition }) => definition.capabilities.recovery !== undefined,
   retention: ({ definition }) => definition.capabilities.retention !== undefined,
   prune: canPrune,

@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import * as vscode from 'vscode';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
 import { changesText } from '../../sheets/backup';
@@ -12,7 +13,14 @@ import { hasFile } from '../tree/backupItem';
 import { backupPicks, chooseBackup } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import type { OpenContents } from '../documents/openContents';
-import { canBrowse, openBackupContents, openLiveContents } from '../documents/openContents';
+import {
+  canBrowse,
+  openBackupContents,
+  openFileContents,
+  openLiveContents,
+} from '../documents/openContents';
+import { pathOnDisk } from '../documents/pathOnDisk';
+import { findBackupByPath } from '../store/findByPath';
 import { readChange } from '../documents/objectDocuments';
 
 /** The maximum number of differences in one comparison. */
@@ -69,6 +77,33 @@ export async function compareBackup(
   } finally {
     first.close();
     opened?.close();
+  }
+}
+
+/** *Compare as Backups*: compares the two files that are selected in the Explorer, the older one on the left. */
+export async function compareFiles(
+  services: Services,
+  selected: readonly unknown[],
+): Promise<void> {
+  const paths = selected.filter((one) => one instanceof vscode.Uri).map(pathOnDisk);
+  const [one, other, third] = paths;
+  if (one === undefined || other === undefined || third !== undefined) {
+    throw editorErrors.noItems({
+      message: 'A comparison needs two backup files.',
+      next: 'Select exactly two in the Explorer, and right-click one of them.',
+    });
+  }
+  const timeOf = async (path: string) =>
+    findBackupByPath(services.store, path)?.backup.created ?? (await stat(path)).mtimeMs;
+  const first = await openFileContents(services, one);
+  let second: OpenContents | undefined;
+  try {
+    second = await openFileContents(services, other, first.decryption);
+    const isOlder = (await timeOf(one)) <= (await timeOf(other));
+    await showDifferences(services, isOlder ? [first, second] : [second, first]);
+  } finally {
+    first.close();
+    second?.close();
   }
 }
 

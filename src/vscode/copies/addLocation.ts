@@ -14,13 +14,15 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 import { errorMessage } from '../ui/messages/errorMessage';
 import { notify } from '../ui/messages/notify';
-import { withProgress } from '../ui/progress';
+import { nextSetupStep } from '../ui/setupStep';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf, showAdvice } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { withCurrentEntry } from '../commands/runCommand';
 import { LocationWizard } from './locationSteps';
+import type { CallOptions } from '../../runtime/workers/operationsClient';
+import { testWithKeys } from './bucketKeys';
 
 const ENCRYPT = 'Encrypt Backups…';
 const UNENCRYPTED = 'Copy Unencrypted';
@@ -45,21 +47,22 @@ export async function addLocation(services: Services, argument?: ClusterArgument
     problemOf: (address) => problemOf(entry, address),
     loadRemotes: () => loadRemotes(services),
   });
-  const address = await askUntilItWorks(services, wizard, async (typed, signal) => {
+  const address = await askUntilItWorks(services, wizard, async (typed, options) => {
     const params = { backupFolder, cluster: name, at: resolvedAddress(entry, typed) };
-    await services.client.call('testLocation', params, { signal });
+    await services.client.call('testLocation', params, options);
     return typed;
   });
   if (address === undefined || !(await confirmEncryption(services, entry, address))) return;
   await changeConfigText(file, (text) => addCopyLocation(text, name, address));
   await store.reload();
-  const added = withCurrentEntry(services, { entry });
+  const added = withCurrentEntry(services, { entry }) as { entry: ClusterEntry };
   notify(
     ui.info,
     `New backups of ${name} will be copied to ${locationText(address)}.`,
     backupsInFolder(entry).length > 0
       ? ['Copy Backups Now', commands.copyBackups, added]
       : ['Back Up Now…', commands.createBackup, added],
+    nextSetupStep(added.entry),
   );
 }
 
@@ -89,16 +92,17 @@ export async function loadRemotes({ client }: Services): Promise<string[]> {
 
 /** Asks until an address passes a test, and returns its result. Undefined if the user cancels. */
 export async function askUntilItWorks<T>(
-  { log, ui }: Services,
+  services: Services,
   wizard: LocationWizard,
-  test: (address: string, signal: AbortSignal) => Promise<T>,
+  test: (address: string, options: CallOptions) => Promise<T>,
 ): Promise<T | undefined> {
+  const { log, ui } = services;
   let address = await wizard.ask();
   while (address !== undefined) {
     const typed = address;
     const location = locationText(address);
     try {
-      return await withProgress(`Testing ${location}`, ({ signal }) => test(typed, signal));
+      return await testWithKeys(services, typed, wizard.keys, (options) => test(typed, options));
     } catch (error) {
       if (isCancellation(error)) throw error;
       const info = toErrorInfo(error);

@@ -1,6 +1,7 @@
 import { parseCopyAddress } from '../../core/copies/copyAddress';
 import { BACK } from '../ui/ui';
 import type { Step, Ui } from '../ui/ui';
+import type { AccessKeys } from '../../core/copies/bucketKeys';
 
 const KINDS = [
   { id: 'folder', icon: 'folder', label: 'Folder', detail: 'On another disk, or a mounted share' },
@@ -21,15 +22,28 @@ const KINDS = [
 const BUCKET_OPTIONS = ['endpoint', 'region', 'profile'] as const;
 const FIELDS = {
   folder: ['folder'],
-  s3: ['bucket', ...BUCKET_OPTIONS],
+  // The last step asks for a profile instead, if there is no key.
+  s3: ['bucket', 'endpoint', 'region', 'keyId', 'secretKey'],
   rclone: ['remote', 'path'],
 } as const;
 
 type Kind = keyof typeof FIELDS;
-type Field = (typeof FIELDS)[Kind][number];
+type Field = (typeof FIELDS)[Kind][number] | 'profile';
 type Answers = Partial<Record<Field, string>>;
 
+export const KEY_INPUTS = {
+  keyId: { prompt: 'Enter the access key ID.' },
+  secretKey: {
+    prompt: 'Enter the secret access key. VS Code stores it in its secret storage.',
+    password: true,
+  },
+};
+
 const INPUTS = {
+  keyId: {
+    prompt: 'Enter the access key ID, or nothing to use an AWS profile or the default credentials.',
+  },
+  secretKey: KEY_INPUTS.secretKey,
   folder: { prompt: 'Enter the path of the folder.', placeHolder: '/mnt/nas/backups' },
   bucket: {
     prompt: 'Enter the bucket, and optionally a folder in it.',
@@ -80,13 +94,21 @@ export class LocationWizard {
         continue;
       }
       const { id } = this.#kind;
-      const field = FIELDS[id][at - 1];
+      const next = FIELDS[id][at - 1];
+      const field = next === 'secretKey' && !this.#answers.keyId ? 'profile' : next;
       if (field === undefined) return addressOf(id, this.#answers);
       const answer = await this.#askField(id, field, step);
       if (answer === undefined) return undefined;
       if (answer !== BACK) this.#answers[field] = answer.trim();
       at += answer === BACK ? -1 : 1;
     }
+  }
+
+  /** The keys that were entered for the address that `ask` has returned. */
+  get keys(): AccessKeys | undefined {
+    const { keyId, secretKey } = this.#answers;
+    if (this.#kind?.id !== 's3' || !keyId || !secretKey) return undefined;
+    return { accessKeyId: keyId, secretAccessKey: secretKey };
   }
 
   async #askField(kind: Kind, field: Field, step: Step) {
@@ -110,14 +132,17 @@ export class LocationWizard {
 
   #problemOf(kind: Kind, field: Field, value: string): string | undefined {
     if (value === '' && (field === 'folder' || field === 'bucket')) return `Enter a ${field}.`;
+    if (value === '' && field === 'secretKey') return 'Enter the secret access key.';
     if ((field === 'profile' || field === 'region') && LOOKS_LIKE_KEY.test(value)) {
-      return `Enter the name of a ${field}, not a key. To store keys, run "aws configure --profile NAME".`;
+      return `Enter the name of a ${field}, not a key. Keys have their own step.`;
     }
     const address = addressOf(kind, { ...this.#answers, [field]: value });
     const parsed = parseCopyAddress(address);
     if (typeof parsed === 'string') return `${parsed}.`;
     if (parsed.kind !== kind) return 'This is not a folder. Go back, and select another type.';
-    return field === FIELDS[kind].at(-1) ? this.inputs.problemOf(address) : undefined;
+    return field === 'profile' || field === FIELDS[kind].at(-1)
+      ? this.inputs.problemOf(address)
+      : undefined;
   }
 }
 
@@ -126,7 +151,7 @@ function addressOf(kind: Kind, answers: Answers): string {
   if (kind === 'folder') return folder;
   if (kind === 'rclone') return `rclone:${remote}:${path}`;
   const options = BUCKET_OPTIONS.flatMap((name) => {
-    const value = answers[name] ?? '';
+    const value = name === 'profile' && answers.keyId ? '' : (answers[name] ?? '');
     // Colons and slashes stay readable.
     return value === '' ? [] : `${name}=${value.replace(/[%&+?# ]/g, encodeURIComponent)}`;
   });

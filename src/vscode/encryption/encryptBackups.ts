@@ -17,6 +17,7 @@ import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
+import { nextSetupStep } from '../ui/setupStep';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
 
@@ -59,7 +60,12 @@ export async function encryptBackups(
   if (wasOff) {
     const text = `New backups of ${name} will be encrypted.`;
     const backUp = ['Back Up Now…', commands.createBackup, { entry }] as const;
-    notify(warnings.length === 0 ? ui.info : ui.warn, { text, more: warnings.join(' ') }, backUp);
+    notify(
+      warnings.length === 0 ? ui.info : ui.warn,
+      { text, more: warnings.join(' ') },
+      backUp,
+      nextSetupStep(entry),
+    );
     return;
   }
   notify(

@@ -1,7 +1,7 @@
-import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
+import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ShownCluster } from '../../runtime/messages/overviewMessages';
-import { isStored } from '../../core/backups/backup';
+import { filesInFolder, isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import type { ErrorInfo } from '../../core/errors';
@@ -14,11 +14,11 @@ import {
   verdictDisplay,
 } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
-import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
+import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
 import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
-import { remedyFor } from '../ui/remedies';
+import { fixesOf } from '../status/fixes';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
 
@@ -51,21 +51,18 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     actions.set(id, action);
     return id;
   };
-  // They come first, because programs are stopped.
-  const waysOut = wayButtons(unfinishedRestoresOf(entry)).map(({ way, title }) => ({
-    title,
-    command: commands.resolveRestore,
-    argument: { entry, way },
-  }));
-  const remedies = state.lines
-    .filter(({ code }) => code !== RESTORE_UNFINISHED || waysOut.length === 0)
-    .flatMap((problem) => remedyOf(findings, problem) ?? [])
+  // An unfinished restore comes first, because programs are stopped.
+  const isUnfinished = ({ code }: ClusterProblem) => Number(code === RESTORE_UNFINISHED);
+  const fixes = state.lines
+    .toSorted((a, b) => isUnfinished(b) - isUnfinished(a))
+    .flatMap((problem) => fixesOf(findings, problem))
     .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
   const facts = applicableEntries([
     restoreFact(findings, now),
     protectionFact(findings),
     scheduleFact(findings, now),
     copiesFact(findings),
+    encryptionFact(findings),
     rehearsalFact(findings, now),
     ...startedTexts(state.verdict ?? {}, now).map((text): Fact => ({ icon: 'database', text })),
     countFact(findings),
@@ -81,7 +78,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
       .slice(0, 3)
       .map(({ text }) => text)
       .join(' '),
-    buttons: [...waysOut, ...remedies]
+    buttons: fixes
       .slice(0, MAX_BUTTONS)
       .map(({ title, ...action }) => ({ id: register(title, action), title })),
     facts: facts.map(({ action, ...fact }) => ({
@@ -91,36 +88,6 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     canCompare: definition.capabilities.inside !== undefined,
   };
   return { shown, actions };
-}
-
-function remedyOf(
-  { entry, state, platformError }: ClusterFindings,
-  { code, id, isReason }: ClusterProblem,
-): (Action & { title: string }) | undefined {
-  const { health, unknown, definition } = entry;
-  if (code === SCHEDULES_NOT_RUNNING)
-    return { title: 'Run Schedules', command: commands.startSchedules, argument: { entry } };
-  if (code === 'unreachable' || code === 'unreadable') {
-    const unreachable = health.state === 'unreachable' ? health.error : undefined;
-    const error = code === 'unreachable' ? unreachable : (unknown[0]?.error ?? platformError);
-    const title = error?.code === 'config.secretMissing' ? 'Enter Secrets…' : 'Show Why';
-    return error && { title, command: commands.showState, argument: { entry, error } };
-  }
-  if (code === 'noLeader' && definition.capabilities.recovery === undefined) return undefined;
-  // Only the platform can finish its backup.
-  if (code === 'unverified' && entry.dependsOnPlatform) return undefined;
-  const backup = entry.backups.find((one) => one.id === id);
-  // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
-  if (code === 'damaged' && !isReason)
-    return (
-      backup && {
-        title: 'Open Damaged Backup',
-        command: commands.openBackup,
-        argument: { entry, backup },
-      }
-    );
-  const remedy = remedyFor(code, state.verdict, entry);
-  return remedy && { title: remedy.title, command: remedy.command, argument: { entry, backup } };
 }
 
 /** Returns the backup that the verdict rests on, and the argument with which commands get it. */
@@ -198,6 +165,22 @@ function copiesFact(findings: ClusterFindings): Fact {
   };
 }
 
+/** The setting applies to new backups, so older ones without encryption are counted. */
+function encryptionFact({ entry }: ClusterFindings): Fact | undefined {
+  if (entry.dependsOnPlatform) return undefined;
+  const { length } = backupsInFolder(entry).filter((backup) =>
+    filesInFolder(backup).some(({ manifest }) => manifest.encryption.kind === 'none'),
+  );
+  const isOff = entry.config.encryption === 'none';
+  if (!isOff && length === 0) return { icon: 'lock', text: 'Encrypted' };
+  return {
+    icon: 'unlock',
+    text: isOff ? 'Not encrypted' : `${counted(length, 'backup')} not encrypted`,
+    hint: 'Encrypt the backups',
+    action: { command: commands.encryptBackups, argument: { entry } },
+  };
+}
+
 function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const { entry } = findings;
   const found = restorableOf(findings);
@@ -208,7 +191,7 @@ function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const took =
     last?.seconds === undefined
       ? ''
-      : `, ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
+      : `, took ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
   const age = last && ageText(last.at, now);
   const passed = last?.partial ? 'Partly rehearsed' : 'Rehearsed';
   const result = last?.result === 'ok' ? `${passed} ${age}${took}` : `Rehearsal failed ${age}`;

@@ -22,6 +22,10 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from '../pages/clusterPanels';
 import { FormPanel } from '../pages/formPanel';
 import type { PlannedChange } from '../pages/formPanel';
+import { notify } from '../ui/messages/notify';
+import { nextSetupStep } from '../ui/setupStep';
+
+const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
 
 /** Changes that follow each other within this time are read once. */
 const DEBOUNCE_MS = 500;
@@ -118,10 +122,20 @@ export class PolicyPanel extends FormPanel {
             message: `${file} has changed since you reviewed the change.`,
           });
         });
+        const hadSchedule = hasSchedule(this.entry);
         await this.services.store.reload();
         await this.read();
+        if (!hadSchedule) this.#offerNextStep();
       },
     };
+  }
+
+  /** The page itself offers to run the schedules. */
+  #offerNextStep(): void {
+    const { store, ui } = this.services;
+    const entry = store.entries.find(({ key }) => key === this.entry.key);
+    const step = entry && hasSchedule(entry) && nextSetupStep(entry);
+    if (step) notify(ui.info, `Saved the schedule of ${entry.config.name}.`, step);
   }
 
   /** Reloads after another window, the agent or the user changed the file or the backup folder. */

@@ -5,7 +5,7 @@ import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 
-/** *Recover Cluster…*: opens the guided recovery from a lost quorum, if the system has one. */
+/** *Recover Quorum or Unseal…*: opens the guided recovery from a lost quorum, if the system has one. */
 export async function recoverCluster(
   services: Services,
   argument?: ClusterArgument,

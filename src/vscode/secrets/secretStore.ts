@@ -5,6 +5,7 @@ import type { TryPassphrase } from './askPassphrase';
 import { OwnedSecrets } from './ownedSecrets';
 import type { Ui } from '../ui/ui';
 import { messageFrom } from '../ui/messages/message';
+import { BucketKeyStore } from './bucketKeyStore';
 
 /** Looks up, asks for and stores the secrets that a configuration refers to. */
 export class SecretStore {
@@ -15,6 +16,7 @@ export class SecretStore {
   /** Called once, when a secret that was stored turns out to be missing. */
   onLost: (() => void) | undefined;
 
+  readonly buckets: BucketKeyStore;
   readonly #owned: OwnedSecrets;
 
   constructor(
@@ -23,6 +25,7 @@ export class SecretStore {
     private readonly env: Readonly<Record<string, string | undefined>>,
     private readonly ui: () => Ui,
   ) {
+    this.buckets = new BucketKeyStore(storage, state);
     this.#owned = new OwnedSecrets(storage, state, {
       tryPassphrase: async (...given) => this.tryPassphrase?.(...given),
       onLost: () => {

@@ -7,7 +7,7 @@ import { commands } from '../../ids';
 import { backupSheet } from '../../sheets/backup';
 import { isCredentialError } from '../../sheets/cluster';
 import { TRY_AGAIN } from '../commands/runCommand';
-import { copyTargets } from '../store/copyLocations';
+import { bucketsOf, copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { errorMessage } from '../ui/messages/errorMessage';
@@ -20,6 +20,7 @@ const ENTER_SECRETS = 'Enter Secrets…';
 const OPEN_CONFIGURATION = 'Open Configuration';
 const BACK_UP = 'Back Up Now…';
 const REFILL = 'Refill from Copies…';
+const ENTER_KEYS = 'Enter Keys of a Bucket…';
 const DELETE = 'Delete Backup…';
 
 /** The command of each button. */
@@ -28,6 +29,7 @@ const BUTTON_COMMANDS: Readonly<Record<string, string>> = {
   [OPEN_CONFIGURATION]: commands.openConfig,
   [BACK_UP]: commands.createBackup,
   [REFILL]: commands.refillFolder,
+  [ENTER_KEYS]: commands.enterBucketKeys,
   [DELETE]: commands.deleteBackup,
 };
 
@@ -70,6 +72,7 @@ async function showError(services: Services, entry: ClusterEntry, error: ErrorIn
     code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
   const buttons = applicableEntries([
     canEnter && ENTER_SECRETS,
+    code === 'copies.denied' && bucketsOf(entry).length > 0 && ENTER_KEYS,
     TRY_AGAIN,
     canRefill && REFILL,
     OPEN_CONFIGURATION,

@@ -1,15 +1,15 @@
+import * as vscode from 'vscode';
+import { defined } from '../../core/util/defined';
 import type { Verdict } from '../../core/verdict/verdict';
-import { protectionSheet } from '../../sheets/protection';
 import { acknowledgePlaces } from '../clusters/acknowledgePlaces';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { ClusterPanels } from '../pages/clusterPanels';
 import { StatefulPage, type PageStatus } from '../pages/statefulPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { editorAdvice } from '../ui/messages/errorMessage';
 import type { SheetRequest } from '../ui/webviewPage';
 import { errorNotice, type Sheet } from '../../core/sheet';
-import { adviceOf, adviceText, type NextStep } from '../../core/advice';
+import { clusterPage } from './clusterPage';
 
 const panels = new ClusterPanels((...parts) => new ProtectionPanel(...parts));
 
@@ -38,7 +38,7 @@ class ProtectionPanel {
       title: `Protection: ${name}`,
       logPrefix: `Protection of ${name}`,
       shown: {},
-      sheet: (state) => pageSheet(name, state),
+      sheet: (state) => this.#sheet(state),
       transientKeys: [],
       receive: (request) => void this.#receive(request as SheetRequest),
       onClose: () => {
@@ -60,25 +60,27 @@ class ProtectionPanel {
     this.#page.update({ verdict: policyStatus.of(this.entry).verdict });
   }
 
+  #content(verdict: Verdict | undefined) {
+    const { entry, services } = this;
+    const platformError = services.hosted.of(entry).error;
+    return clusterPage({ entry, state: defined({ verdict }), platformError }, new Date());
+  }
+
+  #sheet({ verdict, problem }: State): Sheet {
+    const { sheet } = this.#content(verdict);
+    return { ...sheet, notices: [problem && errorNotice(problem), ...(sheet.notices ?? [])] };
+  }
+
   async #receive({ type, on = '' }: SheetRequest): Promise<void> {
     if (type === 'ready') this.#page.post();
-    else if (type === 'acknowledge' && !this.#page.shown.busy)
-      await this.#page.whileBusy(true, () => acknowledgePlaces(this.services, this.entry, [on]));
+    const { busy, verdict } = this.#page.shown;
+    if (busy || (type !== 'acknowledge' && type !== 'fix')) return;
+    const button = type === 'fix' ? this.#content(verdict).buttons.get(on) : { places: [on] };
+    if (button === undefined) return;
+    if ('command' in button) await vscode.commands.executeCommand(button.command, button.argument);
+    else
+      await this.#page.whileBusy(true, () =>
+        acknowledgePlaces(this.services, this.entry, button.places),
+      );
   }
-}
-
-function pageSheet(cluster: string, { verdict, problem }: State): Sheet {
-  if (verdict === undefined)
-    return { title: cluster, verdict: { tone: 'info', title: 'Listing the backups…' } };
-  const reasons = verdict.reasons.map((reason) => ({ ...reason, next: stepOnPage(reason) }));
-  const sheet = protectionSheet(cluster, { ...verdict, reasons }, new Date());
-  return { ...sheet, notices: [problem && errorNotice(problem), ...(sheet.notices ?? [])] };
-}
-
-/** Elsewhere, the editor refers to this page for acknowledging. */
-function stepOnPage(step: NextStep): string {
-  const advice = adviceOf(step).map((part) =>
-    part.action === 'acknowledge' ? { text: '"Acknowledge" in its row below' } : part,
-  );
-  return editorAdvice({ next: adviceText(advice), advice });
 }

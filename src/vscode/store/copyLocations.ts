@@ -5,6 +5,7 @@ import { noCopiesReason } from '../../core/backups/hostedPolicy';
 import { listText } from '../../text/figures';
 import type { ClusterEntry } from './clusterStore';
 import { backupFolderLabels } from '../../sheets/backupFolder';
+import { bucketIdOf } from '../../core/copies/bucketKeys';
 
 type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition'>;
 
@@ -14,6 +15,13 @@ type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition'>;
  */
 export function copyTargets({ config, definition }: ClusterInfo): readonly CopyTarget[] {
   return backupFolderLabels(definition) === undefined ? [] : (config.policy?.copies ?? []);
+}
+
+/** Returns the addresses of the buckets whose keys can be entered in the editor. */
+export function bucketsOf(entry: ClusterInfo): string[] {
+  return copyTargets(entry)
+    .map(({ to }) => to)
+    .filter((to) => bucketIdOf(to) !== undefined);
 }
 
 /**

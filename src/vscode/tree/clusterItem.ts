@@ -24,7 +24,7 @@ export function clusterItem(
   const path = state.verdict?.state;
   return sheetTreeItem(clusterSheet(entry, state, now), now, {
     id: `cluster:${entry.key}`,
-    contextValue: clusterMenu(entry, state),
+    contextValue: clusterMenu(entry),
     ...(path && { resourceUri: vscode.Uri.from({ scheme: VERDICT_SCHEME, path }) }),
   });
 }

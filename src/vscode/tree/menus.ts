@@ -2,36 +2,16 @@ import type { StoredBackup } from '../../core/backups/backup';
 import type { HostedBackup } from '../../core/model';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { healthText } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
-import type { ClusterState } from '../../sheets/clusterState';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
-import { prunesOnPlatform } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
 import { contextValue } from './nodes';
 
 /* What applies to a row, as the context value that the `when` clauses in package.json match. */
 
-export function clusterMenu(entry: ClusterEntry, { lines }: Pick<ClusterState, 'lines'>): string {
-  const { config, backups } = entry;
-  const has = (...codes: string[]) => lines.some(({ code }) => codes.includes(code));
-  const health = healthText(entry);
-  const isLost = isFolderMissing(entry) || has('vanished', 'missing', 'onlyCopy');
+export function clusterMenu(entry: ClusterEntry): string {
   return contextValue('cluster', {
-    locked: health === 'needs a secret',
-    secrets: health !== 'needs a secret' && refersToSecret(config),
-    passphrase: config.encryption !== 'none' && 'passphrase' in config.encryption,
-    backupFolder: CAN.backupFolder(entry),
-    leaderless: health === 'no leader' && CAN.recover(entry),
-    recoverable: health !== 'no leader' && CAN.recover(entry),
-    unscheduled: has(SCHEDULES_NOT_RUNNING),
-    vanished: has('vanished', 'missing'),
-    undecided: has('foldersUndecided'),
-    mounts: !has('foldersUndecided') && CAN.mounts(entry),
-    refillable: isLost && CAN.copies(entry),
+    leaderless: healthText(entry) === 'no leader' && CAN.recover(entry),
     retention: CAN.retention(entry),
-    prunes: CAN.prune(entry) && (backups.length > 0 || prunesOnPlatform(entry)),
-    copies: CAN.copies(entry) && backups.length > 0,
-    notifies: (config.policy?.notices ?? []).length > 0,
     restores: canRestore(entry),
     inside: CAN.inside(entry),
   });
@@ -89,10 +69,4 @@ export function isFolderMissing({ unknown }: ClusterEntry): boolean {
 function canRestore({ definition, backups }: ClusterEntry): boolean {
   if (definition.capabilities.hosted?.restore !== undefined) return true;
   return restoresFromBackupFolder(definition) && backups.length > 0;
-}
-
-/** Whether a configuration names a stored secret anywhere. `secretNeeds` would load the schemas at activation. */
-function refersToSecret(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return 'secret' in value || Object.values(value).some(refersToSecret);
 }

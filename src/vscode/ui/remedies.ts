@@ -26,7 +26,12 @@ const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
 const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
 const REFILL = remedy(commands.refillFolder, 'Refill from Copies…', 'refill');
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
-const SHOW_WHY = { ...remedy(commands.showProtection, 'Show Why', 'see why'), menu: 'problem' };
+/** The cluster's page explains the problem, and has its buttons. */
+export const REVIEW = {
+  ...remedy(commands.showProtection, 'Review and Fix…', 'fix'),
+  menu: 'problem',
+};
+const RESOLVE = remedy(commands.resolveRestore, 'Resolve…', 'resolve');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
 const REMEDIES: Readonly<Record<string, Remedy>> = {
@@ -43,20 +48,20 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   foldersPending: BACK_UP,
   selectionWider: BACK_UP,
   newPlace: BACK_UP,
-  gap: SHOW_WHY,
-  emptied: SHOW_WHY,
-  unmounted: SHOW_WHY,
+  gap: REVIEW,
+  emptied: REVIEW,
+  unmounted: REVIEW,
   liveDatabase: remedy(commands.dumpDatabases, 'Turn On Dumps…', 'turn on'),
-  databaseNotDumped: SHOW_WHY,
-  databaseCrashed: SHOW_WHY,
-  dumpInexact: SHOW_WHY,
-  notReached: SHOW_WHY,
-  writtenOutside: SHOW_WHY,
-  mountedOver: SHOW_WHY,
-  staleMount: SHOW_WHY,
-  noFiles: SHOW_WHY,
-  imageNotSaved: SHOW_WHY,
-  unusedExclusion: SHOW_WHY,
+  databaseNotDumped: REVIEW,
+  databaseCrashed: REVIEW,
+  dumpInexact: REVIEW,
+  notReached: REVIEW,
+  writtenOutside: REVIEW,
+  mountedOver: REVIEW,
+  staleMount: REVIEW,
+  noFiles: REVIEW,
+  imageNotSaved: REVIEW,
+  unusedExclusion: REVIEW,
   undated: BACK_UP,
   keysChanged: BACK_UP,
   dataUnread: VERIFY,
@@ -70,9 +75,11 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   checkOverdue: VERIFY,
   rehearsalOverdue: remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse'),
   pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),
-  noLeader: remedy(commands.recoverCluster, 'Recover…', 'recover'),
+  noLeader: remedy(commands.recoverCluster, 'Recover Quorum or Unseal…', 'recover'),
   halfRestored: BACK_UP,
-  unfinishedRestore: remedy(commands.resolveRestore, 'Resolve…', 'resolve'),
+  unfinishedRestore: RESOLVE,
+  stopped: RESOLVE,
+  otherCluster: remedy(commands.restoreBackup, 'Restore…', 'restore'),
 };
 
 /** Returns the command that solves a problem, if one does. */

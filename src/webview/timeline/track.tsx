@@ -166,7 +166,10 @@ function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: num
       {sizes && <path class="size-line" d={sizes.line} />}
       {sizes && (
         <text class="size-text" y="9">
-          {bytesText(sizes.most)}
+          max size
+          <tspan x="0" dy="12">
+            {bytesText(sizes.most)}
+          </tspan>
         </text>
       )}
       <path class="amounts" d={barsPath(marks, scale, chartHeight)} />
@@ -176,7 +179,7 @@ function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: num
       ))}
       {older.length > 0 && (
         <text class={hasOlderProblem ? 'older bad' : 'older'} x={scale.x(-Infinity)} y={y + 4}>
-          +{older.length < 1000 ? older.length : `${Math.floor(older.length / 1000)}k`}
+          {older.length < 1000 ? older.length : `${Math.floor(older.length / 1000)}k`} older
         </text>
       )}
     </g>

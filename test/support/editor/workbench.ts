@@ -157,9 +157,14 @@ export class Workbench extends Views {
     for (const step of this.inner.undo.splice(0).reverse()) await step();
   }
 
-  /** Runs a command of the palette by its full title. */
-  async runCommand(title: string): Promise<void> {
+  /**
+   * Runs a command of the palette by its title.
+   *
+   * @param action what to pick from the command's own list
+   */
+  async runCommand(title: string, action?: string): Promise<void> {
     await this.#chooseInPalette('F1', `>${title}`, title);
+    if (action !== undefined) await this.pickAction(action);
   }
 
   /** What the palette offers for a text, from top to bottom. */

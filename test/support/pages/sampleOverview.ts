@@ -9,7 +9,7 @@ export function sampleCluster(name: string, changes: Partial<ShownCluster> = {})
     name,
     type: { title: 'HashiCorp Consul', icon: 'radio-tower' },
     state: 'restorable',
-    verdict: { label: 'Restorable · 1 hour', tone: 'good', icon: 'pass-filled' },
+    verdict: { label: 'Restorable · 1 hour old', tone: 'good', icon: 'pass-filled' },
     problems: [],
     explanation: '',
     buttons: [],

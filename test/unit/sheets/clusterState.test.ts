@@ -47,7 +47,7 @@ describe('The state of a cluster', () => {
       ),
       [
         ['Not checked', 'info', 'circle-large-outline'],
-        ['Restorable · 38 min', 'good', 'pass-filled'],
+        ['Restorable · 38 min old', 'good', 'pass-filled'],
         ['At risk · backup overdue', 'warning', 'warning'],
         ['No backup', 'bad', 'error'],
         ['Unknown · folder not mounted', 'warning', 'question'],

@@ -9,6 +9,7 @@ import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { defined } from '../../../core/util/defined';
+import { bucketId, enteredKeys } from '../../../core/copies/bucketKeys';
 import type { CopyAddress } from '../../../core/copies/copyAddress';
 import { CURL_PROXY_RULES, proxyFor } from '../../../network/proxy';
 import { FileLimitError, readSmallFile } from '../../fs/smallFile';
@@ -45,7 +46,7 @@ export interface AwsSettings extends Connection {
  *
  * @throws `copies.badAddress` if a setting can't be used, instead of sending the backup to Amazon
  */
-export async function readAwsSettings(options: Options): Promise<AwsSettings> {
+export async function readAwsSettings(options: Options, bucket?: string): Promise<AwsSettings> {
   const { env } = process;
   normalizeAwsVariables(env);
   await assertConfigFileWithinLimits('AWS_CONFIG_FILE', '~/.aws/config');
@@ -86,7 +87,7 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
     client: {
       ...(endpoint === undefined ? { followRegionRedirects: true } : { endpoint }),
       ...defined({ region, profile: options.profile }),
-      credentials: resolveCredentials(options.profile, env),
+      credentials: enteredKeysOf(options, bucket) ?? resolveCredentials(options.profile, env),
       forcePathStyle: isPathStyle,
       // The configured endpoints were already read above.
       ignoreConfiguredEndpointUrls: true,
@@ -140,6 +141,13 @@ function configuredEndpoint(
     message: `The AWS configuration file has no section "services ${services}", which the profile uses.`,
     next: 'Add the section, or remove "services" from the profile.',
   });
+}
+
+/** Returns a copy, because the SDK adds members to it. */
+function enteredKeysOf(options: Options, bucket: string | undefined) {
+  if (bucket === undefined || options.profile !== undefined) return undefined;
+  const keys = enteredKeys.current[bucketId({ bucket, options })];
+  return keys && { ...keys };
 }
 
 /** Keys in the environment take precedence over AWS_PROFILE, as in AWS's command line but unlike in the SDK. */

@@ -49,7 +49,13 @@ export async function openS3Store(
 ): Promise<CopyStore> {
   // The SDK's warning about an old Node version is not useful to our users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
-  const { client: settings, agents, proxy, region, hasSha256 } = await readAwsSettings(options);
+  const {
+    client: settings,
+    agents,
+    proxy,
+    region,
+    hasSha256,
+  } = await readAwsSettings(options, bucket);
   const client = new S3Client({
     ...settings,
     maxAttempts: 5,

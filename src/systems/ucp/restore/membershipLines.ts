@@ -34,7 +34,7 @@ function notManagerBlocker(
       return blocker(
         'ucp.noQuorum',
         `The swarm of ${node} has no quorum`,
-        'First recover the quorum with "Recover Cluster…", or with `repair` on the command line.',
+        'First recover the quorum with "Recover Quorum or Unseal…", or with `repair` on the command line.',
       );
     case 'pending':
       return blocker(

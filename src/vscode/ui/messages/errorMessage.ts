@@ -31,7 +31,7 @@ const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   notify: ['Send Test Notification', commands.testNotification],
   open: ['Open Backup', commands.openBackup],
   planRestore: ['Show Restore Plan (Dry Run)…', commands.planRestore],
-  recover: ['Recover Cluster…', commands.recoverCluster],
+  recover: ['Recover Quorum or Unseal…', commands.recoverCluster],
   refill: ['Refill Backup Folder from Copies…', commands.refillFolder],
   resume: ['Show Unfinished Restore', commands.resolveRestore],
   search: ['Search All Backups…', commands.searchBackups],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { locationsOf } from '../../../../src/core/copies/copyAddress';
@@ -83,7 +83,7 @@ describe('Add Location for Copies… @repeatable', function () {
   });
 
   it('saves a bucket with its profile after a correction, and warns once', async () => {
-    const settings = [s3.address, 'us-east-1', 'team'];
+    const settings = [s3.address, 'us-east-1', '', 'team'];
     const ui = await run({
       picks: ['prod', 'S3 Bucket'],
       inputs: ['nothing', ...settings, 'backups/consul', ...settings],
@@ -93,6 +93,30 @@ describe('Add Location for Copies… @repeatable', function () {
       `s3://backups/consul?endpoint=${s3.address}&region=us-east-1&profile=team`,
     ]);
     assert.equal(ui.dialogs.filter((text) => text.includes('not encrypted')).length, 1);
+  });
+
+  it('takes the keys of a bucket, and keeps them out of the configuration', async () => {
+    const ui = await run({
+      picks: ['prod', 'S3 Bucket'],
+      inputs: ['backups/typed', s3.address, 'us-east-1', 'TYPED', 'typed-secret'],
+      decisions: ['Copy Unencrypted'],
+    });
+    const at = `s3://backups/typed?endpoint=${s3.address}&region=us-east-1`;
+    assert.deepEqual(locationsOf(entry().config), [at]);
+    assert.match(ui.told.join(), /\[Back Up Now…\] \[Schedule Backups…\]/);
+    assert.doesNotMatch(await readFile(entry().config.file, 'utf8'), /TYPED|typed-secret/);
+    // There are no default credentials, so a new process gets in only with the stored keys.
+    await services.client.dispose();
+    const { backupFolder } = entry().config;
+    await services.client.call('testLocation', { backupFolder, cluster: 'prod', at });
+    const again = await run(
+      { picks: ['Enter Keys', 'prod'], inputs: ['NEW', 'new-secret'] },
+      commands.repair,
+    );
+    assert.match(again.told.join(), /Stored the keys of s3:\/\/backups\/typed/);
+    assert.deepEqual(Object.values((await services.secrets.buckets.all()) ?? {}), [
+      { accessKeyId: 'NEW', secretAccessKey: 'new-secret' },
+    ]);
   });
 
   it('saves a remote only after the warning was accepted, and leaves no file there', async () => {

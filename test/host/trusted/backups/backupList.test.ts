@@ -62,7 +62,7 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     await write(2, 'nightly');
     await writeManifest({ ...(await write(0, 'before-restore')), origin: { kind: 'safety' } });
     await configure(services, { clusters: { prod } });
-    assert.match(String(clusterRow().description), /^Restorable · 2 hours · /);
+    assert.match(clusterRow().accessibilityInformation?.label ?? '', /Restorable · 2 hours old/);
     assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| .*newest restorable$/m);
   });
 
@@ -86,7 +86,7 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     const { id } = await write(30, 'old', 'second');
     try {
       await configure(services, { copies: ['./second/'], clusters: { prod } });
-      assert.match(String(clusterRow().description), /^Restorable · just now/);
+      assert.match(clusterRow().accessibilityInformation?.label ?? '', /Restorable · just now/);
       fail(new Error('No response.'));
       await until('the row', () => /^Copies not known \| .*No response/m.test(rows()));
     } finally {

@@ -259,7 +259,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       assert.deepEqual(headings.map(label), ['Backups']);
       await listed();
       const row = item(clusterNode());
-      assert.match(String(row.description), /^Restorable · 2 hours/);
+      assert.match(row.accessibilityInformation?.label ?? '', /Restorable · 2 hours old/);
       assert.match(row.contextValue ?? '', /\+restores(\+|$)/);
       assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Backup folder/);
     });

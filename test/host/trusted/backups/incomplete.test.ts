@@ -55,7 +55,7 @@ describe('An incomplete backup in the editor @repeatable', () => {
       new Date(),
       services.policyStatus.of(entry),
     );
-    assert.match(String(row.description), /^At risk · backup incomplete · /);
+    assert.match(String(row.description), /^Backup incomplete/);
     const [pick] = backupPicks(entry);
     assert.equal(pick?.icon, 'warning');
     assert.match(pick.label, /^Incomplete: /);

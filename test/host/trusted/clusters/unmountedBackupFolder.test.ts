@@ -54,7 +54,7 @@ describe('An empty backup folder that had backups before @repeatable', () => {
       assert.ok(root);
       return String(tree.getTreeItem(root).description);
     };
-    await until('its row says so', () => row().startsWith('Unknown · folder not mounted'));
+    await until('its row says so', () => row().startsWith('Folder not mounted'));
     assert.doesNotMatch(row(), /no backup/i);
   });
 

@@ -225,12 +225,9 @@ describe('A policy in the editor @repeatable', () => {
       assert.match(tooltip(item), /Made by \| schedule 1h/);
       assert.match(tooltip(item), /Kept \| /);
       const head = tree.getTreeItem({ kind: 'cluster', entry: entry() });
-      assert.match(
-        String(head.description),
-        /^At risk · backup overdue · .*schedules off · verification overdue/,
-      );
+      assert.match(String(head.description), /^Backup overdue/);
+      assert.match(tooltip(head), /Problems \| schedules off, verification overdue/);
       assert.doesNotMatch(tooltip(head), /Next backup/);
-      assert.match(head.contextValue ?? '', /\+prunes/);
     });
   });
 });

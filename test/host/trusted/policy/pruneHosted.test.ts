@@ -16,6 +16,7 @@ import {
   unconfigure,
   until,
 } from '../../../support/editor/hostServices';
+import { commandsOf } from '../../../../src/vscode/commands/commandGroups';
 
 const PASSWORD = 'CB_TEST_DCOS_PASSWORD';
 const day = (n: number) => `2026-01-0${n}T02:00:00.000000001Z`;
@@ -75,6 +76,8 @@ describe('Prune… for backups on a platform @repeatable', function () {
   };
   const context = (name?: string) =>
     tree.getTreeItem({ kind: 'cluster', entry: entry(name) }).contextValue ?? '';
+  const offersPrune = (name?: string) =>
+    commandsOf('manage', [entry(name)]).some(({ command }) => command === commands.pruneCluster);
   const prune = async (answers: Answers, name?: string) => {
     const ui = scriptedUi(answers);
     services.ui = ui;
@@ -87,7 +90,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
 
   it('shows the backups to delete with reasons, deletes only those, and reloads the tree', async () => {
     await configure(services, { clusters: { prod: master() } });
-    assert.match(context(), /\+prunes/);
+    assert.ok(offersPrune());
     const group = tree
       .getChildren({ kind: 'cluster', entry: entry() })
       .find(({ kind }) => kind === 'backups');
@@ -202,9 +205,9 @@ describe('Prune… for backups on a platform @repeatable', function () {
 
   it('is not offered if the platform prunes by itself, and links to its retention settings', async () => {
     await configure(services, { clusters: { shop, prod: master({}) } });
-    assert.doesNotMatch(context('shop'), /prunes/);
+    assert.ok(!offersPrune('shop'));
     assert.match(context('shop'), /\+retention/);
-    assert.doesNotMatch(context('prod'), /prunes/);
+    assert.ok(!offersPrune('prod'));
     const ui = await prune({}, 'shop');
     assert.match(
       ui.told.join(),
@@ -216,7 +219,6 @@ describe('Prune… for backups on a platform @repeatable', function () {
     await configure(services, {
       clusters: { prod: master({ policy: { ...policy, mode: 'export' } }) },
     });
-    assert.doesNotMatch(context(), /\+prunes/, 'there is no export to prune');
     const ui = await prune({});
     assert.match(ui.told.join(), /Cluster "prod" has no backups to prune/);
     assert.equal(there().length, 4);

@@ -137,15 +137,15 @@ yyyyyy  prod     1 day ago  36.4 kB  ok
     assert.equal(code, 0);
     assert.equal(
       out,
-      `NAME  SYSTEM  VERDICT             HEALTH                 VERSION  LEADER         RESTORE FROM                BACKUPS
-up    consul  Restorable · 1 day  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300  01M7ZEBK3TDFBQDZW6BKEAYA38        1
-down  consul  No backup           vault.ioFailed         -        -              -                                 0
-slow  consul  No backup           cli.noAnswer           -        -              -                                 0
+      `NAME  SYSTEM  VERDICT                 HEALTH                 VERSION  LEADER         RESTORE FROM                BACKUPS
+up    consul  Restorable · 1 day old  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300  01M7ZEBK3TDFBQDZW6BKEAYA38        1
+down  consul  No backup               vault.ioFailed         -        -              -                                 0
+slow  consul  No backup               cli.noAnswer           -        -              -                                 0
 `,
     );
     assert.match(
       err,
-      /up: Not verified\.\ndown: Not restorable\. .*create down"\.\ndown: Gone\. .*\n {2}\w.*\nslow: Not restorable\. .*\nslow: Cluster "slow" /,
+      /up: Not verified\.\ndown: Not restorable\. .*backup down"\.\ndown: Gone\. .*\n {2}\w.*\nslow: Not restorable\. .*\nslow: Cluster "slow" /,
     );
   });
 

@@ -18,10 +18,10 @@ function rowText(fields: Partial<Manifest>, context: Parameters<typeof backupTre
 
 describe('The row of a backup', () => {
   it('has its time or label, then what changed', () => {
-    assert.equal(rowText({}, { changes }), `${time} | +1 −1 ~2`);
+    assert.equal(rowText({}, { changes }), `${time} | 1 added, 1 removed, 2 changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | +1 −1 ~2 | ${time} | pinned | newest restorable`,
+      `friday | ${time} | pinned | newest restorable | 1 added, 1 removed, 2 changed`,
     );
   });
 

@@ -38,7 +38,7 @@ function summaryOf(
 ) {
   const entry = {
     key: 'prod',
-    config: { name: 'prod', policy },
+    config: { name: 'prod', policy, encryption: 'none' },
     definition: systemById('consul'),
     judged: { name: 'prod', key: 'prod', policy },
     health: { state: 'unknown' },
@@ -106,10 +106,23 @@ describe('a cluster in the overview', () => {
       'Restore to 3 May 10:00',
       'Next due 4 May 02:00',
       '1 of 2 copies',
-      'Rehearsed 2 hours ago, 14 s',
+      'Not encrypted',
+      'Rehearsed 2 hours ago, took 14 s',
       '1 backup',
     ]);
     assert.deepEqual(buttons, []);
+  });
+
+  it('is only called encrypted if its older backups are too', () => {
+    const config = {
+      name: 'prod',
+      encryption: { passphrase: { secret: 'a' } },
+    } as ClusterEntry['config'];
+    const encrypted = backup({}, { encryption: { kind: 'passphrase' } });
+    assert.ok(summaryOf([encrypted], {}, { config }).facts.includes('Encrypted'));
+    assert.ok(
+      summaryOf([encrypted, backup()], {}, { config }).facts.includes('1 backup not encrypted'),
+    );
   });
 
   it('counts a backup that has no place on the timeline', () => {
@@ -170,6 +183,6 @@ describe('a cluster in the overview', () => {
       { unknown: [{ what: 'backupFolder', where: '/b', error }] },
     );
     assert.equal(label, 'Unknown · folder not mounted');
-    assert.deepEqual(buttons, [['Show Why', commands.showState]]);
+    assert.deepEqual(buttons, [['Review and Fix…', commands.showState]]);
   });
 });

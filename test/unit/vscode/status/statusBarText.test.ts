@@ -44,7 +44,7 @@ describe('The status bar item', () => {
     );
     assert.deepEqual(seen, [
       ['info', 'circle-large-outline', 'new: Not checked'],
-      ['good', 'pass-filled', 'good: Restorable · 3 hours'],
+      ['good', 'pass-filled', 'good: Restorable · 3 hours old'],
       ['good', 'pass-filled', '2 clusters: Restorable'],
       ['warning', 'warning', 'failed: Restorable · last run failed'],
       ['warning', 'warning', 'warned: At risk · backup overdue'],
@@ -90,11 +90,11 @@ describe('The status bar item', () => {
     ]);
     assert.deepEqual(tooltip.split('\n\n')[1]?.split('\n').slice(2), [
       '| $(error) test | No backup, last run failed |  |  |',
-      '| $(pass-filled) prod | Restorable · 3 hours | 3 hours ago | 3 May 11:00 |',
+      '| $(pass-filled) prod | Restorable · 3 hours old | 3 hours ago | 3 May 11:00 |',
     ]);
     assert.equal(
       spoken,
-      'test: No backup. test: No backup, last run failed. prod: Restorable · 3 hours, newest restorable backup 3 hours ago, next 3 May 11:00',
+      'test: No backup. test: No backup, last run failed. prod: Restorable · 3 hours old, newest restorable backup 3 hours ago, next 3 May 11:00',
     );
   });
 

@@ -1,0 +1,122 @@
+import { commands } from '../../ids';
+import type { CommandId } from '../../ids';
+import type { ClusterEntry } from '../store/clusterStore';
+import { bucketsOf } from '../store/copyLocations';
+import { PALETTE_CAPABILITIES as CAN } from './paletteCapabilities';
+
+/** Without `applies`, a command needs no cluster. */
+type Member = readonly [
+  command: CommandId,
+  label: string,
+  description: string,
+  applies?: (entry: ClusterEntry) => boolean,
+];
+
+const hasPassphrase = ({ config: { encryption } }: ClusterEntry) =>
+  encryption !== 'none' && 'passphrase' in encryption;
+
+const hasBucket = (entry: ClusterEntry) => bucketsOf(entry).length > 0;
+
+/** The commands behind one entry of the palette, the common one first. */
+export const COMMAND_GROUPS = {
+  open: [
+    [commands.openBackup, 'Open Backup', 'browse a backup of a cluster', CAN.cluster],
+    [commands.openFile, 'Open a File…', 'a snapshot or another backup file on disk'],
+    [commands.openDatabase, 'Open Database…', 'query a dump in a temporary server', CAN.query],
+    [commands.openAtTime, 'Open Cluster at a Time…', 'as a folder in the Explorer', CAN.browse],
+  ],
+  verify: [
+    [commands.verifyBackup, 'Verify Backup', 'read it to see that it is intact', CAN.backupFolder],
+    [
+      commands.rehearseRestore,
+      'Test Restore (Rehearse)…',
+      'restore into a temporary system',
+      CAN.rehearse,
+    ],
+    [
+      commands.planRestore,
+      'Show Restore Plan (Dry Run)…',
+      'see what a restore would change',
+      CAN.restore,
+    ],
+    [commands.verifyFile, 'Verify a File…', 'a snapshot or another backup file on disk'],
+  ],
+  repair: [
+    [commands.resolveRestore, 'Show Unfinished Restore', 'finish it, or go back', CAN.restore],
+    [
+      commands.recoverCluster,
+      'Recover Quorum or Unseal…',
+      'if the cluster has no leader',
+      CAN.recover,
+    ],
+    [
+      commands.refillFolder,
+      'Refill Backup Folder from Copies…',
+      'if backups were lost',
+      CAN.copies,
+    ],
+    [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if it denies access', hasBucket],
+    [commands.acknowledgeLoss, 'Acknowledge Vanished Backups…', 'accept their loss', CAN.vanished],
+  ],
+  manage: [
+    [commands.showProtection, 'Show What Is Protected', 'the page of the cluster', CAN.cluster],
+    [
+      commands.encryptBackups,
+      'Encrypt Backups…',
+      'with a passphrase or public keys',
+      CAN.backupFolder,
+    ],
+    [
+      commands.addLocation,
+      'Add Location for a Copy (Folder, S3, rclone)…',
+      'such as a bucket',
+      CAN.backupFolder,
+    ],
+    [commands.copyBackups, 'Copy Backups Now', 'to their locations', CAN.copies],
+    [commands.pruneCluster, 'Prune Backups…', 'delete what the policy no longer keeps', CAN.prune],
+    [commands.saveRecoverySheet, 'Save Recovery Sheet…', 'the steps after a disaster', CAN.cluster],
+    [commands.chooseFolders, 'Choose Folders…', 'which mounted folders are backed up', CAN.mounts],
+    [commands.dumpDatabases, 'Turn On Database Dumps…', 'for consistent backups', CAN.dumps],
+    [
+      commands.startSchedules,
+      'Run Schedules in This Editor',
+      'while a window is open',
+      CAN.cluster,
+    ],
+    [
+      commands.editRetention,
+      'Edit Retention on the Platform…',
+      'for its own backups',
+      CAN.retention,
+    ],
+    [commands.testNotification, 'Send Test Notification', 'to each receiver', CAN.cluster],
+    [commands.enterSecrets, 'Enter Secrets…', 'a token, password or passphrase', CAN.secret],
+    [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if they have changed', hasBucket],
+    [commands.changePassphrase, 'Change Passphrase…', 'and re-encrypt the backups', hasPassphrase],
+    [commands.restoreSecret, 'Select a Secret to Restore…', 'by its name', CAN.byName],
+    [commands.restoreFile, 'Restore from File…', 'from outside the backup folder', CAN.restore],
+    [
+      commands.importFile,
+      'Import Backup or Snapshot File…',
+      'into the backup folder',
+      CAN.backupFolder,
+    ],
+    [commands.fetchHosted, 'Download Backup to Backup Folder…', 'from the platform', CAN.download],
+    [commands.exportBackup, 'Export Backup…', 'as a file', CAN.backupFolder],
+    [commands.labelBackup, 'Label Backup…', 'give it a name', CAN.backupFolder],
+    [commands.pinBackup, 'Pin Backup', 'keep it permanently', CAN.backupFolder],
+    [commands.unpinBackup, 'Unpin Backup', 'let the policy prune it', CAN.backupFolder],
+    [commands.refreshClusters, 'Refresh', 'check the health and the backups again', CAN.cluster],
+    [commands.openConfig, 'Open Configuration', 'cluster-backup.jsonc'],
+    [commands.deleteBackup, 'Delete Backup…', 'select one to delete', CAN.cluster],
+    [commands.removeCluster, 'Remove Cluster…', 'and keep its backups', CAN.cluster],
+  ],
+} satisfies Record<string, readonly Member[]>;
+
+/** Returns the commands of a group that apply to at least one of these clusters. */
+export function commandsOf(group: keyof typeof COMMAND_GROUPS, entries: readonly ClusterEntry[]) {
+  const members: readonly Member[] = COMMAND_GROUPS[group];
+  return members
+    .filter(([, , , applies]) => applies === undefined || entries.some(applies))
+    .map(([command, label, description]) => ({ command, label, description }));
+}

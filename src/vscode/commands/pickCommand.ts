@@ -1,0 +1,58 @@
+import * as vscode from 'vscode';
+import { TONE_ICONS } from '../../core/sheet';
+import type { CommandId } from '../../ids';
+import { sortWorstFirst } from '../../sheets/clusterState';
+import type { Services } from '../services';
+import { fixesOf } from '../status/fixes';
+import type { ClusterEntry } from '../store/clusterStore';
+import type { PickItem } from '../ui/quickPickItems';
+import type { ClusterArgument } from './choose';
+import { commandsOf } from './commandGroups';
+import type { COMMAND_GROUPS } from './commandGroups';
+import { ADD_CLUSTER, showAdvice } from './filters';
+
+type Item = PickItem & { command: CommandId; argument?: object | undefined };
+
+/** Lets the user pick a command of a group, and runs it. *Repair…* lists the problems with their fixes first. */
+export async function pickCommand(
+  services: Services,
+  group: keyof typeof COMMAND_GROUPS,
+  { entry }: ClusterArgument = {},
+): Promise<void> {
+  const entries = entry === undefined ? services.store.entries : [entry];
+  if (group === 'repair' && entries.length === 0) {
+    showAdvice(services, { text: 'No cluster is configured yet.', next: ADD_CLUSTER });
+    return;
+  }
+  const fixes = group === 'repair' ? fixItems(services, entries) : undefined;
+  const items: Item[] = [
+    ...(fixes ?? []),
+    ...commandsOf(group, entries).map((one) => ({ ...one, argument: entry && { entry } })),
+  ];
+  const of = entry === undefined ? '' : ` for ${entry.config.name}`;
+  const placeHolder = `${fixes?.length === 0 ? 'No problem is known. ' : ''}Select an action${of}`;
+  const picked =
+    items.length === 1 && fixes === undefined
+      ? items[0]
+      : await services.ui.pick(items, { placeHolder, matchOnDescription: true });
+  if (picked !== undefined) await vscode.commands.executeCommand(picked.command, picked.argument);
+}
+
+function fixItems({ policyStatus, hosted }: Services, entries: readonly ClusterEntry[]): Item[] {
+  const all = entries.map((entry) => ({
+    entry,
+    state: policyStatus.of(entry),
+    platformError: hosted.of(entry).error,
+  }));
+  return sortWorstFirst(all).flatMap((findings) =>
+    findings.state.lines.flatMap((problem) =>
+      fixesOf(findings, problem).map(({ title, ...action }) => ({
+        icon: TONE_ICONS[problem.severity],
+        label: `${findings.entry.config.name}: ${problem.label}`,
+        description: title,
+        detail: problem.text,
+        ...action,
+      })),
+    ),
+  );
+}

@@ -1,0 +1,59 @@
+import { adviceOf, adviceText, type NextStep } from '../../core/advice';
+import { canAcknowledge } from '../../core/protection/protection';
+import { applicableEntries, type Action, type Sheet } from '../../core/sheet';
+import type { VerdictReason } from '../../core/verdict/verdict';
+import { protectionSheet } from '../../sheets/protection';
+import { editorAdvice } from '../ui/messages/errorMessage';
+import { BACK_UP, REVIEW } from '../ui/remedies';
+import { fixesOf, type Fix, type FixContext } from './fixes';
+
+/** Runs a command, or acknowledges places. */
+type PageButton = Fix | { title: string; places: string[] };
+
+/** Returns the page of a cluster, with buttons for each reason of its verdict, and what the buttons do by their key. */
+export function clusterPage(context: FixContext, now: Date) {
+  const { verdict } = context.state;
+  const { name } = context.entry.config;
+  const buttons = new Map<string, PageButton>();
+  if (verdict === undefined) {
+    const sheet: Sheet = { title: name, verdict: { tone: 'info', title: 'Listing the backups…' } };
+    return { sheet, buttons };
+  }
+  const actionsOf = (reason: VerdictReason) =>
+    buttonsOf(context, reason).map((button, at): Action => {
+      // A click on a page that is out of date must not run the button of another reason.
+      const on = `${button.title} ${reason.text}`;
+      buttons.set(on, button);
+      return { id: 'fix', on, title: button.title, primary: at === 0 };
+    });
+  const reasons = verdict.reasons.map((reason) => ({ ...reason, next: stepOnPage(reason) }));
+  const plain = protectionSheet(name, { ...verdict, reasons }, now);
+  // The first notices are the reasons.
+  const notices = applicableEntries(plain.notices).map((notice, at) => {
+    const reason = verdict.reasons[at];
+    return reason === undefined ? notice : { ...notice, actions: actionsOf(reason) };
+  });
+  const sheet: Sheet = { ...plain, notices };
+  return { sheet, buttons };
+}
+
+function buttonsOf(context: FixContext, reason: VerdictReason): PageButton[] {
+  const { entry, state } = context;
+  const backUp = { title: BACK_UP.title, command: BACK_UP.command, argument: { entry } };
+  // Once the cause is removed, a new backup ends such a reason.
+  const fixes = fixesOf(context, { ...reason, isReason: true }).map((fix) =>
+    fix.command === REVIEW.command ? backUp : fix,
+  );
+  const places = (state.verdict?.protection ?? [])
+    .filter((one) => canAcknowledge(one) && one.reason?.text === reason.text)
+    .map(({ id }) => id);
+  return places.length === 0 ? fixes : [...fixes, { title: 'Acknowledge as Intended…', places }];
+}
+
+/** Elsewhere, the editor refers to this page for acknowledging. */
+function stepOnPage(step: NextStep): string {
+  const advice = adviceOf(step).map((part) =>
+    part.action === 'acknowledge' ? { text: '"Acknowledge" in its row below' } : part,
+  );
+  return editorAdvice({ next: adviceText(advice), advice });
+}

@@ -1,0 +1,59 @@
+import type { ErrorInfo } from '../../core/errors';
+import { commands } from '../../ids';
+import type { CommandId } from '../../ids';
+import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
+import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
+import { BACK_UP, REVIEW, remedyFor } from '../ui/remedies';
+
+/** A button that fixes a problem. */
+export interface Fix {
+  title: string;
+  command: CommandId;
+  argument: object;
+}
+
+export interface FixContext {
+  entry: ClusterEntry;
+  state: Pick<ClusterState, 'verdict'>;
+  /** Why its backups on the platform can't be listed. */
+  platformError?: ErrorInfo | undefined;
+}
+
+/** Returns the buttons of a problem, for the overview, the cluster's page and *Repair…*. There is always one. */
+export function fixesOf(
+  { entry, state, platformError }: FixContext,
+  { code, id, isReason }: Pick<ClusterProblem, 'code' | 'id' | 'isReason'>,
+): Fix[] {
+  const { health, unknown, definition } = entry;
+  const fix = (title: string, command: CommandId, more = {}): Fix => ({
+    title,
+    command,
+    argument: { entry, ...more },
+  });
+  // For what only the platform or its operator can change.
+  const refresh = [fix('Refresh', commands.refreshClusters)];
+  const ways = code === RESTORE_UNFINISHED ? wayButtons(unfinishedRestoresOf(entry)) : [];
+  if (ways.length > 0)
+    return ways.map(({ way, title }) => fix(title, commands.resolveRestore, { way }));
+  if (code === SCHEDULES_NOT_RUNNING) return [fix('Run Schedules', commands.startSchedules)];
+  if (code === 'unreachable' || code === 'unreadable') {
+    const unreachable = health.state === 'unreachable' ? health.error : undefined;
+    const error = code === 'unreachable' ? unreachable : (unknown[0]?.error ?? platformError);
+    const title = error?.code === 'config.secretMissing' ? 'Enter Secrets…' : REVIEW.title;
+    return error ? [fix(title, commands.showState, { error })] : refresh;
+  }
+  if (code === 'noLeader' && definition.capabilities.recovery === undefined) return refresh;
+  if (code === 'unverified' && entry.dependsOnPlatform) return refresh;
+  const backup = entry.backups.find((one) => one.id === id);
+  // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
+  if (code === 'damaged' && !isReason && backup)
+    return [fix('Open Damaged Backup', commands.openBackup, { backup })];
+  const { title, command } =
+    remedyFor(code === 'missed' ? 'overdue' : code, state.verdict, entry) ?? REVIEW;
+  const first = fix(title, command, { backup });
+  // The backup confirms that this cluster replaces the other.
+  return code === 'otherCluster' ? [first, fix(BACK_UP.title, BACK_UP.command)] : [first];
+}
