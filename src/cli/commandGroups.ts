@@ -25,7 +25,10 @@ export const COMMAND_GROUPS: CommandGroups = {
     },
     restore: {
       summary: 'restore a backup, completely or in part',
-      load: async () => (await import('./commands/restore/restore')).restoreCommand,
+      load: async () =>
+        (await import('./commands/backup/onPlatform')).restoringOnPlatforms(
+          (await import('./commands/restore/restore')).restoreCommand,
+        ),
     },
     diff: {
       summary: 'compare two backups, or a backup and the cluster',
@@ -39,7 +42,10 @@ export const COMMAND_GROUPS: CommandGroups = {
   'Look into backups': {
     list: {
       summary: 'list the backups, newest first',
-      load: async () => (await import('./commands/backup/list')).listCommand,
+      load: async () =>
+        (await import('./commands/backup/onPlatform')).listingPlatforms(
+          (await import('./commands/backup/list')).listCommand,
+        ),
     },
     show: {
       summary: 'show the details of a backup or a file',
@@ -211,7 +217,7 @@ export const OLD_COMMANDS: Readonly<Record<string, { now: string; load: LoadComm
     load: async () => (await import('./commands/restore/rehearse')).rehearseCommand,
   },
   hosted: {
-    now: 'list',
+    now: 'list CLUSTER --platform',
     load: async () => (await import('./commands/backup/hosted')).hostedCommand,
   },
 };

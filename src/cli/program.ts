@@ -1,10 +1,11 @@
-import { Command, Help } from 'commander';
+import { Command } from 'commander';
 import { VERSION } from '../core/version';
 import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
 import type { CommandGroups } from './commandGroups';
 import { fullName, taskOf } from './commandNames';
+import { HELP } from './help';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
 import { COMMANDS_WITH_ADVICE } from './terminal/renderAdvice';
 
@@ -35,7 +36,7 @@ export async function createProgram(
     .option('--json', 'print results as one JSON document, errors as JSON lines')
     .option('-q, --quiet', 'print results and errors only')
     .option('-v, --verbose', 'also print the log and error details')
-    .configureHelp({ showGlobalOptions: true, sortSubcommands: false, visibleCommands })
+    .configureHelp(HELP)
     .configureOutput({
       writeOut: (text) => hooks.writeOut(text),
       writeErr: (text) => hooks.writeErr(text),
@@ -43,11 +44,7 @@ export async function createProgram(
       outputError: () => undefined,
     })
     .exitOverride()
-    .showHelpAfterError(false)
-    .addHelpText(
-      'after',
-      '\nExit codes: 0 done, 1 failed, 2 wrong usage, 3 refused by a check, 4 incomplete, 130 cancelled.',
-    );
+    .showHelpAfterError(false);
   const withCli: WithCli =
     (action) =>
     async (...params) => {
@@ -99,15 +96,6 @@ async function addCommands(
   }
 }
 
-/** Leaves out the old names, and `help`. */
-function visibleCommands(parent: Command): Command[] {
-  const isListed = (name: string) =>
-    parent.parent === null
-      ? Object.values(COMMAND_GROUPS).some((group) => name in group)
-      : name !== 'help';
-  return new Help().visibleCommands(parent).filter((command) => isListed(command.name()));
-}
-
 /** The examples that are shown below each command's help. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   init: [
@@ -137,13 +125,17 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'cat 7f3k2a kv/config --all > config.txt',
   ],
   find: ['find 7f3k2a postgres://', 'find --all db.internal', 'find --cluster prod --show-secrets'],
-  diff: ['diff prod', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
+  diff: [
+    'diff prod',
+    'diff 7f3k2a 9k2m4c --only kv/config/',
+    'diff prod --at 2026-12-14 --at 2026-12-15T14:00',
+  ],
   history: ['history prod kv/config/limits --patch'],
   verify: ['verify 7f3k2a', 'verify prod --restore'],
   restore: [
     'restore prod --dry-run',
-    'restore 7f3k2a --to prod --dry-run',
-    'restore 7f3k2a --to prod --only kv/config/limits',
+    'restore prod --only kv/config/limits --at yesterday',
+    'restore 7f3k2a --to staging --only namespace/shop/',
   ],
   undo: ['undo 7f3k2a now --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
   export: ['export 7f3k2a /mnt/usb', 'export 7f3k2a out --only volume/node1/data/etc'],

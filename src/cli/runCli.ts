@@ -1,8 +1,9 @@
 import { CommanderError } from 'commander';
+import type { Command } from 'commander';
 import { toErrorInfo } from '../core/errors';
 import { createCli } from './cli';
 import type { Cli } from './cli';
-import { cliErrors, exitCodeOf, EXIT } from './cliErrors';
+import { exitCodeOf, EXIT } from './cliErrors';
 import { Output } from './terminal/output';
 import { createProgram } from './program';
 import type { ProgramHooks } from './program';
@@ -22,6 +23,7 @@ export async function runCli(
   signal: AbortSignal,
 ): Promise<number> {
   let cli: Cli | undefined;
+  let program: Command | undefined;
   const hooks: ProgramHooks = {
     cli: (global) => (cli = createCli(terminal, services, global, signal, argv)),
     writeOut: (text) => void terminal.stdout.write(text),
@@ -30,7 +32,7 @@ export async function runCli(
     },
   };
   try {
-    const program = await createProgram(hooks, argv);
+    program = await createProgram(hooks, argv);
     await program.parseAsync(argv, { from: 'user' });
     return cli?.outcome.exit ?? EXIT.done;
   } catch (error) {
@@ -39,36 +41,15 @@ export async function runCli(
     // If parsing failed, there are no options, so the output options are taken directly from argv.
     const out = cli?.out ?? new Output(terminal, outputOptions(argv));
     out.clearProgress();
-    out.error(toErrorInfo(error instanceof CommanderError ? usageError(error, argv) : error));
+    const shown =
+      error instanceof CommanderError && program !== undefined
+        ? (await import('./usageError')).usageError(error, program)
+        : error;
+    out.error(toErrorInfo(shown));
     return code;
   } finally {
     cli?.out.clearProgress();
   }
-}
-
-function usageError(error: CommanderError, argv: readonly string[]) {
-  const command = argv.find((a, at) => !a.startsWith('-') && argv[at - 1] !== '--config');
-  const noCommand = error.code === 'commander.help';
-  if (noCommand && command === undefined) {
-    return cliErrors.usage({
-      message: 'No command was given.',
-      next: 'Choose a command from the list. To add a cluster, run "cluster-backup init".',
-    });
-  }
-  const isKnownCommand =
-    !noCommand && error.code !== 'commander.unknownCommand' && command !== undefined;
-  return cliErrors.usage({
-    message: noCommand
-      ? 'No command was given.'
-      : toSentence(error.message.replace(/^error: /, '')),
-    next: `Run "cluster-backup ${isKnownCommand ? `${command} ` : ''}--help".`,
-  });
-}
-
-function toSentence(text: string): string {
-  const flat = text.replace(/\s*\n\s*/g, ' ').trim();
-  const upper = flat.charAt(0).toUpperCase() + flat.slice(1);
-  return /[.?!)]$/.test(upper) ? upper : `${upper}.`;
 }
 
 function outputOptions(argv: readonly string[]) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { MANAGE_GROUPS, OLD_COMMANDS } from '../../src/cli/commandGroups';
 
 const root = join(__dirname, '../../..');
 
@@ -112,6 +113,30 @@ describe('the texts for users', () => {
       ({ file }) => !NOT_REWRITTEN.some((folder) => file.startsWith(folder)),
     );
     assert.deepEqual(retiredIn(checked), []);
+  });
+
+  it('name no hidden command', () => {
+    const names = [OLD_COMMANDS, ...Object.values(MANAGE_GROUPS)].flatMap(Object.keys).join('|');
+    const calls = new RegExp(`(?<![\\w.-]|-n |namespace )cluster-backup (${names})(?![\\w-])`, 'g');
+    const advice = new RegExp(`commandPart\\(\\s*'\\w+',\\s*['\`](${names})\\b`, 'g');
+    // Some other old names are also fields of the configuration, or words of other programs.
+    const quoted =
+      /`(doctor|rehearse|inspect|refill|acknowledge|(create|resume|recover) (--|prod)|hosted \w)/g;
+    const found = (files: string[], ...patterns: RegExp[]) =>
+      files.flatMap((file) => {
+        const text = read(file).split('\n## Old names\n')[0] ?? '';
+        return patterns.flatMap((one) => text.match(one) ?? []).map((call) => `${file}: ${call}`);
+      });
+    const pages = ['README.md', ...filesIn('docs', '.md'), ...filesIn('media', '.md')];
+    const code = ['package.nls.json', ...filesIn('src', '.ts'), ...filesIn('src', '.tsx')];
+    // The steps of an upgrade also say what earlier releases had.
+    const current = pages.filter((page) => !page.endsWith('upgrade.md'));
+    const named = [
+      ...found(code, calls, advice),
+      ...found(pages, calls),
+      ...found(current, quoted),
+    ];
+    assert.deepEqual(named, []);
   });
 
   it('call commands by their titles', () => {

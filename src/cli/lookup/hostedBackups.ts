@@ -59,7 +59,7 @@ export async function resolveHostedCluster(
   if (capability !== undefined && capabilities[capability] === undefined) {
     throw coreErrors.unsupported({
       message: `Backups on the platform of ${system.title} ${UNSUPPORTED_TEXT[capability]}.`,
-      next: alternativeCommandHint(capabilities, name),
+      next: alternativeCommandHint(capabilities),
     });
   }
   if (group !== undefined && capabilities.group === undefined) {
@@ -158,7 +158,6 @@ export function hostedRefOf({ id, group }: HostedBackup): HostedRef {
 
 function alternativeCommandHint(
   { restore, download }: HostedCluster['capabilities'],
-  cluster: string,
 ): string {
   if (restore !== undefined) return `To restore a backup, run "cluster-backup restore ID".`;
   if (download !== undefined)

@@ -322,8 +322,7 @@ function isUsageError(error: unknown): error is Error {
   return error instanceof Error && 'category' in error && error.category === 'usage';
 }
 
-export const SOURCE_HELP =
-  'a backup (ID, at least 6 characters of its start or end, or file name), a cluster for its newest restorable backup, the path of a file, or - for standard input';
+export const SOURCE_HELP = 'ID, ./FILE, or a cluster for its newest restorable backup';
 
 /** Adds the options for commands that may open encrypted backups. */
 export function withDecryptionOptions(command: Command): Command {

@@ -62,8 +62,8 @@ describe('Completion by the shells themselves', function () {
     env = { ...own, PATH: `${bin}:${own['PATH'] ?? ''}`, HOME: folder.path, TERM: 'dumb' };
     cases = [
       ['hist', 'history'],
-      ['hosted do', 'download'],
-      ['create p', 'prod'],
+      ['manage do', 'download'],
+      ['backup p', 'prod'],
       ['create --label nightly t', 'test'],
       ['restore x --to p', 'prod'],
       ['restore x --onl', '--only'],

@@ -81,6 +81,18 @@ describe('Browsing a backup from the command line', function () {
     assert.match(none.err, /\[contents\.notThere\]/);
   });
 
+  it('shows the contents of a backup on request, and those of any other file at once', async () => {
+    const outside = join(folder.path, 'outside.snap.gpg');
+    await writeFile(outside, await readFile(file));
+    const key = ['--passphrase-env', 'PASS'];
+    assert.deepEqual(await at.json(['show', id, '--contents']), await at.json(['inspect', id]));
+    assert.deepEqual(
+      await at.json(['show', outside, ...key]),
+      await at.json(['inspect', outside, ...key]),
+    );
+    assert.deepEqual(await at.json(['show', file]), await at.json(['show', id]));
+  });
+
   it('uses the backup of a time instead of an ID', async () => {
     const { out, err } = await at.run(['cat', 'kv/app/limits', '--at', created]);
     assert.equal(out, '{"burst":50}');
@@ -264,6 +276,13 @@ describe('Browsing a backup from the command line', function () {
     assert.equal(now.code, 1);
     assert.match(now.out, /^~ kv\/app\/limits\n\+ kv\/app\/new$/m);
     assert.match(now.err, /key 1 added, 1 changed.*\[cli\.different\]/);
+    const only = (path: string) => at.run(['diff', id, '--only', path]);
+    const limits = await only('kv/app/limits');
+    assert.match(limits.out, /^~ kv\/app\/limits\n.*^\+ {2}"burst": 60$/ms);
+    assert.doesNotMatch(limits.out, /kv\/app\/new/);
+    assert.equal((await only('kv/app/')).out, '~ kv/app/limits\n+ kv/app/new\n');
+    assert.equal((await only('kv/app/bytes')).code, 0);
+    assert.match((await only('kv/app/limit')).err, /\[contents\.notThere\]/);
     const later = await at.run(['create', 'prod', '-q']);
     const { code, out } = await at.run(['diff', later.out.trim(), id, '--json']);
     assert.equal(code, 1);

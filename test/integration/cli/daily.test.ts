@@ -85,7 +85,7 @@ describe('The command line in daily use', function () {
     assert.match(out, /^ok {4}configuration: .* has 3 clusters\.$/m);
     assert.match(out, /^ok {4}prod, connection: .* is healthy\.$/m);
     assert.match(out, /^BAD {3}gone, connection: .*\n {6}Next: /m);
-    assert.match(out, /^BAD {3}gone, backups: .*no backups.*\n {6}Next: .*create gone/m);
+    assert.match(out, /^BAD {3}gone, backups: .*no backups.*\n {6}Next: .*backup gone/m);
     assert.match(out, /^WARN {2}prod, encryption: .*not encrypted/m);
     assert.match(err, /\[cli\.unwell\]/);
   });

@@ -128,6 +128,10 @@ describe('The command line against a real swarm @repeatable', function () {
     const other = await compare();
     assert.equal(other.code, 1, other.err);
     assert.match(other.out, /^\+.*NEW/m);
+    const only = await at.run(['diff', id, '--only', 'service/shop_queue']);
+    assert.equal(only.code, 1, only.err);
+    assert.match(only.out, /^~ service\/shop_queue\n[^]*^\+.*NEW/m);
+    assert.deepEqual(await at.json(['ls', 'prod', '--live']), await at.json(['contents', 'prod']));
     await shop.engine.docker('service', 'update', '-d', '--env-rm', 'NEW', 'shop_queue');
     const gone = await at.run(['compare', id, 'service/shop_queue', '--to', 'next']);
     assert.notEqual(gone.code, 0);

@@ -204,6 +204,8 @@ describe('The command line against the mock of DC/OS', function () {
     server.groups.apps = [{ id: '/new', cmd: 'sleep 1' }];
     const { out } = await call(['compare', id, 'marathonGroup//', '--to', 'prod'], 1);
     assert.match(out, /^\+.*sleep 1/m);
+    const added = await call(['diff', id, '--only', 'marathonApp//new'], 1);
+    assert.match(added.out, /^\+.*sleep 1/m);
   });
 
   it('refuses a second operation on a cluster while one is running', async () => {

@@ -1,4 +1,5 @@
 import type { Command, Help } from 'commander';
+import { MANAGE_GROUPS, OLD_COMMANDS } from '../../../src/cli/commandGroups';
 import { EXAMPLES, createProgram } from '../../../src/cli/program';
 import { contents, prose, sentence } from './markdown';
 
@@ -12,10 +13,16 @@ export async function commandsPage(): Promise<string> {
     writeErr: () => undefined,
   });
   const help = program.createHelp();
-  const names = program.commands.map((one) => one.name()).filter((name) => name !== 'complete');
+  const names = help.visibleCommands(program).map((one) => one.name());
+  const managing = Object.values(MANAGE_GROUPS).flatMap((group) => Object.keys(group));
+  const oldNames = Object.entries(OLD_COMMANDS).map(([name, { now }]) =>
+    name === 'hosted'
+      ? `| \`hosted\` | \`${now}\`, \`show\`, \`restore\`, \`manage delete\`, \`manage download\` |`
+      : `| \`${name}\` | \`${now}\` |`,
+  );
   return `# Commands
 
-What \`cluster-backup COMMAND --help\` prints, on one page. For examples, see [the command line](../cli.md).
+What \`cluster-backup COMMAND --help --verbose\` prints, on one page. For examples, see [the command line](../cli.md).
 
 ${contents(names)}
 
@@ -24,13 +31,21 @@ ${contents(names)}
 ${options(program, help)}
 
 ${sections(program, help, 'cluster-backup').join('\n\n')}
+
+## Old names
+
+These names of earlier releases keep working, with the same options, exit codes and JSON.
+
+| Old name | Now |
+| --- | --- |
+${oldNames.join('\n')}
+| ${managing.flatMap((name) => (name === 'download' ? [] : `\`${name}\``)).join(', ')} | The same after \`manage\` |
 `;
 }
 
 function sections(parent: Command, help: Help, path: string): string[] {
   return help.visibleCommands(parent).flatMap((command) => {
     const name = command.name();
-    if (name === 'help') return [];
     const whole = `${path} ${name}`;
     const title = whole.replace('cluster-backup ', '');
     const examples = (EXAMPLES[title] ?? []).map((line) => `    cluster-backup ${line}`);

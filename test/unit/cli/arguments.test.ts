@@ -21,15 +21,6 @@ describe('The argument parser of the command line', () => {
     }
   });
 
-  it('groups the commands by task in its help', async () => {
-    const { out } = await run(['--help']);
-    assert.match(out, /^Back up:\n {2}create +back up a cluster\n {2}agent /m);
-    assert.match(out, /^Restore:\n {2}restore /m);
-    assert.doesNotMatch(out, /^Commands:/m);
-    assert.equal((await run(['help'])).out, out);
-    assert.match((await run(['help', 'create'])).out, /--label/);
-  });
-
   it('passes label and mode to create', async () => {
     const outcome = await run(['create', 'prod', '--label', 'nightly', '--mode', 'stale'], {
       operations: done,
@@ -50,7 +41,7 @@ describe('The argument parser of the command line', () => {
     'no command': [],
     'an unknown command': ['creat', 'prod'],
     'an unknown option': ['list', '--nope'],
-    'a missing argument': ['create'],
+    'a missing argument': ['show'],
     'one argument too many': ['show', 'a', 'b'],
     'a missing value': ['create', 'prod', '--label'],
     'a bad choice': ['inspect', 'x', '--format', 'xml'],
@@ -81,15 +72,14 @@ describe('The argument parser of the command line', () => {
     });
   }
 
-  it('points a new user to init, and to the names of the clusters', async () => {
+  it('points a new user to init', async () => {
     assert.match((await run([], {})).err, /^Next: .*"cluster-backup init"/m);
-    assert.match((await run(['create'], {})).err, /^Next: .*"cluster-backup status"/m);
   });
 
   it('prints help and version on stdout, and exits with 0', async () => {
     const help = await run(['--help']);
     assert.equal(help.code, 0);
-    for (const command of ['clusters', 'create', 'list', 'show', 'inspect', 'verify', 'restore']) {
+    for (const command of ['status', 'backup', 'list', 'show', 'verify', 'restore']) {
       assert.match(help.out, new RegExp(`^ {2}${command} `, 'm'));
     }
     assert.match(help.out, /Exit codes: 0 done/);

@@ -19,30 +19,35 @@ import { removalSheet } from '../../../sheets/removal';
 import { listText } from '../../../text/figures';
 import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
 import { resolveDecryptionSecrets } from '../../secrets';
+import { findOnNamedPlatform, withPlatformOptions } from './onPlatform';
+import type { PlatformOptions } from './onPlatform';
 
-interface Options {
+interface Options extends PlatformOptions {
   yes?: boolean;
+  dryRun?: boolean;
 }
 
 export function deleteCommand(program: Command, withCli: WithCli): void {
-  program
+  const command = program
     .command('delete')
-    .description('permanently delete a backup; its copies are kept')
-    .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
-    .option('--yes', 'do not ask for confirmation')
-    .action(
-      withCli<Options>(async (cli, [text = ''], options) => {
-        assertCanConfirm(cli, options.yes, 'Deleting a backup');
-        await confirmAndDeleteBackup(cli, await findAnyBackup(cli, text), options);
-      }),
-    );
+    .description('permanently delete a backup, also on a platform; its copies are kept')
+    .argument('<backup>', 'ID of the backup')
+    .option('--dry-run', 'show what would be deleted, then exit')
+    .option('--yes', 'do not ask for confirmation');
+  withPlatformOptions(command).action(
+    withCli<Options>(async (cli, [text = ''], options) => {
+      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'Deleting a backup');
+      const named = await findOnNamedPlatform(cli, text, options, 'remove');
+      await confirmAndDeleteBackup(cli, named ?? (await findAnyBackup(cli, text)), options);
+    }),
+  );
 }
 
 /** Shows what will be deleted, asks for confirmation, and deletes a backup from its backup folder or platform. */
 export async function confirmAndDeleteBackup(
   cli: Cli,
   found: ListedBackup | FoundHosted,
-  { dryRun, yes }: Options & { dryRun?: boolean },
+  { dryRun, yes }: Options,
 ): Promise<void> {
   const { out, context } = cli;
   const operations = await cli.operations();
@@ -79,6 +84,12 @@ export async function confirmAndDeleteBackup(
   const name = backupDisplayName(found.backup.manifest);
   const named = plans.map((plan) => ({ ...plan, name, cluster }));
   const { verdict, ...sheet } = removalSheet(named, { backupFolder: found.backupFolder, now });
+  if (dryRun) {
+    out.document({ backup: backupDocument(found), deleted: false });
+    out.sheet(sheet, now);
+    out.text(`Would delete ${id}. Nothing was changed.\n`);
+    return;
+  }
   if (!yes) out.note(out.sheetText(sheet, now));
   const { backupFolder } = found;
   const secrets = await secretsToFreeSpace({ backupFolder, name: cluster }, async () => {

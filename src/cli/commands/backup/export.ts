@@ -38,10 +38,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
     program
       .command('export')
       .description('copy a backup file, or part of its contents, out of the backup folder')
-      .argument(
-        '<backup>',
-        'ID, at least 6 characters of its start or end, file name, or a cluster for its newest restorable backup',
-      )
+      .argument('<backup>', 'ID, or a cluster for its newest restorable backup')
       .argument('<target>', 'folder or file to export to, or - for standard output')
       .option('--only <path>', 'export only this file or folder of the backup, as shown by "ls"'),
   ).action(

@@ -1,4 +1,3 @@
-import { Option } from 'commander';
 import type { Command } from 'commander';
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
@@ -8,12 +7,18 @@ import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { assertCanConfirm, promptLine } from '../../terminal/prompt';
-import { resolveHostedCluster, findHostedInCluster } from '../../lookup/hostedBackups';
+import {
+  resolveHostedCluster,
+  findHostedBackup,
+  findHostedInCluster,
+} from '../../lookup/hostedBackups';
 import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
-import { HOSTED_STATES, hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted';
+import { hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted';
 import { readSecretVariable } from '../../secrets';
 import { printNewBackup } from '../../lookup/backupOutput';
 import { confirmAndDeleteBackup } from './delete';
+import { findOnNamedPlatform, GROUP_HELP, stateOption, withPlatformOptions } from './onPlatform';
+import type { PlatformOptions } from './onPlatform';
 import { restoreHostedBackup } from '../restore/restore';
 import type { RestoreOptions } from '../restore/confirmAndRestore';
 
@@ -28,14 +33,10 @@ interface DownloadOptions extends GroupOptions {
   passphraseEnv?: string;
 }
 
-const GROUP_HELP = 'only backups of this group, if the platform has groups, e.g. an environment';
 const DOWNLOAD_HELP = 'download a backup to the backup folder, if the platform allows it';
 const ID_HELP = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
 
-/**
- * Adds `hosted`, for the backups on the platform of a named cluster. `list`, `show`, `restore` and `delete` also find
- * these backups.
- */
+/** Adds the released command for backups on a platform, which the other commands have absorbed. */
 export function hostedCommand(program: Command, withCli: WithCli): void {
   const hosted = program
     .command('hosted')
@@ -51,11 +52,10 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
       .argument('<id>', ID_HELP)
       .option('--dry-run', 'show the plan, then exit')
       .option('--yes', 'do not ask for confirmation');
-  const states = Object.keys(HOSTED_STATES);
 
   command('list', 'list the backups on the platform, newest first')
     .option('--label <prefix>', 'only backups whose label or name starts with this text')
-    .addOption(new Option('--state <state>', 'only backups in this state').choices(states))
+    .addOption(stateOption())
     .option('--wide', 'show all columns')
     .action(withCli(printHostedBackups));
   command('show', 'show the details of a backup')
@@ -102,8 +102,29 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
 }
 
 export function downloadCommand(parent: Command, withCli: WithCli): void {
-  parent.command('download').description(DOWNLOAD_HELP);
-  void withCli;
+  const command = parent
+    .command('download')
+    .description(DOWNLOAD_HELP)
+    .argument('<backup>', 'ID or name on the platform, or a cluster for its newest backup there');
+  withPlatformOptions(withDownloadOptions(command)).action(
+    withCli<DownloadOptions & PlatformOptions>((cli, [text = ''], options) =>
+      downloadHostedBackup(cli, options, () => findDownload(cli, text, options)),
+    ),
+  );
+}
+
+async function findDownload(cli: Cli, text: string, options: PlatformOptions) {
+  const named = await findOnNamedPlatform(cli, text, options, 'download');
+  if (named !== undefined) return named;
+  const found = await findHostedBackup(cli, text);
+  if (found === undefined) {
+    throw coreErrors.unknownBackup({
+      message: `There is no backup "${text}" on a platform.`,
+      next: 'To see the IDs, run "cluster-backup list". For a backup in the backup folder, use "cluster-backup export".',
+    });
+  }
+  // The search has asked for no secret, and has not tested whether the platform allows downloads.
+  return { ...found, ...(await resolveHostedCluster(cli, found.config.name, {}, 'download')) };
 }
 
 function withDownloadOptions(command: Command): Command {
@@ -115,7 +136,7 @@ function withDownloadOptions(command: Command): Command {
     );
 }
 
-async function printHostedBackups(
+export async function printHostedBackups(
   cli: Cli,
   [name = '']: readonly (string | undefined)[],
   options: ListOptions,

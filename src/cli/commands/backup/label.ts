@@ -9,7 +9,7 @@ export function labelCommand(program: Command, withCli: WithCli): void {
   program
     .command('label')
     .description('change the label of a backup; "" removes it')
-    .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
+    .argument('<backup>', 'ID of the backup')
     .argument('<label>', 'any text that describes the backup')
     .action(
       withCli<object>(async (cli, [text = '', label = '']) => {

@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { PassphraseTestResult } from '../../../runtime/calls/passphraseOperations';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
@@ -48,7 +49,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--encrypt-again',
       'bring all backups and their copies to the configured passphrase or public keys',
     )
-    .option('--encrypt-existing', 'the same as --encrypt-again')
+    .addOption(new Option('--encrypt-existing').hideHelp())
     .option(
       '--new-repository',
       'store later incremental backups in a new repository, which no previous passphrase opens',
@@ -58,7 +59,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--private-key <file>',
       'file with a private key that opens the old backups; --passphrase-env is then the passphrase of the key',
     )
-    .option('--yes', 'with --encrypt-existing or --encrypt-again: do not ask for confirmation')
+    .option('--yes', 'with --encrypt-again: do not ask for confirmation')
     .action(
       withCli<Options>(async (cli, [name = ''], options) => {
         const { encryptAgain, encryptExisting, newRepository, turnOn, yes } = options;

@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
@@ -22,21 +23,22 @@ import {
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
 import { verificationSheet, verifyResultSheet } from '../../../sheets/result';
 import { warningsOf } from '../../../sheets/row';
 import { failureOfCopies, verifyAllCopies, verifyCopiesOf } from './verifyCopies';
 import { listBackupsOf } from '../../lookup/clusterBackups';
 import { availableDecryption } from '../../options/keys';
+import { withRehearseOptions } from '../restore/rehearseOptions';
+import type { RehearseOptions } from '../restore/rehearseOptions';
 
-interface Options extends DecryptionOptions {
+interface Options extends RehearseOptions {
   due?: boolean;
   copies?: boolean;
   all?: boolean;
 }
 
 export function verifyCommand(program: Command, withCli: WithCli): void {
-  withDecryptionOptions(
+  const command = withDecryptionOptions(
     program
       .command('verify')
       .description('verify a backup: read all of it, and check checksums and records')
@@ -44,12 +46,20 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
         '[source]',
         `${SOURCE_HELP.replace('newest restorable', 'newest')}; with --due or --copies, the name of a cluster`,
       )
+      .addOption(
+        new Option(
+          '--restore',
+          'rehearse: restore the backup into a temporary system, and compare the result',
+        ).conflicts(['due', 'copies', 'all']),
+      )
       .option('--due', 'verify the backups and copies that are due according to the policy')
       .option('--copies', 'download all copies now, and compare their checksums; no limit applies')
       .option('--all', 'with --due or --copies: for all clusters that have a policy'),
-  ).action(
+  );
+  withRehearseOptions(command).action(
     withCli<Options>(async (cli, [text], options) => {
-      const { due, copies, all } = options;
+      const { due, copies, all, restore } = options;
+      if (!restore) assertNoRehearseOptions(options);
       if (due && copies) {
         throw cliErrors.usage({
           message: 'Use either --due or --copies, not both.',
@@ -61,9 +71,10 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
       if (text === undefined || all) {
         throw cliErrors.usage({
           message: all ? '--all can only be used with --due or --copies.' : 'No backup was named.',
-          next: 'Name a backup or a file, or add --due and a cluster.',
+          next: 'Name a backup, a cluster or a file.',
         });
       }
+      if (restore) return (await import('../restore/rehearse')).rehearse(cli, text, options);
       const source = await resolveSource(cli, text);
       const decryption = await resolveSourceDecryption(cli, source, options);
       const operations = await cli.operations();
@@ -88,6 +99,14 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
       if (error !== undefined) throw fromErrorInfo(error);
     }),
   );
+}
+
+function assertNoRehearseOptions({ dryRun, yes, remove, keysFile, keysEnv }: Options): void {
+  if ([dryRun, yes, remove, keysFile, keysEnv].every((one) => one === undefined)) return;
+  throw cliErrors.usage({
+    message: '--dry-run, --yes, --remove, --keys-file and --keys-env need --restore.',
+    next: 'Add --restore, or remove the option.',
+  });
 }
 
 interface VerifiedBackup {

@@ -24,10 +24,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
       .command('compare')
       .description('compare an object of a swarm or DC/OS with its backup; for Consul, use "diff"')
       .argument('<source>', SOURCE_HELP)
-      .argument(
-        '<id>',
-        'ID of the object, as shown in plans and by "contents", e.g. service/web_api',
-      )
+      .argument('<id>', 'ID of the object, as shown in plans, e.g. service/web_api')
       .requiredOption('--to <cluster>', 'cluster to compare with'),
   ).action(
     withCli<Options>(async (cli, [text = '', id = ''], options) => {

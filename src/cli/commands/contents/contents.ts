@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { requireCluster } from '../../configuration';
-import type { WithCli } from '../../cli';
+import type { Cli, WithCli } from '../../cli';
 import { resolveClusterSecrets } from '../../secrets';
 import { contentsSheet } from '../../../sheets/contents';
 import { warningsOf } from '../../../sheets/row';
@@ -12,30 +12,29 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
     .description('list what runs in a cluster; for Consul, use "ls" on a backup')
     .argument('<cluster>', 'name of a cluster of the configuration')
     .argument('[id]', 'list the objects in this row, such as namespace/shop')
-    .action(
-      withCli<object>(async (cli, [name = '', id]) => {
-        const config = requireCluster(await cli.configuration(), name);
-        const system = (await cli.services.systems()).find(({ id }) => id === config.system);
-        if (system !== undefined && system.capabilities.contents === undefined) {
-          throw coreErrors.unsupported({
-            message: `The objects of ${system.title} can't be listed.`,
-            next: 'To see the contents of a backup, run "cluster-backup ls BACKUP".',
-          });
-        }
-        const cluster = await resolveClusterSecrets(cli, config);
-        const operations = await cli.operations();
-        const groups = await (id === undefined
-          ? operations.contents({ cluster }, cli.context)
-          : operations.contentsBelow({ cluster, id }, cli.context));
-        cli.out.document({ cluster: name, groups });
-        const sheet = contentsSheet(groups);
-        cli.out.sheet({ tables: sheet.tables });
-        if (groups.some(({ items }) => items.some(({ hasMore }) => hasMore))) {
-          cli.out.text(
-            `\nTo list the objects in a row, run "cluster-backup ls ${name} ID --live".\n`,
-          );
-        }
-        for (const warning of warningsOf(sheet)) cli.out.warn(warning);
-      }),
-    );
+    .action(withCli<object>((cli, [name = '', id]) => printLiveContents(cli, name, id)));
+}
+
+/** Lists what runs in a cluster now. */
+export async function printLiveContents(cli: Cli, name: string, id?: string): Promise<void> {
+  const config = requireCluster(await cli.configuration(), name);
+  const system = (await cli.services.systems()).find(({ id }) => id === config.system);
+  if (system !== undefined && system.capabilities.contents === undefined) {
+    throw coreErrors.unsupported({
+      message: `The objects of ${system.title} can't be listed.`,
+      next: `For its newest backup, run "cluster-backup ls ${name}". For the changes since then, run "cluster-backup diff ${name}".`,
+    });
+  }
+  const cluster = await resolveClusterSecrets(cli, config);
+  const operations = await cli.operations();
+  const groups = await (id === undefined
+    ? operations.contents({ cluster }, cli.context)
+    : operations.contentsBelow({ cluster, id }, cli.context));
+  cli.out.document({ cluster: name, groups });
+  const sheet = contentsSheet(groups);
+  cli.out.sheet({ tables: sheet.tables });
+  if (groups.some(({ items }) => items.some(({ hasMore }) => hasMore))) {
+    cli.out.text(`\nTo list the objects in a row, run "cluster-backup ls ${name} ID --live".\n`);
+  }
+  for (const warning of warningsOf(sheet)) cli.out.warn(warning);
 }

@@ -20,6 +20,8 @@ import {
   SOURCE_HELP,
   withDecryptionOptions,
 } from '../../lookup/source';
+import { collectValues } from '../../options/restoreChoices';
+import { liveScopeOf, selectDifferences } from './diffSelection';
 import { isClusterName } from '../../lookup/backupArguments';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { isDumpId } from '../../../core/dumpId';
@@ -27,6 +29,7 @@ import { isDumpId } from '../../../core/dumpId';
 interface Options extends DecryptionOptions {
   to?: string;
   patch?: boolean;
+  only?: string[];
 }
 
 const SIGNS = { added: '+', removed: '-', changed: '~' } as const;
@@ -42,7 +45,12 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         'second backup, or a cluster (default: the current contents of the cluster)',
       )
       .option('--to <cluster>', 'cluster to compare with (default: the cluster of the backup)')
-      .option('-p, --patch', 'also show each change as a diff'),
+      .option(
+        '--only <path>',
+        'compare only this object or folder, as shown by "ls"; repeatable',
+        collectValues,
+      )
+      .option('-p, --patch', 'also show each change as a diff, as for an object in --only'),
   ).action(
     withCli<Options>(async (cli, [first = '', second], options) => {
       if (second !== undefined && options.to !== undefined) {
@@ -64,7 +72,9 @@ export function diffCommand(program: Command, withCli: WithCli): void {
           : await storedSide(cli, second, options);
       const sides = { before: before.side, after: after.side };
       const compared =
-        options.patch === true ? await compareValues(cli, sides) : await comparePaths(cli, sides);
+        options.patch === true || options.only !== undefined
+          ? await compareValues(cli, sides, options)
+          : await comparePaths(cli, sides);
       const { differences, notCompared, valuesNotCompared, lostTables } = compared;
       const counts = countByKind(differences);
       cli.out.document({
@@ -80,7 +90,8 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       for (const text of leftOut) cli.out.warn(text);
       if (differences.length === 0) {
         const result = leftOut.length === 0 ? 'the same contents' : 'no differences in the rest';
-        cli.out.text(`${before.source.name} and ${after.name} have ${result}.\n`);
+        const where = options.only === undefined ? '' : ` at ${options.only.join(', ')}`;
+        cli.out.text(`${before.source.name} and ${after.name} have ${result}${where}.\n`);
         return;
       }
       await compared.print();
@@ -96,7 +107,10 @@ export function diffCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-type Sides = Record<'before' | 'after', ComparedSide>;
+interface Sides {
+  before: StoredSide;
+  after: ComparedSide;
+}
 
 interface PrintableComparison extends Comparison {
   lostTables?: LostTable[];
@@ -126,24 +140,32 @@ function canReadAgain(side: ComparedSide): side is StoredSide {
 }
 
 /** Reads both sides. They stay open until the process exits. */
-async function compareValues(cli: Cli, sides: Sides): Promise<PrintableComparison> {
+async function compareValues(
+  cli: Cli,
+  sides: Sides,
+  { only, patch }: Options,
+): Promise<PrintableComparison> {
   const operations = await cli.operations();
-  const open = (side: ComparedSide) =>
-    'cluster' in side
-      ? operations.contentsOpenLive(side, cli.context)
-      : operations.contentsOpen(side, cli.context);
-  const sessions = { before: await open(sides.before), after: await open(sides.after) };
-  const compared = await operations.contentsCompare({ ...sessions, limit: Infinity }, cli.context);
+  const before = await operations.contentsOpen(sides.before, cli.context);
+  const after =
+    'cluster' in sides.after
+      ? await operations.contentsOpenLive(
+          { ...sides.after, ...(await liveScopeOf(cli, sides.after.cluster, before, only)) },
+          cli.context,
+        )
+      : await operations.contentsOpen(sides.after, cli.context);
+  const sessions = { before, after };
+  const all = await operations.contentsCompare({ ...sessions, limit: Infinity }, cli.context);
+  const compared = only === undefined ? all : await selectDifferences(cli, sessions, all, only);
   const print = async () => {
     const { changePatch } = await import('../../terminal/unifiedDiff');
     for (const difference of compared.differences) {
       throwIfCancelled(cli.context.signal);
       const { path } = difference;
-      const { before, after } = await operations.contentsVersions(
-        { ...sessions, path },
-        cli.context,
-      );
-      cli.out.text(lineOf(difference) + changePatch(path, before, after));
+      cli.out.text(lineOf(difference));
+      if (patch !== true && only?.includes(path) !== true) continue;
+      const versions = await operations.contentsVersions({ ...sessions, path }, cli.context);
+      cli.out.text(changePatch(path, versions.before, versions.after));
     }
   };
   return { ...compared, print };
@@ -160,7 +182,7 @@ async function storedSide(
   cli: Cli,
   text: string,
   options: DecryptionOptions,
-): Promise<NamedSide & { source: ResolvedSource }> {
+): Promise<NamedSide & { side: StoredSide; source: ResolvedSource }> {
   const source = await resolveSource(cli, text);
   const side = {
     source: source.ref,

@@ -5,7 +5,7 @@ import type { InspectedFile, KeysQuery } from '../../../core/ports';
 import type { Sheet } from '../../../core/sheet';
 import { fileSheet } from '../../../sheets/backup';
 import { cliErrors } from '../../cliErrors';
-import type { WithCli } from '../../cli';
+import type { Cli, WithCli } from '../../cli';
 import {
   resolveSource,
   resolveSourceDecryption,
@@ -15,7 +15,7 @@ import {
 } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 
-interface Options extends DecryptionOptions {
+export interface InspectOptions extends DecryptionOptions {
   format?: 'pretty' | 'json';
   kvdetails?: boolean;
   kvdepth?: number;
@@ -26,13 +26,18 @@ interface Options extends DecryptionOptions {
 const DEFAULT_DEPTH = 2;
 
 export function inspectCommand(program: Command, withCli: WithCli): void {
-  withDecryptionOptions(
-    program
-      .command('inspect')
-      .description(
-        'summarize the contents of a backup; a Consul snapshot is shown like "consul snapshot inspect" does',
-      )
-      .argument('<source>', SOURCE_HELP)
+  const command = program
+    .command('inspect')
+    .description('summarize the contents of a backup')
+    .argument('<source>', SOURCE_HELP);
+  withInspectOptions(command).action(
+    withCli<InspectOptions>((cli, [text = ''], options) => inspect(cli, text, options)),
+  );
+}
+
+export function withInspectOptions(command: Command): Command {
+  return withDecryptionOptions(
+    command
       .addOption(
         new Option(
           '--format <format>',
@@ -46,33 +51,34 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
         parseDepth,
       )
       .option('--kvfilter <prefix>', 'only keys that start with this text'),
-  ).action(
-    withCli<Options>(async (cli, [text = ''], options) => {
-      const { out, context } = cli;
-      const keys = keysQuery(options);
-      const source = await resolveSource(cli, text);
-      const decryption = await resolveSourceDecryption(cli, source, options);
-      const operations = await cli.operations();
-      const inspected = await operations
-        .inspect({ source: source.ref, decryption, keys }, context)
-        .catch((error: unknown) => {
-          throw keys === undefined ? error : toKvDetailsError(error);
-        });
-      const { document, vendor, error } = inspected;
-      const fullDocument = { source: sourceDocument(source), ...document };
-      if (options.format !== 'json') {
-        out.document(fullDocument);
-        if (vendor?.text) out.text(`${vendor.text}\n\n`);
-        if (!out.options.json) out.sheet(terminalSheet(inspected), cli.services.clock.now());
-      } else if (vendor === undefined) {
-        out.raw(`${JSON.stringify(fullDocument, null, 2)}\n`);
-      } else if (error === undefined) {
-        // A script that reads the vendor's JSON expects a complete object or nothing.
-        out.raw(`${vendor.json ?? ''}\n`);
-      }
-      if (error !== undefined) throw fromErrorInfo(error);
-    }),
   );
+}
+
+/** Reads a backup or a file, and prints a summary of its contents. */
+export async function inspect(cli: Cli, text: string, options: InspectOptions): Promise<void> {
+  const { out, context } = cli;
+  const keys = keysQuery(options);
+  const source = await resolveSource(cli, text);
+  const decryption = await resolveSourceDecryption(cli, source, options);
+  const operations = await cli.operations();
+  const inspected = await operations
+    .inspect({ source: source.ref, decryption, keys }, context)
+    .catch((error: unknown) => {
+      throw keys === undefined ? error : toKvDetailsError(error);
+    });
+  const { document, vendor, error } = inspected;
+  const fullDocument = { source: sourceDocument(source), ...document };
+  if (options.format !== 'json') {
+    out.document(fullDocument);
+    if (vendor?.text) out.text(`${vendor.text}\n\n`);
+    if (!out.options.json) out.sheet(terminalSheet(inspected), cli.services.clock.now());
+  } else if (vendor === undefined) {
+    out.raw(`${JSON.stringify(fullDocument, null, 2)}\n`);
+  } else if (error === undefined) {
+    // A script that reads the vendor's JSON expects a complete object or nothing.
+    out.raw(`${vendor.json ?? ''}\n`);
+  }
+  if (error !== undefined) throw fromErrorInfo(error);
 }
 
 /** Removes the verdict's text if the error printed below it repeats that text. */
@@ -90,7 +96,7 @@ function toKvDetailsError(error: unknown): unknown {
   return cliErrors.usage({ message, next: 'Remove --kvdetails.' });
 }
 
-function keysQuery(options: Options): KeysQuery | undefined {
+function keysQuery(options: InspectOptions): KeysQuery | undefined {
   const { kvdetails, kvdepth, kvfilter } = options;
   if (kvdetails) return { depth: kvdepth ?? DEFAULT_DEPTH, filter: kvfilter ?? '' };
   if (kvdepth === undefined && kvfilter === undefined) return undefined;

@@ -18,25 +18,33 @@ export function lsCommand(program: Command, withCli: WithCli): void {
       .command('ls')
       .description('list the contents of a backup, folder by folder')
       .argument('<source>', SOURCE_HELP)
-      .argument('[path]', 'folder to list, e.g. kv/app/ (default: the top folder)'),
+      .argument('[path]', 'folder to list, e.g. kv/app/ (default: the top folder)')
+      .option('--live', 'name a cluster, and list what runs in it now'),
   ).action(
-    withCli<DecryptionOptions>(async (cli, [text = '', path = ''], options) => {
-      const source = await resolveSource(cli, text);
-      const decryption = await resolveIndexDecryption(cli, source, options);
-      const request = { source: source.ref, decryption, path };
-      const entries = await (await cli.operations()).contentsFolder(request, cli.context);
-      if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
-      cli.out.document({
-        source: sourceDocument(source),
-        path,
-        entries: entries.map(entryDocument),
-      });
-      if (entries.length === 0) cli.out.text(`${source.name} is empty.\n`);
-      const columns = ['Path', 'Kind', 'Contains'].map((title) => ({ title }));
-      const rows = entries.map((entry) => ({ cells: entryRow(entry) }));
-      const noun = ['entry', 'entries'] as const;
-      cli.out.sheet({ tables: [{ id: 'entries', title: '', noun, columns, rows }] });
-    }),
+    withCli<DecryptionOptions & { live?: boolean }>(
+      async (cli, [text = '', path = ''], options) => {
+        if (options.live) {
+          // The root group of Marathon is "marathonGroup//".
+          const id = path.replace(/(?<!\/)\/$/, '') || undefined;
+          return (await import('./contents')).printLiveContents(cli, text, id);
+        }
+        const source = await resolveSource(cli, text);
+        const decryption = await resolveIndexDecryption(cli, source, options);
+        const request = { source: source.ref, decryption, path };
+        const entries = await (await cli.operations()).contentsFolder(request, cli.context);
+        if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
+        cli.out.document({
+          source: sourceDocument(source),
+          path,
+          entries: entries.map(entryDocument),
+        });
+        if (entries.length === 0) cli.out.text(`${source.name} is empty.\n`);
+        const columns = ['Path', 'Kind', 'Contains'].map((title) => ({ title }));
+        const rows = entries.map((entry) => ({ cells: entryRow(entry) }));
+        const noun = ['entry', 'entries'] as const;
+        cli.out.sheet({ tables: [{ id: 'entries', title: '', noun, columns, rows }] });
+      },
+    ),
   );
 }
 

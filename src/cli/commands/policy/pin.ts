@@ -5,7 +5,7 @@ import { backupDocument } from '../../lookup/backupOutput';
 import type { BackupDocument } from '../../lookup/backupOutput';
 import type { WithCli } from '../../cli';
 
-const BACKUPS_HELP = 'IDs, at least 6 characters of their start or end, or file names';
+const BACKUPS_HELP = 'IDs of the backups';
 
 export function pinCommand(program: Command, withCli: WithCli): void {
   program

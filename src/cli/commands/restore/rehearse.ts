@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model';
-import { withKeyOptions, withKeys } from '../../options/keys';
-import type { KeyOptions } from '../../options/keys';
+import { withKeys } from '../../options/keys';
+import { cliErrors } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { startedText } from '../../../sheets/databases';
@@ -14,67 +14,63 @@ import {
   resolveSourceDecryption,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { ResolvedSource, DecryptionOptions } from '../../lookup/source';
+import type { ResolvedSource } from '../../lookup/source';
 import { assertRestorePossible } from './confirmAndRestore';
+import { withRehearseOptions } from './rehearseOptions';
+import type { RehearseOptions } from './rehearseOptions';
 import { planForms } from '../../../sheets/printedPlan';
-
-interface RehearseOptions extends DecryptionOptions, KeyOptions {
-  dryRun?: boolean;
-  yes?: boolean;
-  remove?: string;
-}
 
 export function rehearseCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('rehearse')
     .description('test a restore: restore a backup into a temporary system and compare the result')
-    .argument('<backup>', 'a backup, or a cluster for its newest restorable backup')
-    .option('--dry-run', 'for backups on a platform: show the plan, then exit')
-    .option(
-      '--yes',
-      'for backups on a platform: do not ask, and remove the new environment afterwards',
-    )
-    .option(
-      '--remove <environment>',
-      'remove an environment that an earlier rehearsal left behind',
-    );
-  withDecryptionOptions(withKeyOptions(command)).action(
-    withCli<RehearseOptions>(async (cli, [text = ''], options) => {
-      const source = await findRehearsalSource(cli, text);
-      if ('cluster' in source) {
-        await rehearseOnPlatform(cli, source, options);
-        return;
-      }
-      const decryption = await resolveSourceDecryption(cli, source, options);
-      const operations = await cli.operations();
-      const cluster = await findClusterOfSource(cli, source);
-      const rehearsal = await operations.rehearse(
-        { source: source.ref, decryption, cluster },
-        (await withKeys(cli, options)).context,
-      );
-      const { result, seconds = 0, message = '', restored = {}, databases = [] } = rehearsal;
-      cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
-      const system = source.backup?.backup.manifest.system.kind;
-      const texts = (await cli.services.systems()).find(({ id }) => id === system)?.rehearsalTexts;
-      if (result === 'ok') {
-        const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
-        const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
-        const done = objects.length === 0 ? 'restored' : (texts?.done ?? 'restored and compared');
-        const verdict = rehearsal.partial ? 'PARTIAL' : 'OK';
-        cli.out.text(`${verdict}  ${source.name}: ${done} in ${seconds} s${objectsText}.\n`);
-        for (const one of databases) cli.out.text(`${startedText(one)}.\n`);
-        if (message !== '') cli.out.alert(message);
-        return;
-      }
-      cli.out.text(`FAILED  ${source.name}\n`);
-      throw coreErrors.notRestorable({
-        message: `The restore rehearsal of ${source.name} failed: ${message}`,
-        next:
-          texts?.failureAdvice ??
-          'Make a new backup and rehearse again. Until then, use another backup for restores.',
-      });
-    }),
+    .argument('<backup>', 'a backup, or a cluster for its newest restorable backup');
+  withDecryptionOptions(withRehearseOptions(command)).action(
+    withCli<RehearseOptions>((cli, [text = ''], options) => rehearse(cli, text, options)),
   );
+}
+
+/** Restores a backup into a temporary system, and prints the result. */
+export async function rehearse(cli: Cli, text: string, options: RehearseOptions): Promise<void> {
+  const source = await findRehearsalSource(cli, text);
+  if ('cluster' in source) {
+    await rehearseOnPlatform(cli, source, options);
+    return;
+  }
+  if (options.dryRun && options.restore) {
+    throw cliErrors.usage({
+      message: '--dry-run is only for backups on a platform.',
+      next: 'Remove it: a rehearsal does not change your cluster.',
+    });
+  }
+  const decryption = await resolveSourceDecryption(cli, source, options);
+  const operations = await cli.operations();
+  const cluster = await findClusterOfSource(cli, source);
+  const rehearsal = await operations.rehearse(
+    { source: source.ref, decryption, cluster },
+    (await withKeys(cli, options)).context,
+  );
+  const { result, seconds = 0, message = '', restored = {}, databases = [] } = rehearsal;
+  cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
+  const system = source.backup?.backup.manifest.system.kind;
+  const texts = (await cli.services.systems()).find(({ id }) => id === system)?.rehearsalTexts;
+  if (result === 'ok') {
+    const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
+    const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
+    const done = objects.length === 0 ? 'restored' : (texts?.done ?? 'restored and compared');
+    const verdict = rehearsal.partial ? 'PARTIAL' : 'OK';
+    cli.out.text(`${verdict}  ${source.name}: ${done} in ${seconds} s${objectsText}.\n`);
+    for (const one of databases) cli.out.text(`${startedText(one)}.\n`);
+    if (message !== '') cli.out.alert(message);
+    return;
+  }
+  cli.out.text(`FAILED  ${source.name}\n`);
+  throw coreErrors.notRestorable({
+    message: `The restore rehearsal of ${source.name} failed: ${message}`,
+    next:
+      texts?.failureAdvice ??
+      'Make a new backup and rehearse again. Until then, use another backup for restores.',
+  });
 }
 
 /** A backup on a platform. `--remove` needs no `ref`. */

@@ -57,6 +57,7 @@ export function completionCommand(program: Command, withCli: WithCli): void {
         return Promise.resolve();
       }),
     );
+  if (program.parent !== null) return;
   const complete = program.command('complete', { hidden: true });
   complete.argument('[words...]').action(
     withCli<object>(async (cli, [words]) => {

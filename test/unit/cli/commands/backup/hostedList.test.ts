@@ -98,6 +98,31 @@ function world(
 const outline = ({ calls }: { calls: { name: string }[] }) =>
   calls.map(({ name }) => name).filter((name) => name !== 'readConfig');
 
+describe('The listed commands for backups on a platform', () => {
+  for (const [line, old] of Object.entries({
+    'list prod --platform': 'hosted list prod',
+    'list prod --state ready --wide': 'hosted list prod --state ready --wide',
+    'show aaaaaa1111': 'hosted show prod aaaaaa1111',
+    'show nightly --cluster prod --group main': 'hosted show prod nightly --group main',
+    'restore aaaaaa1111 --yes': 'hosted restore prod aaaaaa1111 --yes',
+    'restore nightly --to prod --group main --yes': 'hosted restore prod main/nightly --yes',
+    'manage delete main/nightly --dry-run': 'hosted delete prod main/nightly --dry-run',
+    'manage delete aaaaaa1111 --cluster prod --yes': 'hosted delete prod aaaaaa1111 --yes',
+  })) {
+    it(`${line} does what its old form does`, async () => {
+      const now = await run(line.split(' '), world());
+      assert.equal(now.code, 0, now.err);
+      assert.equal(now.out, (await run(old.split(' '), world())).out);
+    });
+  }
+
+  it('refuse a group that would have no effect', async () => {
+    const { code, calls } = await run('manage delete nightly --group a --yes'.split(' '), world());
+    assert.equal(code, 2);
+    assert.deepEqual(outline({ calls }), []);
+  });
+});
+
 describe('hosted list and hosted show', () => {
   it('list groups, components, restores, and whether each backup is restorable', async () => {
     const { out, err, code } = await run(['hosted', 'list', 'prod'], world());

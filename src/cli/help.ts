@@ -1,0 +1,74 @@
+import { Help } from 'commander';
+import type { Command, HelpConfiguration, Option } from 'commander';
+import { COMMAND_GROUPS, OLD_COMMANDS } from './commandGroups';
+import { fullName } from './commandNames';
+
+const PROGRAM_FOOTER = `To name a backup, write its ID (the last 6 characters are enough), ./FILE, or
+a cluster for its newest restorable backup. For more, run "COMMAND --help".
+Options: --config FILE, --json, --quiet, --verbose, --version
+Exit codes: 0 done, 1 failed, 2 usage, 3 refused, 4 incomplete, 130 cancelled`;
+
+/** Options that few need, or that a message names when they are needed. The short help has only their names. */
+const RARE_OPTIONS: Readonly<Record<string, string>> = {
+  '': '--private-key --cluster --group --keys-file --keys-env --answer --accept --new-backup-folder',
+  backup: '--part --no-part --on --new-passphrase --new-cluster',
+  restore:
+    '--no-safety-backup --check-token-env --conflict-of --rename --patch --init-swarm --secret --secret-env',
+  verify: '--dry-run --yes --remove',
+  list: '--state --wide',
+  show: '--format --kvdetails --kvdepth --kvfilter',
+  repair: '--timeout --no-safety-backup --patch --secret --secret-env --passphrase-env --all --always --undo --answer-env',
+  undo: '--no-safety-backup',
+  prune: '--schedule --without-schedules --manual-count --max-backups',
+};
+
+export const HELP: HelpConfiguration = {
+  showGlobalOptions: true,
+  sortSubcommands: false,
+  visibleCommands,
+  formatHelp: (command, help) =>
+    command.parent === null ? programHelp(command, help) : commandHelp(command, help),
+};
+
+/** Leaves out the old names, and `help`. */
+function visibleCommands(parent: Command): Command[] {
+  const isListed = (name: string) =>
+    parent.parent === null
+      ? Object.values(COMMAND_GROUPS).some((group) => name in group)
+      : name !== 'help';
+  return new Help().visibleCommands(parent).filter((command) => isListed(command.name()));
+}
+
+function programHelp(program: Command, help: Help): string {
+  const groups = Object.entries(COMMAND_GROUPS).map(([task, commands]) => {
+    const lines = Object.entries(commands).map(([name, { summary }]) =>
+      help.formatItem(name, 'history'.length, summary, help),
+    );
+    return [`${task}:`, ...lines].join('\n');
+  });
+  return `${[`Usage: ${program.name()} COMMAND [options]`, ...groups, PROGRAM_FOOTER].join('\n\n')}\n`;
+}
+
+function commandHelp(command: Command, help: Help): string {
+  const name = fullName(command);
+  const now = OLD_COMMANDS[name.split(' ')[0] ?? '']?.now;
+  const note = now === undefined ? '' : `\nThis is an old name. See "cluster-backup ${now}".\n`;
+  if (command.optsWithGlobals<{ verbose?: boolean }>().verbose === true)
+    return Help.prototype.formatHelp.call(help, command, help) + note;
+  const options = command.options.filter(({ hidden }) => !hidden);
+  const rare = options.filter((option) => isRare(name, option));
+  const short = Object.assign(Object.create(help) as Help, {
+    showGlobalOptions: false,
+    visibleGlobalOptions: () => [],
+    visibleOptions: () => options.filter((option) => !rare.includes(option)),
+  });
+  const flags = [...rare.map(({ long }) => long), '--config', '--json', '--quiet'];
+  const more = `More options (explained by --help --verbose): ${flags.join(', ')}`;
+  const text = Help.prototype.formatHelp.call(short, command, short);
+  return `${text}\n${help.boxWrap(more, help.helpWidth ?? 80)}\n${note}`;
+}
+
+function isRare(name: string, { long = '' }: Option): boolean {
+  if (name === 'find' && long === '--cluster') return false;
+  return [RARE_OPTIONS[''], RARE_OPTIONS[name]].some((flags) => flags?.split(' ').includes(long));
+}
