@@ -3,7 +3,7 @@ import { TONE_ICONS } from '../../core/sheet';
 import type { CommandId } from '../../ids';
 import { sortWorstFirst } from '../../sheets/clusterState';
 import type { Services } from '../services';
-import { fixesOf } from '../status/fixes';
+import { fixesOf } from '../ui/fixes';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { PickItem } from '../ui/quickPickItems';
 import type { ClusterArgument } from './choose';

@@ -18,7 +18,7 @@ import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
 import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
-import { fixesOf } from '../status/fixes';
+import { fixesOf } from '../ui/fixes';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
 

@@ -23,7 +23,7 @@ import { ClusterPanels } from '../pages/clusterPanels';
 import { FormPanel } from '../pages/formPanel';
 import type { PlannedChange } from '../pages/formPanel';
 import { notify } from '../ui/messages/notify';
-import { nextSetupStep } from '../ui/setupStep';
+import { nextSetupStep } from '../commands/setupStep';
 
 const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
 

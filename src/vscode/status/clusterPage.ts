@@ -5,7 +5,7 @@ import type { VerdictReason } from '../../core/verdict/verdict';
 import { protectionSheet } from '../../sheets/protection';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { BACK_UP, REVIEW } from '../ui/remedies';
-import { fixesOf, type Fix, type FixContext } from './fixes';
+import { fixesOf, type Fix, type FixContext } from '../ui/fixes';
 
 /** Runs a command, or acknowledges places. */
 type PageButton = Fix | { title: string; places: string[] };

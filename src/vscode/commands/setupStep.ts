@@ -1,7 +1,7 @@
 import { commands } from '../../ids';
-import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
+import { PALETTE_CAPABILITIES as CAN } from './paletteCapabilities';
 import type { ClusterEntry } from '../store/clusterStore';
-import type { CommandButton } from './messages/notify';
+import type { CommandButton } from '../ui/messages/notify';
 
 /** Returns the button for the next step to scheduled, encrypted backups with a copy, if a step is left. */
 export function nextSetupStep(entry: ClusterEntry): CommandButton | undefined {

@@ -6,7 +6,7 @@ import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
-import { BACK_UP, REVIEW, remedyFor } from '../ui/remedies';
+import { BACK_UP, REVIEW, remedyFor } from './remedies';
 
 /** A button that fixes a problem. */
 export interface Fix {
