@@ -7,6 +7,7 @@ import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { Log } from '../core/ports';
 import { tryParse } from '../core/util/catchErrors';
+import { closestName, didYouMean } from '../text/closestName';
 import { cliErrors } from './cliErrors';
 import type { Output } from './terminal/output';
 import type { Services } from './services';
@@ -79,7 +80,7 @@ export function requireCluster(configuration: Configuration, name: string): Clus
   if (problem !== undefined) throw invalidConfigError(file, problem);
   throw coreErrors.unknownCluster({
     message: `There is no cluster "${name}" in ${file}.`,
-    next: [knownClustersText(configuration), configuration.hint].filter(Boolean).join(' '),
+    next: [knownClustersText(configuration, name), configuration.hint].filter(Boolean).join(' '),
   });
 }
 
@@ -110,10 +111,11 @@ export function invalidConfigError(file: string, problem: ConfigProblem): Cluste
   return configErrors.invalid({ message: `${file}:${problem.line}: ${problem.message}` });
 }
 
-function knownClustersText({ clusters }: Configuration): string {
+function knownClustersText({ clusters }: Configuration, typed: string): string {
+  const names = clusters.map(({ name }) => name);
   return clusters.length === 0
     ? 'To add a cluster, run "cluster-backup init".'
-    : `Known clusters: ${clusters.map((c) => c.name).join(', ')}.`;
+    : `${didYouMean(closestName(typed, names))}Known clusters: ${names.join(', ')}.`;
 }
 
 function localConfigHint(terminal: Terminal, file: string): string {

@@ -27,7 +27,8 @@ export function selectorMatches(selector: ItemSelector, change: Selectable): boo
   const { name } = selectorOf(change);
   return (
     selector.kind === change.kind &&
-    (selector.name === change.name ||
+    (selector.name === '' ||
+      selector.name === change.name ||
       selector.name === name ||
       `${selector.name}/` === name ||
       (selector.name.endsWith('/') && name.startsWith(selector.name)))

@@ -205,7 +205,7 @@ export function changeNotice(change: Change, choices: RestoreChoices): Notice {
         change.action === 'conflict' && {
           id: 'overwrite',
           title: 'Overwrite',
-          command: `--overwrite ${shellWord(id)}`,
+          command: `--conflict ${shellWord(`${id}=replace`)}`,
         },
     ],
     questions: [

@@ -1,19 +1,16 @@
 import type { Command } from 'commander';
 import type { ItemSelector } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
+import { closestName, didYouMean } from '../../text/closestName';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { fullName, taskOf } from '../commandNames';
 import { backupArgumentCount, isHostedCommand, requiredArguments } from '../options/atOption';
 import type { NamedCluster, UsedBackupDocument } from './chooseBackup';
-import { isFileInCurrentFolder } from './source';
 
 /** The commands that change a backup, which must therefore be named exactly. */
 const CHANGING_COMMANDS = ['delete', 'pin', 'unpin', 'label'];
-
-/** The commands that take no file in the position of a backup, or in which a cluster comes first. */
-const COMMANDS_WITHOUT_FILES = [...CHANGING_COMMANDS, 'show', 'rehearse', 'download'];
 
 interface Options {
   at: string[];
@@ -93,17 +90,15 @@ async function placeNames(cli: Cli, command: Command): Promise<(string | NamedCl
   for (const [position, word] of command.args.slice(0, count).entries()) {
     if (!names.has(word) || (name === 'undo' && word === 'now')) continue;
     if (CHANGING_COMMANDS.includes(name)) throw needsIdError(name, word);
-    if (COMMANDS_WITHOUT_FILES.includes(name) || !(await isFileInCurrentFolder(cli, word)))
-      planned[position] = { cluster: word };
-    else cli.out.alert(`Using the file ./${word}, not a backup of the cluster "${word}".`);
+    planned[position] = { cluster: word };
   }
   return planned;
 }
 
-/** Whether an argument that may also be a file is the name of a cluster. */
+/** A cluster's name wins over a file of that name, which needs `./`. */
 export async function isClusterName(cli: Cli, word: string): Promise<boolean> {
   const names = await clusterNames(cli).catch(() => new Set<string>());
-  return names.has(word) && !(await isFileInCurrentFolder(cli, word));
+  return names.has(word);
 }
 
 /** A cluster with an invalid configuration counts too, so that another cluster is never used in its place. */
@@ -159,7 +154,7 @@ function noClusterError(typed: string | undefined, names: ReadonlySet<string>) {
     next:
       names.size === 0
         ? 'To add a cluster, run "cluster-backup init".'
-        : `Name the cluster instead of the backup. The configuration has ${listText([...names])}.`,
+        : `${didYouMean(typed && closestName(typed, [...names]))}Name the cluster instead of the backup. The configuration has ${listText([...names])}.`,
   });
 }
 

@@ -1,5 +1,5 @@
 import type { Operations } from '../../runtime/operations';
-import type { ContentsQuery } from '../../core/ports';
+import type { ContentsQuery, DecryptionSecrets } from '../../core/ports';
 import type { Cli } from '../cli';
 import { resolveSource, resolveSourceDecryption } from './source';
 import type { ResolvedSource, DecryptionOptions } from './source';
@@ -10,6 +10,7 @@ const PAGE_SIZE = 10_000;
 /** A backup that is open for browsing. */
 export interface OpenedContents {
   source: ResolvedSource;
+  decryption: DecryptionSecrets;
   operations: Operations;
   session: number;
 }
@@ -28,7 +29,7 @@ export async function openContents(
   const decryption = await resolveSourceDecryption(cli, source, options);
   const operations = await cli.operations();
   const session = await operations.contentsOpen({ source: source.ref, decryption }, cli.context);
-  return { source, operations, session };
+  return { source, decryption, operations, session };
 }
 
 export async function readAllPages<T>(

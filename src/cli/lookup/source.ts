@@ -18,6 +18,7 @@ import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { DecryptionSecrets } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
+import { closestName, didYouMean } from '../../text/closestName';
 import { truncatedListText } from '../../text/figures';
 import { listBackupFolders } from './allBackups';
 import { listedBackup, selectBackup, tryFindBackup } from './folderBackups';
@@ -73,7 +74,7 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
     throw configErrors.unreadable({
       message: `There is no backup or file "${text}".`,
       next: [
-        'To see the backups, run "cluster-backup list". Use the ID or file name of a backup, or the path of a file.',
+        `${didYouMean(closestName(text, names))}To see the backups, run "cluster-backup list". Use the ID or file name of a backup, or the path of a file.`,
         ...(names.length === 0 ? [] : [`Configured clusters: ${truncatedListText(names)}.`]),
         ...(hint === undefined ? [] : [hint]),
       ].join(' '),
@@ -94,12 +95,6 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
   throw cliErrors.ambiguousSource({
     message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.backupFolder}.`,
   });
-}
-
-/** Whether the current folder has a file of this name. */
-export async function isFileInCurrentFolder(cli: Cli, name: string): Promise<boolean> {
-  const path = pathInCurrentFolder(cli, name);
-  return path !== undefined && (await realFilePath(path)) !== undefined;
 }
 
 /** Returns undefined if the current folder was deleted. */
@@ -229,7 +224,7 @@ async function findCopySource(cli: Cli, text: string): Promise<ResolvedSource> {
   if (backup !== undefined) return backupSource({ backupFolder: address, backup });
   throw coreErrors.unknownBackup({
     message: `There is no copy of a backup ${file === '' ? 'at' : 'named'} ${text}.`,
-    next: 'To see the copies and their addresses, run "cluster-backup list --copies ADDRESS".',
+    next: 'To see the copies and their addresses, run "cluster-backup list --copies LOCATION".',
   });
 }
 

@@ -1,16 +1,16 @@
 import { resolve } from 'node:path';
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import { parseSelector } from '../../core/model';
-import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../../core/model';
+import type { ItemSelector, RestoreChoices } from '../../core/model';
 import { isDamageCode } from '../../core/operations/verifySource';
 import type { AnyRestorePlan, PlanLine } from '../../core/plan';
 import type { AnswerFlag } from '../../core/ports';
-import { selectorMatches } from '../../core/restoreChoices';
 import { answerFlags } from '../../systems/answerFlags';
-import { kindAliases } from '../../systems/kindAliases';
 import { cliErrors } from '../cliErrors';
+import { conflictOption } from './conflictOption';
+import type { Conflicts } from './conflictOption';
+import { collectPaths, idOfPath, isResolvedByType, pathOf, selectsAny } from './paths';
 
 type Pair = [name: string, value: string];
 
@@ -18,8 +18,8 @@ type Pair = [name: string, value: string];
 export interface ChoiceOptions {
   only?: ItemSelector[];
   except?: string[];
-  conflict?: ConflictPolicy;
-  conflictOf?: Pair[];
+  conflict?: Conflicts;
+  conflictOf?: Conflicts;
   rename?: Pair[];
   patch?: string;
   accept?: string[];
@@ -32,23 +32,19 @@ const CONFLICT_POLICIES = ['skip', 'replace', 'rename'] as const;
 export function withChoiceOptions(command: Command): Command {
   command
     .option(
-      '--only <kind:name>',
-      'restore only this: an object, stack:NAME, namespace:NAME, release:NAMESPACE/NAME, or a path shown by "ls"; repeatable',
-      collectSelectors,
+      '--only <path>',
+      'restore only this path, as shown by "ls": e.g. kv/app/db, stack/web, namespace/shop, release/shop/web; repeatable',
+      collectPaths,
     )
-    .option('--except <id>', 'do not restore this object; repeatable', collectValues)
+    .option('--except <path>', 'do not restore this object or folder; repeatable', collectValues)
     .addOption(
-      new Option(
-        '--conflict <policy>',
-        'what to do if an object exists and differs (default: skip or replace, depending on the cluster type and the object)',
-      ).choices([...CONFLICT_POLICIES]),
+      conflictOption(
+        CONFLICT_POLICIES,
+        'skip, replace or rename an object that exists and differs; repeatable (default: skip, but replace for Consul, etcd, Nomad and single files of a Docker volume)',
+      ),
     )
-    .option(
-      '--conflict-of <id=policy>',
-      'the same for one object; repeatable',
-      collectConflictPolicies,
-    )
-    .option('--rename <id=name>', 'new name of an object; repeatable', collectPairs)
+    .addOption(conflictOption(CONFLICT_POLICIES, '', '--conflict-of').hideHelp())
+    .option('--rename <path=name>', 'new name of an object; repeatable', collectPairs)
     .option(
       '--patch <file>',
       'change the objects with the patches, images and replicas of this kustomization, if the cluster type supports it',
@@ -74,6 +70,8 @@ export function givenAnswerFlags(options: ChoiceOptions): (AnswerFlag & { value:
 /** Converts the options to restore choices, omitting those that were not given. */
 export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
   const { only, except, conflict, conflictOf, rename, patch, accept, answer } = options;
+  if (conflictOf?.all !== undefined)
+    throw cliErrors.usage({ message: '--conflict-of needs a path.', next: 'Use --conflict.' });
   const answers: Pair[] = [
     ...(answer ?? []),
     ...givenAnswerFlags(options).map((given): Pair => [given.answer, given.value]),
@@ -81,9 +79,9 @@ export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
   return defined({
     only,
     except,
-    conflict,
-    conflicts: conflictOf && (Object.fromEntries(conflictOf) as Record<string, ConflictPolicy>),
-    rename: rename && Object.fromEntries(rename),
+    conflict: conflict?.all,
+    conflicts: (conflict?.byPath ?? conflictOf) && { ...conflictOf?.byPath, ...conflict?.byPath },
+    rename: rename && Object.fromEntries(rename.map(([path, name]) => [idOfPath(path), name])),
     patch: patch === undefined ? undefined : { file: patch },
     accept,
     answers: answers.length === 0 ? undefined : Object.fromEntries(answers),
@@ -91,10 +89,34 @@ export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
 }
 
 /**
- * Rejects options that name an object that is not in the backup. The name is probably mistyped, and the user would
- * believe that the object was restored or left out.
+ * Returns the first path of the options that is not in the backup. It is probably mistyped, and the user would believe
+ * that the object was restored or left out.
+ */
+export function firstUnknownPath(
+  { only = [], except = [], rename = {}, conflicts = {} }: RestoreChoices,
+  { changes, items }: AnyRestorePlan,
+): string | undefined {
+  if (changes === undefined || isUnreadable(changes, items)) return undefined;
+  const knownIds = new Set(changes.map(({ id }) => id));
+  const paths = [...except, ...Object.keys(rename)].filter(
+    (path) => !knownIds.has(path) && !isResolvedByType(path, changes),
+  );
+  return [
+    ...only.filter((selector) => !selectsAny(selector, changes)).map(pathOf),
+    ...paths,
+    ...Object.keys(conflicts).filter((id) => !knownIds.has(id)),
+  ][0];
+}
+
+/** The objects of a damaged backup are not known. */
+function isUnreadable(changes: readonly unknown[], items: readonly PlanLine[]): boolean {
+  return changes.length === 0 && items.some(({ code }) => isDamageCode(code));
+}
+
+/**
+ * Rejects options that have no effect on the plan.
  *
- * @throws `cli.unknownItem`; `core.unsupported` if the system can't restore individual objects
+ * @throws `cli.unknownItem`, `cli.usage`
  */
 export function assertChoicesMatchPlan(
   choices: RestoreChoices,
@@ -105,32 +127,9 @@ export function assertChoicesMatchPlan(
     assertNoObjectChoices(choices, secretIds, items);
     return;
   }
-  // The objects of a damaged backup are not known.
-  if (changes.length === 0 && items.some(({ code }) => isDamageCode(code))) return;
-  const selectsPaths = (text: string) => {
-    const selector = parseSelector(text);
-    return (
-      selector && changes.some((one) => one.path !== undefined && selectorMatches(selector, one))
-    );
-  };
-  const ids = [
-    ...[...(choices.except ?? []), ...Object.keys(choices.rename ?? {})].filter(
-      (text) => !selectsPaths(text),
-    ),
-    ...Object.keys(choices.conflicts ?? {}),
-    ...secretIds,
-  ];
-  const knownIds = new Set(changes.map(({ id }) => id));
-  const unknownName =
-    ids.find((id) => !knownIds.has(id)) ??
-    choices.only
-      ?.filter((selector) => !changes.some((change) => selectorMatches(selector, change)))
-      .map(({ kind, name }) => `${kind}:${name}`)[0];
-  const listsAll = changes.length > 0 && changes.every(({ path }) => path === undefined);
-  const next = listsAll
-    ? undefined
-    : 'Check the name with "cluster-backup ls", and that --only selects it.';
-  if (unknownName !== undefined) throw unknownItemError(unknownName, next);
+  if (isUnreadable(changes, items)) return;
+  const unknown = secretIds.find((id) => !changes.some((change) => change.id === id));
+  if (unknown !== undefined) throw unknownItemError(unknown);
   const unasked = secretIds.find((id) => !changes.some((c) => c.id === id && c.asks !== undefined));
   if (unasked !== undefined) {
     throw cliErrors.usage({
@@ -199,13 +198,6 @@ export function unknownItemError(text: string, next?: string) {
   });
 }
 
-/** Parses a repeatable `kind:name` option. */
-export function collectSelectors(text: string, previous: ItemSelector[] = []): ItemSelector[] {
-  const selector = parseSelector(text);
-  if (selector === undefined) throw new InvalidArgumentError('Write KIND:NAME, e.g. stack:web.');
-  return [...previous, { ...selector, kind: kindAliases.get(selector.kind) ?? selector.kind }];
-}
-
 /** A second file would silently take the place of the first. */
 export function parsePatchFile(text: string, previous: string | undefined): string {
   if (previous === undefined) return resolve(text);
@@ -226,14 +218,4 @@ export function collectPairs(text: string, previous: Pair[] = []): Pair[] {
     throw new InvalidArgumentError(`"${pair[0]}" is given twice.`);
   }
   return [...previous, pair];
-}
-
-function collectConflictPolicies(text: string, previous: Pair[] = []): Pair[] {
-  const all = collectPairs(text, previous);
-  if (all.some(([, policy]) => !CONFLICT_POLICIES.some((known) => known === policy))) {
-    throw new InvalidArgumentError(
-      `Write ID=POLICY; policies are ${CONFLICT_POLICIES.join(', ')}.`,
-    );
-  }
-  return all;
 }

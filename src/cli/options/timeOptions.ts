@@ -1,5 +1,4 @@
 import { NAMED_ZONE, parsePastTime } from '../../core/time/pastTime';
-import type { PastTime } from '../../core/time/pastTime';
 import { zonedTimeText } from '../../core/time/zonedTime';
 import { machineZone } from '../../core/time/timeZone';
 import type { Cli } from '../cli';
@@ -21,7 +20,7 @@ const DATE_WORD =
  * @throws `cli.usage`
  */
 export function parseAt(cli: Cli, text: string, zone: string): number {
-  return parseOrThrow(cli, text, zone).time;
+  return parseTime(cli, text, zone, 'time');
 }
 
 /**
@@ -34,7 +33,7 @@ export function parsePeriod(
   texts: { since?: string; at?: string },
   zone: string,
 ): Period {
-  const since = texts.since === undefined ? undefined : parseSince(cli, texts.since, zone);
+  const since = texts.since === undefined ? undefined : parseTime(cli, texts.since, zone, 'start');
   const at = texts.at === undefined ? undefined : parseAt(cli, texts.at, zone);
   const from = since === undefined ? '' : ` since ${zonedTimeText(since, zone)}`;
   const until = at === undefined ? '' : ` until ${zonedTimeText(at, zone)}`;
@@ -42,22 +41,43 @@ export function parsePeriod(
   return { since, at };
 }
 
-function parseSince(cli: Cli, text: string, zone: string): number {
-  return releasedMeaningOf(text) ?? parseOrThrow(cli, text, zone).start;
+/**
+ * Reads a time in the cluster's zone. Released versions read some texts in another zone. A script must not silently
+ * get another backup for these, so it is refused, and a person is warned.
+ *
+ * @param edge what a day without a time means: its end for `--at`, its start for `--since`
+ */
+function parseTime(cli: Cli, text: string, zone: string, edge: 'time' | 'start'): number {
+  const now = cli.services.clock.now();
+  const parsed = parsePastTime(text, zone, now);
+  const ofJavaScript = edge === 'start' ? releasedMeaningOf(text) : undefined;
+  if ('problem' in parsed) {
+    if (ofJavaScript === undefined) throw cliErrors.usage(parsed.problem);
+    return ofJavaScript;
+  }
+  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
+  const time = parsed[edge];
+  const local = parsePastTime(text, zone, now, machineZone());
+  const released = ofJavaScript ?? ('problem' in local ? time : local[edge]);
+  if (released === time) return time;
+  const [here, before] = [zonedTimeText(time, zone), zonedTimeText(released, zone)];
+  const message = `Times are read in the cluster's zone, so "${text}" is ${here}.`;
+  const other = `If you mean ${zonedTimeText(released, machineZone())}, write that.`;
+  const isWatched = cli.interactive && cli.terminal.isTerminal.stdout;
+  if (!isWatched || cli.argv.includes('--yes')) {
+    throw cliErrors.usage({
+      message: `${message} Earlier versions read it as ${before}.`,
+      next: `Name the zone: "${text} (${zone})". ${other}`,
+    });
+  }
+  cli.out.alert(`${message} ${other}`);
+  return time;
 }
 
-/** Scripts rely on how `--since` reads a date with its year: as JavaScript does, and also in the future. */
+/** Released versions let `--since` read a date with its year: as JavaScript does, and also in the future. */
 function releasedMeaningOf(text: string): number | undefined {
   const time = Date.parse(text);
   if (Number.isNaN(time) || !/\d{4}/.test(text) || NAMED_ZONE.test(text)) return undefined;
   const words = text.replace(/\(.*\)/, '').match(/[a-z]+/gi) ?? [];
   return words.every((word) => DATE_WORD.test(word)) ? time : undefined;
-}
-
-function parseOrThrow(cli: Cli, text: string, zone: string): PastTime {
-  // "yesterday 14:00" is on the user's own clock.
-  const parsed = parsePastTime(text, zone, cli.services.clock.now(), machineZone());
-  if ('problem' in parsed) throw cliErrors.usage(parsed.problem);
-  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
-  return parsed;
 }

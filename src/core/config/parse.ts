@@ -16,7 +16,8 @@ import { duplicateFieldProblems } from './duplicateFields';
 import { offSettingsIn } from './offInEntry';
 import type { OffSetting } from './offSettings';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
-import { closestName, schemaProblems } from './schemaProblems';
+import { closestName } from '../../text/closestName';
+import { schemaProblems } from './schemaProblems';
 import { policyWarnings, policyErrors } from './policy';
 import { clusterSchema, configFileSchema, defaultsSchema } from './schema';
 import type { copiesSchema, EncryptionConfig } from './schema';
@@ -142,7 +143,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const unusable = new Set(faults.map(({ cluster }) => cluster));
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
-    const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
+    const cluster = parseCluster(reading, withDrill(headResult.data as Defaults), name, entry);
     const node = nodeAt(tree, ['clusters', name]);
     const off = node === undefined ? [] : offSettingsIn(reading.text, node);
     if (cluster !== undefined) clusters.push({ ...cluster, ...(off.length > 0 && { off }) });
@@ -175,6 +176,17 @@ interface Defaults extends BackupFolderSettings {
   copies?: z.infer<typeof copiesSchema> | undefined;
   drill?: PolicyConfig['drill'];
   policy?: PolicyConfig | undefined;
+}
+
+/** Moves `policy.rehearse` to its released name. */
+function withDrill({ policy: written, ...settings }: Defaults): Defaults {
+  if (written === undefined) return settings;
+  const { rehearse, ...policy } = written;
+  return {
+    ...settings,
+    policy,
+    drill: rehearse ? { ...settings.drill, ...rehearse } : settings.drill,
+  };
 }
 
 function parseCluster(
@@ -225,7 +237,7 @@ function parseCluster(
     copies = defaults.copies,
     drill: clusterRehearsal,
     policy,
-  } = parsed.data as Defaults;
+  } = withDrill(parsed.data);
   const connection = Object.fromEntries(
     Object.entries(parsed.data).filter(([field]) => field in system.schema.shape),
   );
@@ -235,8 +247,9 @@ function parseCluster(
   const drill =
     system.loadRehearsal === undefined ? undefined : (mergedRehearsal ?? defaults.drill);
   if (clusterRehearsal !== undefined && drill === undefined) {
-    const message = `Cluster "${name}": restores of ${system.title} can't be rehearsed here, so "drill" has no effect.`;
-    warn(offsetAt(tree, ['clusters', name, 'drill']), message, name);
+    const path = 'drill' in entry ? ['drill'] : ['policy', 'rehearse'];
+    const message = `Cluster "${name}": restores of ${system.title} can't be rehearsed here, so "${path.join('.')}" has no effect.`;
+    warn(offsetAt(tree, ['clusters', name, ...path]), message, name);
   }
   const relatedSettings = {
     ...(copies && { copies: copies.map((copy) => resolveCopyTarget(copy, absolute)) }),

@@ -110,6 +110,8 @@ export const policySchema = z
       .describe(
         'Regular verification of the backups in the backup folder, and of their copies. Default: every 90 days if there are incremental backups, without the copies.',
       ),
+    // The schema of a cluster or file replaces this with one that validates the host.
+    rehearse: z.strictObject({ every: interval, host: z.string().optional() }).optional(),
     before: z
       .array(beforeHookSchema)
       .optional()

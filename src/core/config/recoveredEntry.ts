@@ -54,7 +54,7 @@ export function sortEntry(entry: Fields, system: SystemDefinition, from: string)
     if (LOCAL_FIELDS.includes(field)) continue;
     const { data: members } = objectSchema.safeParse(value);
     if (field === 'policy' && members !== undefined)
-      takeMembers(field, members, (name) => !HOOK_LISTS.some((list) => list === name));
+      takeMembers(field, members, (name) => ![...HOOK_LISTS, 'rehearse'].includes(name));
     else if (field === 'copies' && Array.isArray(value)) {
       for (const row of value as unknown[]) {
         const { to, ...rest } = objectSchema.safeParse(row).data ?? { to: row };

@@ -129,6 +129,15 @@ function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
     );
 }
 
+/** Returns the field `policy`, and `drill`, which is the released name of its `rehearse`. */
+function policyFields(host: SystemDefinition['rehearsalHostSchema'], description: string) {
+  const rehearse = rehearsalConfigSchema(host);
+  return {
+    policy: policySchema.extend({ rehearse }).optional().describe(description),
+    drill: rehearse.describe('The earlier name of "rehearse" in "policy", which overrides it.'),
+  };
+}
+
 /** The schema of a cluster's entry. */
 export function clusterSchema(system: SystemDefinition): z.ZodObject {
   const schema = clusterSchemas.get(system) ?? buildClusterSchema(system);
@@ -147,8 +156,7 @@ function buildClusterSchema(system: SystemDefinition): z.ZodObject {
       ...backupFolderFields,
       copies,
       encryption: encryptionSchema.optional(),
-      policy: policySchema.optional(),
-      drill: rehearsalConfigSchema(system.rehearsalHostSchema),
+      ...policyFields(system.rehearsalHostSchema, policySchema.description ?? ''),
     })
     .superRefine(refuseTwoBackupFolders);
 }
@@ -167,14 +175,10 @@ export function defaultsSchema(systems: readonly SystemDefinition[]) {
       copies: copies.describe(
         'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
       ),
-      drill: rehearsalConfigSchema(
+      ...policyFields(
         systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
+        'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
       ),
-      policy: policySchema
-        .optional()
-        .describe(
-          'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
-        ),
     })
     .superRefine(refuseTwoBackupFolders);
 }

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { closestName } from '../../text/closestName';
 
 /** A problem of a value, with the path of the field. */
 export interface SchemaProblem {
@@ -150,30 +151,4 @@ interface ZodDefinition {
   shape?: Readonly<Record<string, Schema>>;
   element?: Schema;
   valueType?: Schema;
-}
-
-/** Returns the most similar name. Case is ignored, and up to a third of the letters may be mistyped. */
-export function closestName(written: string, allowed: readonly string[]): string | undefined {
-  const plain = (name: string) => name.toLowerCase().replace(/[^a-z0-9]/g, '');
-  const maxDistance = Math.max(1, Math.floor(written.length / 3));
-  const [best] = allowed
-    .map((name) => ({ name, distance: editDistance(plain(written), plain(name)) }))
-    .filter((candidate) => candidate.distance <= maxDistance)
-    .sort((a, b) => a.distance - b.distance);
-  return best?.name;
-}
-
-/** The Levenshtein distance. */
-function editDistance(a: string, b: string): number {
-  if (Math.abs(a.length - b.length) > Math.min(a.length, b.length)) return Infinity;
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (const [i, letter] of Array.from(a).entries()) {
-    const next = [i + 1];
-    for (const [j, other] of Array.from(b).entries()) {
-      const change = (row[j] ?? 0) + (letter === other ? 0 : 1);
-      next.push(Math.min(change, (row[j + 1] ?? 0) + 1, (next[j] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row.at(-1) ?? 0;
 }

@@ -49,6 +49,42 @@ export function parsePastTime(
   now: Date,
   zoneOfWords = zone,
 ): PastTime | TimeProblem {
+  const read = readTime(typed, zone, now, zoneOfWords);
+  if ('problem' in read) return read;
+  const { text, words, used } = read;
+  return (
+    latestPastTime(words, used, now.getTime()) ?? {
+      problem: {
+        message: `${text} is in the future: it is now ${zonedTimeText(now.getTime(), used)}.`,
+        next: 'Use an earlier time. For the newest backup, use "now".',
+      },
+    }
+  );
+}
+
+/** Reads a time like `parsePastTime`, but prefers the future. Returns the last moment of its day in UTC. */
+export function parseDayEnd(typed: string, now: Date): Date | undefined {
+  const read = readTime(typed, 'UTC', now, 'UTC');
+  if ('problem' in read) return undefined;
+  const { words, used } = read;
+  const times =
+    words.kind === 'elapsed'
+      ? [now.getTime() - words.milliseconds]
+      : words.candidates.map((wall) => (words.isDay ? wall : instantOf(wall, words.offset, used)));
+  const ends = times.map((time) => new Date((Math.floor(time / DAY) + 1) * DAY - 1));
+  return ends.findLast((end) => end >= now) ?? ends[0];
+}
+
+function instantOf(wall: number, offset: number | undefined, zone: string): number {
+  return offset === undefined ? fromWallTime(wall, zone) : wall - offset;
+}
+
+function readTime(
+  typed: string,
+  zone: string,
+  now: Date,
+  zoneOfWords: string,
+): { text: string; words: TimeWords; used: string } | TimeProblem {
   const whole = typed.trim().replace(/\s+/g, ' ');
   const [, named] = NAMED_ZONE.exec(whole) ?? [];
   if (named !== undefined && !isTimeZone(named)) {
@@ -73,14 +109,7 @@ export function parsePastTime(
       },
     };
   }
-  return (
-    latestPastTime(words, used, now.getTime()) ?? {
-      problem: {
-        message: `${text} is in the future: it is now ${zonedTimeText(now.getTime(), used)}.`,
-        next: 'Use an earlier time. For the newest backup, use "now".',
-      },
-    }
-  );
+  return { text, words, used };
 }
 
 /** Reads an age like `12h`. It ends at 1970. */
@@ -111,8 +140,7 @@ function latestPastTime(words: TimeWords, zone: string, now: number): PastTime |
     return time <= now ? { time, start: time, zone } : undefined;
   }
   const { candidates, isDay, offset } = words;
-  const timeOf = (wall: number) =>
-    offset === undefined ? fromWallTime(wall, zone) : wall - offset;
+  const timeOf = (wall: number) => instantOf(wall, offset, zone);
   const wall = candidates.find((one) => timeOf(one) <= now);
   if (wall === undefined) return undefined;
   const start = timeOf(wall);

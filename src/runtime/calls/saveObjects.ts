@@ -54,7 +54,8 @@ export async function saveObjects(
     }
   };
   await contents.data?.list(path, { signal, progress });
-  const only = path.endsWith('/') ? undefined : contents.find(path);
+  const namesFolder = path.endsWith('/') && contents.list(path, { limit: 1 }).entries.length > 0;
+  const only = namesFolder ? undefined : contents.find(path.replace(/\/$/, ''));
   async function* objects() {
     if (only !== undefined) yield only;
     for await (const object of contents.walk(folder)) {

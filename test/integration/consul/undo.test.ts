@@ -351,8 +351,8 @@ describe('Consul: undo', function () {
     assert.doesNotMatch(dry.out + JSON.stringify(json), /hunter2/);
     assert.equal((await cli.run(args)).code, 2);
     assert.match(
-      (await cli.run([...args, '--except', 'kv/app', '--yes'])).err,
-      /write "kv\/app\/"/,
+      (await cli.run([...args, '--except', 'kv/apq', '--yes'])).err,
+      /Did you mean "kv\/app\/"/,
     );
     const damaged = join(cli.folder, 'damaged.snap');
     const { backup } = (await cli.json(['show', from])) as { backup: { path: string } };
@@ -365,7 +365,7 @@ describe('Consul: undo', function () {
       beforeWriting: () => setAll('theirs', 'new'),
       afterWriting: () => setAll('theirs', 'overtaken'),
     };
-    const overwrite = ['--overwrite', 'kv/app/limit', '--config', 'clusters.jsonc'];
+    const overwrite = ['--conflict', 'kv/app/limit/=replace', '--config', 'clusters.jsonc'];
     const done = await cli.run([...args, ...overwrite, '--yes']);
     assert.equal(done.code, 4, done.err);
     const kept = { 'app/password': 'hunter2', 'app/new': 'theirs', 'app/overtaken': 'theirs' };

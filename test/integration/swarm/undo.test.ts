@@ -317,7 +317,10 @@ describe('Docker Swarm: undo', function () {
     const { results, change } = await undo(from, await backUp(), '--no-safety-backup');
     assert.deepEqual(results, { 'service/web': 'done' });
     assert.match(await engine.docker('service', 'inspect', 'web'), new RegExp(front.trim()));
-    assert.match(change('service/db')?.reason ?? '', /needs the network back.*--only network:back/);
+    assert.match(
+      change('service/db')?.reason ?? '',
+      /needs the network back.*--only network\/back/,
+    );
     assert.equal(change('service/other')?.code, 'notCovered');
     assert.equal(change('service/placed')?.action, 'leave');
   });

@@ -82,7 +82,7 @@ describe('restoring single secrets of Vault', function () {
       { PATH: `${dirname(vault.program)}:${process.env['PATH'] ?? ''}`, KEYS: vault.keys.join() },
     );
     assert.match(out + err, /4 of 6 done; failed: secret\/kv\/shop\/typo .*It has kv\/shop\/db/);
-    assert.match(out + err, /Version 2 was destroyed.* select 'secret:kv\/rotated\?version=1'/);
+    assert.match(out + err, /Version 2 was destroyed.* select 'secret\/kv\/rotated\?version=1'/);
     assert.match(await read('kv/data/rotated'), /hidden-first.*"version":3/);
     assert.match(
       out + err,

@@ -23,7 +23,7 @@ export function copyCommand(program: Command, withCli: WithCli): void {
     )
     .argument('[cluster]', 'copy only the backups of this cluster')
     .option(
-      '--to <address>',
+      '--to <location>',
       'copy to this location instead: s3://BUCKET/PREFIX, rclone:REMOTE:PATH or a folder',
     )
     .action(

@@ -9,15 +9,13 @@ import { noCopiesReason } from '../../../core/backups/hostedPolicy';
 import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
+import { collectScopes } from '../../options/paths';
+import { withAcceptingCommand } from '../../terminal/blockedPlan';
+import { noteHowToRun } from '../../terminal/commandLine';
 import { askPlanQuestions } from '../../terminal/planQuestions';
 import { backupPlanSheet, planNotices } from '../../../sheets/planLines';
 import { printNewBackup } from '../../lookup/backupOutput';
-import {
-  collectPairs,
-  assertAnswersMatchPlan,
-  collectSelectors,
-  collectValues,
-} from '../../options/restoreChoices';
+import { collectPairs, assertAnswersMatchPlan, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, invalidConfigError } from '../../configuration';
@@ -66,9 +64,9 @@ export function backupCommand(program: Command, withCli: WithCli, commandName = 
     .option('--part <id>', 'also back up this part, e.g. raft; repeatable', collectValues)
     .addOption(noPart.argParser(collectValues))
     .option(
-      '--only <kind:name>',
-      'back up only this object and its dependencies, or stack:NAME; repeatable',
-      collectSelectors,
+      '--only <path>',
+      'back up only this path and what it needs, e.g. stack/web or namespace/shop; repeatable',
+      collectScopes,
     )
     .option('--on <name>', 'server or environment to back up, if there is a choice')
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
@@ -197,7 +195,10 @@ export async function backUpCluster(
       if (answered.plan !== plan) choices.answers = answered.answers;
       ({ plan } = answered);
     }
-    printBackupPlan(cli, name, plan, dryRun);
+    withAcceptingCommand(backupWords(cli, name), plan, choices, () =>
+      printBackupPlan(cli, name, plan, dryRun),
+    );
+    if (dryRun && !options.all) noteHowToRun(cli, 'back up');
     if (dryRun) return undefined;
     await confirmDestructiveBackup(cli, name, plan, yes);
   } else if (cli.interactive && !yes && system?.capabilities.folders !== undefined) {
@@ -242,6 +243,14 @@ export async function backUpCluster(
   if (containerWarning !== undefined)
     cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
   return { config, id: backup.manifest.id, isHosted: false };
+}
+
+/** Returns the command line that backs up only this cluster. `init` also makes a backup. */
+function backupWords({ argv }: Cli, name: string): readonly string[] {
+  if (argv.some((word) => word === 'backup' || word === 'create'))
+    return argv.map((word) => (word === '--all' ? name : word));
+  const config = argv.indexOf('--config');
+  return ['backup', name, ...(config < 0 ? [] : argv.slice(config, config + 2))];
 }
 
 /** @throws `cli.usage` if this mode does not allow choosing a server or environment */

@@ -16,6 +16,7 @@ import { backupDocument } from '../../lookup/backupOutput';
 import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
+import { withPathHelp } from '../../lookup/missingPath';
 import { openContents } from '../../lookup/openContents';
 import {
   backupSource,
@@ -120,9 +121,13 @@ async function exportObjects(
   into: string,
   options: DecryptionOptions & { only: string },
 ): Promise<void> {
-  const { source, operations, session } = await openContents(cli, text, options);
+  const { source, decryption, operations, session } = await openContents(cli, text, options);
   const request = { session, path: options.only, into };
-  const { saved, left: skipped } = await operations.contentsSave(request, cli.context);
+  const { saved, left: skipped } = await operations
+    .contentsSave(request, cli.context)
+    .catch(async (error: unknown) => {
+      throw await withPathHelp(cli, { source: source.ref, decryption }, options.only, error);
+    });
   cli.out.document({
     source: sourceDocument(source),
     path: options.only,

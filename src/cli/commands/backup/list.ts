@@ -46,7 +46,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
       '--at <time>',
       'only backups from this time or earlier, e.g. "yesterday 14:00" or 2026-12-15T14:00',
     )
-    .option('--copies <address>', 'list the copies at this address; needs no configuration')
+    .option('--copies <location>', 'list the copies at this location; needs no configuration')
     .action(
       withCli<Options>((cli, [cluster], given) => {
         // Earlier versions took the address with --at.

@@ -5,6 +5,7 @@ import type { SharedObject } from '../../../core/contents/share';
 import { bytesText } from '../../../text/figures';
 import { cliErrors } from '../../cliErrors';
 import { readAllPages, openContents } from '../../lookup/openContents';
+import { withPathHelp } from '../../lookup/missingPath';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
@@ -36,7 +37,10 @@ export function catCommand(program: Command, withCli: WithCli): void {
           next: `To see the paths, run "cluster-backup ls ${text}". To print everything, add --all.`,
         });
       }
-      const { source, operations, session } = await openContents(cli, text, options);
+      const { source, decryption, operations, session } = await openContents(cli, text, options);
+      const fail = async (error: unknown): Promise<never> => {
+        throw await withPathHelp(cli, { source: source.ref, decryption }, path, error);
+      };
       const folder = path === '' || path.endsWith('/') ? path : `${path}/`;
       const secrets = options.showSecrets ?? false;
       if (options.all) {
@@ -45,7 +49,7 @@ export function catCommand(program: Command, withCli: WithCli): void {
           const page = await operations.contentsShare(request, cli.context);
           return { ...page, items: page.objects };
         });
-        if (objects.length === 0) throw pathNotFoundError(folder);
+        if (objects.length === 0) await fail(pathNotFoundError(folder));
         cli.out.document({ source: sourceDocument(source), path: folder, things: objects });
         cli.out.text(objects.map(objectText).join('\n'));
         const [first, ...others] = objects.filter(({ unreadable }) => unreadable);
@@ -57,11 +61,11 @@ export function catCommand(program: Command, withCli: WithCli): void {
           const page = await operations.contentsExport({ session, folder, ...query }, cli.context);
           return { ...page, items: page.exported };
         });
-        if (all.length === 0) throw pathNotFoundError(folder);
+        if (all.length === 0) await fail(pathNotFoundError(folder));
         cli.out.raw(`${JSON.stringify(all, null, '\t')}\n`);
         return;
       }
-      let read = await operations.contentsRead({ session, path, secrets }, cli.context);
+      let read = await operations.contentsRead({ session, path, secrets }, cli.context).catch(fail);
       if (read.unreadable) throw unreadableError(path, read.unreadable);
       const isForProgram = cli.out.options.json || !cli.terminal.isTerminal.stdout;
       // A script that reads one key must get its value, never the mask.

@@ -7,6 +7,7 @@ import { hasCode } from '../../../core/errors';
 import type { Table } from '../../../core/sheet';
 import { bytesText } from '../../../text/figures';
 import { listBackupsOf } from '../../lookup/clusterBackups';
+import { withSimilarPath } from '../../lookup/missingPath';
 import { requireCluster } from '../../configuration';
 import type { WithCli } from '../../cli';
 import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
@@ -50,21 +51,14 @@ export function historyCommand(program: Command, withCli: WithCli): void {
         for (const part of parts) printNotSearched(cli, cluster, part);
         return parts;
       };
+      const index = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
       const { versions, unread } = await operations
-        .contentsHistory(
-          {
-            backupFolder,
-            cluster,
-            locations: locationsOf({ policy }),
-            path,
-            texts: withPatches,
-            decryption,
-          },
-          cli.context,
-        )
+        .contentsHistory({ ...index, path, texts: withPatches }, cli.context)
         .catch(async (error: unknown) => {
-          if (hasCode(error, 'contents.notThere')) await reportNotSearched();
-          throw error;
+          if (!hasCode(error, 'contents.notThere')) throw error;
+          await reportNotSearched();
+          const { existing, deleted } = await operations.listPaths(index, cli.context);
+          throw await withSimilarPath(error, path, [...existing, ...deleted]);
         });
       const patch = (version: ObjectVersion, at: number) =>
         patchText(path, version, versionBefore(versions, at));

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { pathNotFoundError } from '../../../core/contents/errors';
 import type { ContentsEntry } from '../../../core/ports';
 import { bytesText, counted } from '../../../text/figures';
+import { withPathHelp } from '../../lookup/missingPath';
 import type { WithCli } from '../../cli';
 import {
   resolveSource,
@@ -32,7 +33,8 @@ export function lsCommand(program: Command, withCli: WithCli): void {
         const decryption = await resolveIndexDecryption(cli, source, options);
         const request = { source: source.ref, decryption, path };
         const entries = await (await cli.operations()).contentsFolder(request, cli.context);
-        if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
+        if (entries.length === 0 && path !== '')
+          throw await withPathHelp(cli, request, path, pathNotFoundError(path));
         cli.out.document({
           source: sourceDocument(source),
           path,

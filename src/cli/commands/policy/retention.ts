@@ -1,10 +1,10 @@
-import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { assertValidRetention } from '../../../core/operations/prune/platformRetention';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../../core/retention/forecast';
 import type { ForecastBackup } from '../../../core/retention/lifetimes';
 import { policyProblems } from '../../../core/config/retentionPolicy';
+import { collectValues } from '../../options/restoreChoices';
 import { cliErrors } from '../../cliErrors';
 import type { WithCli } from '../../cli';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -124,7 +124,7 @@ function setRetentionCommand(retention: Command, withCli: WithCli): void {
 interface PreviewOptions extends PolicyOptions {
   kind?: string;
   group?: string;
-  at?: Date[];
+  at?: string[];
 }
 
 const PREVIEW_MONTHS = 12;
@@ -139,15 +139,15 @@ function previewRetentionCommand(retention: Command, withCli: WithCli): void {
     .option('--kind <kind>', 'kind of environment (default: the first one)')
     .option('--group <name>', 'only this group, e.g. an environment')
     .option(
-      '--at <date>',
-      'list the backups that exist at the end of this day, YYYY-MM-DD; repeatable (default: their number at the end of each month for a year)',
-      collectDates,
+      '--at <time>',
+      'list the backups that exist at the end of this day in UTC, e.g. tomorrow or 2027-03-31; repeatable (default: their number at the end of each month for a year)',
+      collectValues,
     );
   withPolicyOptions(command).action(
     withCli<PreviewOptions>(async (cli, [name = ''], options) => {
       const { out, context } = cli;
       const now = cli.services.clock.now();
-      const moments = options.at ?? monthEnds(now);
+      const moments = options.at ? await dayEnds(options.at, now) : monthEnds(now);
       assertDatesInRange(moments, now);
       const cluster = await resolveRetentionCluster(cli, name);
       const settings = await (await cli.operations()).retention({ cluster }, context);
@@ -241,12 +241,16 @@ function monthEnds(now: Date): Date[] {
   );
 }
 
-function collectDates(text: string, previous: Date[] = []): Date[] {
-  const date = new Date(`${text}T23:59:59.999Z`);
-  // A date that does not exist, such as 30 February, would roll over.
-  const isDay = !Number.isNaN(date.getTime()) && date.toISOString().startsWith(`${text}T`);
-  if (!isDay) throw new InvalidArgumentError('Write a date as YYYY-MM-DD.');
-  return [...previous, date];
+async function dayEnds(texts: readonly string[], now: Date): Promise<Date[]> {
+  const { parseDayEnd } = await import('../../../core/time/pastTime');
+  return texts.map((text) => {
+    const end = parseDayEnd(text, now);
+    if (end !== undefined) return end;
+    throw cliErrors.usage({
+      message: `"${text}" is not a valid time.`,
+      next: 'Write it like tomorrow, "3 Apr 2027" or YYYY-MM-DD.',
+    });
+  });
 }
 
 /** Returns a backup of the forecast with the names that `--json` was released with. */

@@ -4,6 +4,7 @@ import type { SourceRef } from '../../../runtime/cluster/createClusterDependenci
 import { toErrorInfo } from '../../../core/errors';
 import { assertNotManual, notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
+import type { RestoreChoices } from '../../../core/model';
 import type { AnyRestorePlan } from '../../../core/plan';
 import { manualLine } from '../../../core/planLines';
 import type { DecryptionSecrets } from '../../../core/ports';
@@ -18,7 +19,11 @@ import type { Cli } from '../../cli';
 import type { SourceDocument } from '../../lookup/source';
 import { assertChoicesMatchPlan, toRestoreChoices } from '../../options/restoreChoices';
 import type { ChoiceOptions } from '../../options/restoreChoices';
-import { askPlanQuestions } from '../../terminal/planQuestions';
+import { withPathHelp } from '../../lookup/missingPath';
+import { withAcceptingCommand } from '../../terminal/blockedPlan';
+import { noteHowToRun } from '../../terminal/commandLine';
+import { askPlanDecisions } from '../../terminal/planDecisions';
+import { planWithPaths } from './planWithPaths';
 import { promptLine } from '../../terminal/prompt';
 import { assertNoneChosen, confirmPlan } from './confirmPlan';
 import { EXIT } from '../../cliErrors';
@@ -51,25 +56,29 @@ export async function confirmAndRestore(
   cli: Cli,
   request: RestoreRequest,
   options: RestoreOptions,
-  choices = toRestoreChoices(options),
+  typed = toRestoreChoices(options),
 ): Promise<RestoreResult | undefined> {
   const { document, checkToken, step, ...target } = request;
   const { out, context, services } = cli;
   const { dryRun, yes, safetyBackup } = options;
   const operations = await cli.operations();
   const report = step?.report ?? ((value: object) => out.document(value));
-  const { answers = {} } = choices;
-  const planWith = (given: Readonly<Record<string, string>>) => {
-    const all = Object.keys(given).length === 0 ? choices : { ...choices, answers: given };
+  const planWith = (all: RestoreChoices) => {
     const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
     return operations.planRestore({ ...target, ...choiceParams, safetyBackup }, context);
   };
-  const initialPlan = await planWith(answers);
+  const { plan: initialPlan, choices } = step
+    ? { plan: await planWith(typed), choices: typed }
+    : await planWithPaths(typed, planWith, (path, error) => withPathHelp(cli, target, path, error));
   if (!step) assertChoicesMatchPlan(choices, Object.keys(target.payloads ?? {}), initialPlan);
-  const canAsk = !dryRun && !yes;
-  const { plan } = canAsk
-    ? await askPlanQuestions(cli, initialPlan, answers, planWith)
-    : { plan: initialPlan };
+  // The restore that a step continues has decided its conflicts.
+  const decided: RestoreChoices = step ? { conflict: 'skip', ...choices } : choices;
+  const plan =
+    dryRun || yes
+      ? initialPlan
+      : await askPlanDecisions(cli, initialPlan, decided, ({ conflict, ...more }) =>
+          planWith({ ...choices, ...more, ...(!step && conflict && { conflict }) }),
+        );
   out.fitted(planForms(plan), services.clock.now());
   const baseDocument = { ...document, plan: planDocument(plan) };
   if (dryRun || !plan.possible) {
@@ -78,9 +87,11 @@ export async function confirmAndRestore(
     assertNotManual(plan);
     if (!dryRun && notWorkingLines(plan).length > 0) cli.outcome.exit = EXIT.incomplete;
     if (step && hasNothingToDo(plan)) return undefined;
-    if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
-    assertNoneChosen(plan, ['cannot'], waysOutIn(plan.items) ?? EXCEPT_ADVICE);
-    if (plan.possible) out.note('To restore, run the same command without --dry-run.');
+    withAcceptingCommand(cli.argv, plan, decided, () => {
+      if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
+      assertNoneChosen(plan, ['cannot'], waysOutIn(plan.items) ?? EXCEPT_ADVICE);
+    });
+    if (plan.possible) noteHowToRun(cli, 'restore');
     return undefined;
   }
   const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);

@@ -53,7 +53,7 @@ export function refillCommand(program: Command, withCli: WithCli): void {
 export function withRefillOptions(command: Command): Command {
   return command
     .option(
-      '--from <address>',
+      '--from <location>',
       'with --refill: download from this location instead of those in "copies"',
     )
     .option('--all', 'with --refill: also download backups that were deleted or pruned')

@@ -1,14 +1,13 @@
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
-import { selectorsOf } from '../../../core/operations/undo/selection';
 import { assertNotBlocked } from '../../../core/operations/planGuards';
 import { NOW, changeResultsOf } from '../../../core/operations/undo/undoResult';
-import type { UndoChange, UndoChoices, UndoPlan } from '../../../core/plan';
+import type { UndoChange, UndoPlan } from '../../../core/plan';
 import { chosenWith } from '../../../core/restoreChoices';
-import { defined } from '../../../core/util/defined';
 import { revertCommand, undoResultNotice } from '../../../sheets/undo';
 import type { Cli, GlobalOptions, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
@@ -23,18 +22,20 @@ import {
 } from '../../lookup/source';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
-import type { ChoiceOptions } from '../../options/restoreChoices';
+import { conflictOption } from '../../options/conflictOption';
+import { toUndoChoices, undoDecisions, withKnownPaths } from '../../options/undoChoices';
+import type { UndoOptions } from '../../options/undoChoices';
+import { withAcceptingCommand } from '../../terminal/blockedPlan';
+import type { Decisions } from '../../terminal/blockedPlan';
+import { noteHowToRun } from '../../terminal/commandLine';
+import { askPlanDecisions } from '../../terminal/planDecisions';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm } from '../../terminal/prompt';
 import { assertNoneChosen, confirmPlan } from './confirmPlan';
 import { planForms, resultForms } from '../../../sheets/printedPlan';
 
-interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'answer'> {
+interface Options extends DecryptionOptions, UndoOptions {
   to?: string;
-  only?: string[];
-  except?: string[];
-  overwrite?: string[];
-  overwriteAll?: boolean;
   dryRun?: boolean;
   yes?: boolean;
   safetyBackup: boolean;
@@ -54,18 +55,16 @@ export function undoCommand(program: Command, withCli: WithCli): void {
       `the backup or file from after the change, or "${NOW}" for all changes since`,
     )
     .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
-    .option(
-      '--only <path>',
-      'undo only this object, or this folder if it ends with /; repeatable',
-      collectValues,
-    )
+    .option('--only <path>', 'undo only this path, as shown by "ls"; repeatable', collectValues)
     .option('--except <path>', 'do not undo this object or folder; repeatable', collectValues)
-    .option(
-      '--overwrite <path>',
-      'undo this object or folder even if it was changed again; repeatable',
-      collectValues,
+    .addOption(
+      conflictOption(
+        ['skip', 'replace'],
+        'skip or replace an object that was changed again; repeatable (default: skip)',
+      ),
     )
-    .option('--overwrite-all', 'the same for all conflicts in the plan')
+    .addOption(new Option('--overwrite <path>').argParser(collectValues).hideHelp())
+    .addOption(new Option('--overwrite-all').hideHelp())
     .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option('--dry-run', 'show the plan, then exit')
@@ -84,7 +83,7 @@ async function confirmAndUndo(
   options: Options & GlobalOptions,
 ): Promise<void> {
   const { out, context, services } = cli;
-  const { only, except, overwrite, overwriteAll, dryRun, yes, safetyBackup } = options;
+  const { dryRun, yes, safetyBackup } = options;
   if (!dryRun) assertCanConfirm(cli, yes, 'An undo');
   const [first, second] = await resolveSides(cli, texts);
   const name = options.to ?? (await commonClusterName(cli, second ? [first, second] : [first]));
@@ -98,33 +97,33 @@ async function confirmAndUndo(
     to: second && (await backupOf(second)),
     cluster: await resolveClusterSecrets(cli, config),
   };
-  const { accept, answer } = options;
-  const choices: UndoChoices = defined({
-    only,
-    except,
-    overwrite: overwriteAll ? ('all' as const) : overwrite,
-    accept,
-    answers: answer && Object.fromEntries(answer),
-  });
   const operations = await cli.operations();
-  const plan = await operations.planUndo({ ...target, choices, safetyBackup }, context);
-  assertPathsDiffer(
-    [only, except, overwrite].flatMap((paths) => paths ?? []),
-    plan,
-  );
+  const planWith = (paths: UndoOptions, decisions: Decisions) => {
+    const choices = toUndoChoices(paths, decisions);
+    return operations.planUndo({ ...target, choices, safetyBackup }, context);
+  };
+  let plan = await planWith(options, undoDecisions(options));
+  const known = await withKnownPaths(options, plan);
+  const decided = undoDecisions(known);
+  if (!isDeepStrictEqual(toUndoChoices(known), toUndoChoices(options)))
+    plan = await planWith(known, decided);
+  if (!dryRun && !yes)
+    plan = await askPlanDecisions(cli, plan, decided, (all) => planWith(known, all));
   out.fitted(planForms(plan), services.clock.now());
   const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) =>
     source ? sourceDocument(source) : { name: NOW, live: true },
   );
   if (dryRun || !plan.possible) {
     out.document({ from, to, plan: planDocument(plan), undone: false });
-    assertNotBlocked(plan);
-    assertNoneChosen(
-      plan,
-      plan.possible ? ['cannot'] : ['cannot', 'conflict'],
-      `The plan shows the reason for each. Choose objects with --only or --except${chosenWith(plan, 'conflict').length > 0 ? ', and overwrite a conflict with --overwrite' : ''}.`,
-    );
-    if (plan.possible) out.note('To undo, run the same command without --dry-run.');
+    withAcceptingCommand(cli.argv, plan, decided, () => {
+      assertNotBlocked(plan);
+      assertNoneChosen(
+        plan,
+        plan.possible ? ['cannot'] : ['cannot', 'conflict'],
+        'The plan shows the reason for each. Choose objects with --only or --except.',
+      );
+    });
+    if (plan.possible) noteHowToRun(cli, 'undo');
     return;
   }
   await confirmPlan(cli, plan, yes);
@@ -176,9 +175,7 @@ async function resolveSides(
       next: 'Save the backup to a file, and give its path.',
     });
   }
-  // A file with this name is still a file, as in earlier versions.
-  const isNow = (text: string) => text === NOW && !existsSync(resolve(cli.terminal.cwd, text));
-  const [one, other] = texts.filter((text) => !isNow(text));
+  const [one, other] = texts.filter((text) => text !== NOW);
   if (one === undefined) {
     throw cliErrors.usage({
       message: 'An undo needs a backup from before the change.',
@@ -207,19 +204,6 @@ async function commonClusterName(cli: Cli, sources: readonly ResolvedSource[]): 
     message:
       'The cluster to change is not known: not every argument is a backup of the same configured cluster.',
     next: 'Add --to with the name of the cluster.',
-  });
-}
-
-/** A path that matches nothing is probably mistyped, and the user would believe that it took effect. */
-function assertPathsDiffer(paths: readonly string[], { changes, to }: UndoPlan): void {
-  const known = new Set(changes.flatMap(({ path }) => selectorsOf(path)));
-  const unknown = paths.find((path) => !known.has(path));
-  if (unknown === undefined) return;
-  throw cliErrors.unknownItem({
-    message: `No object at "${unknown}" differs between ${to.live ? 'the backup and the cluster' : 'the two backups'}.`,
-    next: known.has(`${unknown}/`)
-      ? `For the folder, write "${unknown}/".`
-      : 'Remove the option and add --dry-run: the plan lists the path of each change.',
   });
 }
 

@@ -32,9 +32,10 @@ export async function decideChanges(
   const { from, to, now, undoer, kinds, anyKind } = comparison;
   const isChosen = chooser(choices);
   const { overwrite = [] } = choices;
-  const isOverwritten = chooser(
-    overwrite === 'all' ? {} : { only: overwrite, except: choices.keep },
-  );
+  const isOverwritten = chooser({
+    only: overwrite === 'all' ? undefined : overwrite,
+    except: choices.keep,
+  });
   const changes: UndoChange[] = [];
   let conflicts = 0;
   for (const difference of await allDifferences(from, to, signal)) {

@@ -16,7 +16,7 @@ export const dockerSchema = z.object({
     .optional()
     .describe(
       'Names of volumes that are not backed up; `*` stands for any text. Such a backup is complete, and lists what ' +
-        'was left out. `--only volume:NAME` backs up such a volume anyway.',
+        'was left out. `--only volume/NAME` backs up such a volume anyway.',
     ),
   folders: foldersField,
   incremental: incrementalField,
@@ -64,7 +64,7 @@ export const swarmConnectionSchema = z.object({
   ...dockerSchema.shape,
   excludeVolumes: dockerSchema.shape.excludeVolumes.describe(
     'Volumes that are not backed up: `name` on every node, or `node/name`; `*` stands for any text. Such a ' +
-      'backup is complete, and lists what was left out. `--only volume:NAME` backs up such a volume anyway.',
+      'backup is complete, and lists what was left out. `--only volume/NAME` backs up such a volume anyway.',
   ),
   swarmFolder: z
     .string()

@@ -103,13 +103,14 @@ export function secretRestorer(
   };
 }
 
-function secretName({ kind, name }: ItemSelector): string {
+function secretName({ kind, name: typed }: ItemSelector): string {
+  const name = typed.replace(/\/$/, '');
   const parts = name.split('/');
   if (kind === 'secret' && parts.length > 1 && !parts.some((part) => /^\.{0,2}$/.test(part)))
     return name;
   throw coreErrors.unsupported({
-    message: `"${kind}:${name}" does not name one KV secret.`,
-    next: 'Name the mount and the path as for "vault kv get", such as secret:kv/shop/db.',
+    message: `"${kind}/${name}" does not name one KV secret.`,
+    next: 'Name the mount and the path as for "vault kv get", such as secret/kv/shop/db.',
   });
 }
 

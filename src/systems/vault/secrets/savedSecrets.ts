@@ -70,7 +70,7 @@ async function readSaved(
   const others = kept.filter((one) => one !== secret.version).map(String);
   const offer =
     others[0] &&
-    `The backup also has these versions: ${truncatedListText(others, 10)}. To restore one of them instead, select ${shellWord(`secret:${name}?version=${others[0]}`)}`;
+    `The backup also has these versions: ${truncatedListText(others, 10)}. To restore one of them instead, select ${shellWord(`secret/${name}?version=${others[0]}`)}`;
   if (!kept.includes(secret.version))
     return `Version ${secret.version} was destroyed before the backup, or never existed. ${offer ?? 'Use an older backup'}`;
   // With delete_version_after, a version also expires inside a backup.

@@ -95,7 +95,7 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
 
   it('writes nothing if a selector is mistyped', async () => {
     const { err } = await run('--only namespace:chosen --only release:chosen/stor');
-    assert.match(err, /does not contain "release:chosen\/stor"/);
+    assert.match(err, /does not contain "release\/chosen\/stor"/);
     assert.equal(await statusOf(`${MAPS}/other`), 404);
   });
 

@@ -64,12 +64,17 @@ describe('--at', () => {
     assert.match(err, /from 2026-11-18 12:00:00, .* before 2026-11-20 10:00:00 \(UTC\)/);
   });
 
-  it('reads words on the machine’s clock, as the editor does', async () => {
+  it('reads words in the cluster’s zone, but not silently if the machine has another', async () => {
     const zone = process.env['TZ'] ?? machineZone();
     process.env['TZ'] = 'Asia/Tokyo';
     try {
-      const { err } = await run(['show', 'prod', '--at', '20 Nov 10:00'], { backups });
-      assert.match(err, /before 2026-11-20 01:00:00 \(UTC\)/);
+      const argv = ['show', 'prod', '--at', '20 Nov 10:00'];
+      const { err } = await run(argv, { backups, typed: '' });
+      assert.match(err, /Warning:.*If you mean 2026-11-20 10:00:00 \(Asia\/Tokyo\)/);
+      assert.match(err, /before 2026-11-20 10:00:00 \(UTC\)/);
+      assert.equal((await run(argv, { backups })).code, 2);
+      const named = await run(argv.with(3, '2026-11-20 10:00:00 (Asia/Tokyo)'), { backups });
+      assert.match(named.err, /before 2026-11-20 01:00:00 \(UTC\)/);
     } finally {
       // On Windows, deleting the variable does not bring the zone back.
       process.env['TZ'] = zone;
@@ -246,12 +251,15 @@ describe('list', () => {
       assert.equal((await list('--since', text)).code, 0, text);
   });
 
-  it('reads a date of --since as JavaScript does, whatever the zone of the policy', async () => {
-    const config = { clusters: [cluster({ policy: { timeZone: 'Asia/Tokyo' } })] };
-    for (const text of ['2026-11-19', '2026-11-19T10:00', 'Nov 19, 2026', '2999-01']) {
-      const { out } = await run(['list', '--json', '--since', text], { backups, config });
-      assert.ok(out.includes(`"${new Date(text).toISOString()}"`), text);
+  it('refuses a date of --since that meant another time to scripts', async () => {
+    const config = { clusters: [cluster({ policy: { timeZone: 'Pacific/Chatham' } })] };
+    const list = (text: string) => run(['list', '--json', '--since', text], { backups, config });
+    for (const text of ['2026-11-19', '2026-11-19T10:00', 'Nov 19, 2026']) {
+      assert.match((await list(text)).err, /Earlier versions read it as/, text);
+      assert.equal((await list(`${text} (Pacific/Chatham)`)).code, 0, text);
     }
+    for (const text of ['2026-11-19 10:00:00Z', '2999-01'])
+      assert.ok((await list(text)).out.includes(`"${new Date(text).toISOString()}"`), text);
   });
 
   it('shows each state once at its time, and marks an unknown time', async () => {

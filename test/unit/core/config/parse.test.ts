@@ -224,6 +224,21 @@ describe('cluster-backup.jsonc', () => {
       );
     });
 
+    it('reads "rehearse" in the policy as "drill"', () => {
+      const { clusters, problems } = parse(`{
+        "policy": { "rehearse": { "every": "1M", "host": "ssh://test-box" } },
+        "clusters": {
+          "a": { "system": "swarm", "policy": { "rehearse": { "every": "1w" } } },
+          "b": { "system": "swarm", "policy": { "rehearse": { "every": "1w", "host": "test://box" } } }
+        }
+      }`);
+      assert.deepEqual(
+        clusters.map(({ policy }) => policy),
+        [{ drill: { every: '1w', host: 'ssh://test-box' } }],
+      );
+      assert.equal(problems[0]?.cluster, 'b');
+    });
+
     it('refuses a mode that the cluster type does not have', () => {
       const { policies, problems } = told(
         `{ "clusters": { "a": { "system": "consul", "policy": { "mode": "warm" } } } }`,

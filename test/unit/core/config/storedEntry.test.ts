@@ -98,6 +98,11 @@ describe('A configuration from a location', () => {
     ]);
   });
 
+  it('leaves a rehearsal in the policy off, because its host gets the data', () => {
+    const policy = { rehearse: { every: '1w', host: 'ssh://other' } };
+    assert.deepEqual(sortEntry({ policy }, system, FROM).settings, { policy: {} });
+  });
+
   it('is complete again when the comments are removed, and changes no other cluster', () => {
     const { settings, connection, off } = sortEntry(entry, system, FROM);
     const before = '{\n  "clusters": {\n    "old": { "system": "consul" } // mine\n  }\n}\n';

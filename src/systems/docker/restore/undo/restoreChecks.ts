@@ -106,7 +106,7 @@ export function checkService(
 
 function restoreMissingText(service: Definition, planning: Planning): string {
   const options = expectedService(service, service.name, planning).missing.flatMap(
-    ({ kind, name }) => (kind === 'node' ? [] : `--only ${shellWord(`${kind}:${name}`)}`),
+    ({ kind, name }) => (kind === 'node' ? [] : `--only ${shellWord(`${kind}/${name}`)}`),
   );
   return `Create what is missing, or restore it from the earlier backup (restore ${options.join(' ')}), then undo again.`;
 }

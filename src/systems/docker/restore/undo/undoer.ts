@@ -78,7 +78,7 @@ export function isSameAt(path: string, one: SwarmState, other: SwarmState): bool
 
 function otherKindReason({ path, kind, from, to }: UndoWrite): string | undefined {
   if (kind === 'secret' && from && to && idOf(definitionOf(from)) !== idOf(definitionOf(to)))
-    return `It was deleted and created again, so its value may differ. An undo can't change a secret. Restore it and its services from the earlier backup with --conflict-of ${shellWord(`${path}=replace`)}, and add --secret if that backup lacks the value.`;
+    return `It was deleted and created again, so its value may differ. An undo can't change a secret. Restore it and its services from the earlier backup with --conflict ${shellWord(`${path}=replace`)}, and add --secret if that backup lacks the value.`;
   if (kind === 'volume' && isUnnamedVolume(path.slice(path.lastIndexOf('/') + 1)))
     return 'It has no name. Docker creates and deletes it with the container of its task.';
   return undefined;

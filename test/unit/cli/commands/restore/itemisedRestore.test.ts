@@ -223,7 +223,7 @@ describe('a restore of selected objects on the command line', () => {
   });
 
   it('asks to confirm only the changes, not to replace everything', async () => {
-    const outcome = await run(to, world({ typed: 'prod' }, itemised({ safetyBackup: false })));
+    const outcome = await run(to, world({ typed: 'no\nprod' }, itemised({ safetyBackup: false })));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
       outcome.err,

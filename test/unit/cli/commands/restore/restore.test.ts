@@ -49,7 +49,10 @@ Add --verbose to see the details.
   });
 
   it('says after a dry run how to run the restore', async () => {
-    assert.match((await run([...to, '--dry-run'], world())).err, /without --dry-run/);
+    assert.match(
+      (await run([...to, '--dry-run'], world())).err,
+      /To restore, run:\n.* --to prod --yes\n/,
+    );
   });
 
   it('restores a backup into its own cluster without --to', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { collectSelectors } from '../../../../../../src/cli/options/restoreChoices';
+import { collectPaths } from '../../../../../../src/cli/options/paths';
 import type { RestoreChoices } from '../../../../../../src/core/model';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
 import { possiblyEmptyVolumes } from '../../../../../../src/systems/docker/compose/containers/emptyVolumes';
@@ -44,7 +44,7 @@ describe('the plan of a restore of a project', () => {
 
   it('chooses what the project needs, and nothing else', () => {
     const backup = engineBackup([network, bridge('unused', '10.2.0.0/24'), db, container('lone')]);
-    const only = collectSelectors('project:shop');
+    const only = collectPaths('project:shop');
     const chosen = Object.values(planOf(backup, engineWith([]), { only })).filter((c) => c.chosen);
     assert.deepEqual(
       chosen.map(({ name }) => name),

@@ -91,7 +91,7 @@ describe('swarm undo: a service', () => {
     const container = { Secrets: [{ SecretID: 'x', SecretName: 'password' }] };
     const from = state(service('web', { container }));
     const { refusal, names } = decide(['config/site', 'service/web'], from, state(newSite, web));
-    assert.match(refusal('service/web'), /needs the secret password.*--only secret:password/);
+    assert.match(refusal('service/web'), /needs the secret password.*--only secret\/password/);
     assert.match(refusal('config/site'), /used by the service web/);
     assert.deepEqual(names, {});
   });

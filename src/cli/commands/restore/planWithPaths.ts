@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { RestoreChoices } from '../../../core/model';
+import type { AnyRestorePlan } from '../../../core/plan';
+import { pathOf, withIds, withOtherSpellings } from '../../options/paths';
+import { firstUnknownPath, unknownItemError } from '../../options/restoreChoices';
+
+/**
+ * Plans a restore with paths as the user typed them. Only a plan shows what a path stands for, so it is made again if
+ * one needs another spelling.
+ *
+ * @param explain adds help to the error for a path that is not in the backup
+ * @throws `cli.unknownItem`
+ */
+export async function planWithPaths(
+  typed: RestoreChoices,
+  planWith: (choices: RestoreChoices) => Promise<AnyRestorePlan>,
+  explain: (path: string, error: unknown) => Promise<unknown>,
+): Promise<{ plan: AnyRestorePlan; choices: RestoreChoices }> {
+  let plan = await planWith(typed);
+  if (firstUnknownPath(typed, plan) === undefined) return { plan, choices: typed };
+  const respelled = withOtherSpellings(typed, plan.changes ?? []);
+  if (!isDeepStrictEqual(respelled, typed)) plan = await planWith(respelled);
+  const choices = withIds(respelled, plan.changes ?? []);
+  const unknown = firstUnknownPath(choices, plan);
+  if (unknown === undefined)
+    return {
+      plan: isDeepStrictEqual(choices, respelled) ? plan : await planWith(choices),
+      choices,
+    };
+  const asTyped = typed.only?.[choices.only?.map(pathOf).indexOf(unknown) ?? -1];
+  const path = asTyped === undefined ? unknown : pathOf(asTyped);
+  const next = `Check the path with "cluster-backup ls"${typed.only && !asTyped ? ', and that --only selects it' : ''}.`;
+  throw await explain(path, unknownItemError(path, next));
+}

@@ -1,0 +1,94 @@
+// Options name objects by the paths that `ls` prints. A final slash is optional, and `KIND:NAME` means `KIND/NAME`.
+import { InvalidArgumentError } from 'commander';
+import { parseSelector } from '../../core/model';
+import type { ItemSelector, RestoreChoices } from '../../core/model';
+import type { PlannedChange } from '../../core/plan';
+import { selectorMatches, selectorPath } from '../../core/restoreChoices';
+import { defined } from '../../core/util/defined';
+import { kindAliases } from '../../systems/kindAliases';
+
+/** A top folder, such as `kv/`, has an empty name. */
+function parsePath(text: string): ItemSelector | undefined {
+  const [, top] = /^([a-z]+)\/?$/.exec(text) ?? [];
+  const selector = top === undefined ? parseSelector(text) : { kind: top, name: '' };
+  return selector && { ...selector, kind: kindAliases.get(selector.kind) ?? selector.kind };
+}
+
+export function pathOf({ kind, name }: ItemSelector): string {
+  return `${kind}/${name}`;
+}
+
+/** Adds the final slash, or removes it. */
+export function otherSpelling(path: string): string {
+  return path.endsWith('/') ? path.slice(0, -1) : `${path}/`;
+}
+
+/** Parses the repeatable `--only` of a restore. */
+export function collectPaths(text: string, previous: ItemSelector[] = []): ItemSelector[] {
+  const selector = parsePath(text);
+  if (selector !== undefined) return [...previous, selector];
+  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db or stack/web.');
+}
+
+/** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */
+export function collectScopes(text: string, previous: ItemSelector[] = []): ItemSelector[] {
+  const selector = parsePath(text.replace(/(?<=[^:/])\/$/, ''));
+  if (selector?.name) return [...previous, selector];
+  throw new InvalidArgumentError('Write a path such as stack/web or namespace/shop.');
+}
+
+/** Returns the path as an ID: without a final slash. */
+export function idOfPath(text: string): string {
+  const selector = parsePath(text);
+  return selector === undefined ? text : selectorPath(selector);
+}
+
+export function selectsAny(selector: ItemSelector, changes: readonly PlannedChange[]): boolean {
+  return changes.some((change) => selectorMatches(selector, change));
+}
+
+/** Whether a cluster type resolves this path itself. */
+export function isResolvedByType(text: string, changes: readonly PlannedChange[]): boolean {
+  const selector = parseSelector(text);
+  const withPaths = changes.filter(({ path }) => path !== undefined);
+  return selector !== undefined && selectsAny(selector, withPaths);
+}
+
+/** Returns the choices in which each `--only` that selects nothing is spelled the other way. */
+export function withOtherSpellings(
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+): RestoreChoices {
+  const only = choices.only?.map((one) =>
+    one.name === '' || selectsAny(one, changes) ? one : { ...one, name: otherSpelling(one.name) },
+  );
+  return { ...choices, ...defined({ only }) };
+}
+
+/** Returns the choices with IDs in place of the paths of `--except` and `--conflict`. Unknown paths stay. */
+export function withIds(
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+): RestoreChoices {
+  const known = new Set(changes.map(({ id }) => id));
+  const idsAt = (text: string): string[] => {
+    const selector = parsePath(text);
+    if (known.has(text) || selector === undefined) return [text];
+    const spellings = [selector, { ...selector, name: otherSpelling(selector.name) }];
+    const found = spellings.find((one) => selectsAny(one, changes));
+    return found ? changes.flatMap((one) => (selectorMatches(found, one) ? one.id : [])) : [text];
+  };
+  const except = choices.except?.flatMap((text) =>
+    isResolvedByType(text, changes) ? text : idsAt(text),
+  );
+  // The path that selects fewer objects decides.
+  const conflicts =
+    choices.conflicts &&
+    Object.fromEntries(
+      Object.entries(choices.conflicts)
+        .map(([text, policy]) => idsAt(text).map((id) => [id, policy] as const))
+        .sort((a, b) => b.length - a.length)
+        .flat(),
+    );
+  return { ...choices, ...defined({ except, conflicts }) };
+}

@@ -1,0 +1,69 @@
+import { planNotices } from '../../sheets/planLines';
+import { counted, truncatedListText } from '../../text/figures';
+import type { Cli } from '../cli';
+import { acceptableChanges, openConflicts } from './blockedPlan';
+import type { DecidablePlan, Decisions } from './blockedPlan';
+import { askPlanQuestions } from './planQuestions';
+import { askYesOrNo } from './prompt';
+
+/**
+ * Asks a plan's questions, and whether to accept its blockers and to replace its conflicts. Plans again after each
+ * answer. "No" leaves the plan as it would be in a script.
+ */
+export async function askPlanDecisions<P extends DecidablePlan>(
+  cli: Cli,
+  initialPlan: P,
+  initial: Decisions,
+  replan: (decided: Decisions) => Promise<P>,
+): Promise<P> {
+  let plan = initialPlan;
+  let decided = initial;
+  const declined = new Set<string>();
+  while (cli.interactive) {
+    const answered = await askPlanQuestions(cli, plan, decided.answers ?? {}, (answers) =>
+      replan({ ...decided, answers }),
+    );
+    if (answered.plan !== plan) decided = { ...decided, answers: answered.answers };
+    ({ plan } = answered);
+    const more = await askNextDecision(cli, plan, decided, declined);
+    if (more === undefined) break;
+    decided = { ...decided, ...more };
+    plan = await replan(decided);
+  }
+  return plan;
+}
+
+/** @param declined the codes of the problems that the user did not accept; they are not asked again */
+async function askNextDecision(
+  cli: Cli,
+  plan: DecidablePlan,
+  decided: Decisions,
+  declined: Set<string>,
+): Promise<Decisions | undefined> {
+  const { accept = [] } = decided;
+  const blockers = plan.items.filter(({ severity }) => severity === 'blocker');
+  // No decision helps while another blocker stays.
+  if (blockers.some(({ acceptable, code }) => !acceptable || accept.includes(code)))
+    return undefined;
+  const [blocker] = blockers;
+  if (blocker !== undefined) {
+    const notices = planNotices(blockers.filter(({ code }) => code === blocker.code));
+    const isAccepted = await askYesOrNo(cli, cli.out.sheetText({ notices }), 'Continue anyway?');
+    return isAccepted ? { accept: [...accept, blocker.code] } : undefined;
+  }
+  const problems = acceptableChanges(plan, decided);
+  for (const { code } of problems) {
+    if (declined.has(code)) continue;
+    const lines = problems
+      .filter((one) => one.code === code)
+      .map(({ id, reason = code }) => `${id}: ${reason}`);
+    if (await askYesOrNo(cli, lines.join('\n'), 'Continue anyway?'))
+      return { accept: [...accept, code] };
+    declined.add(code);
+  }
+  const ids = openConflicts(plan, decided);
+  if (ids.length === 0) return undefined;
+  const text = `The cluster has another version of ${counted(ids.length, 'object')}: ${truncatedListText(ids, 10)}.`;
+  const replaces = await askYesOrNo(cli, text, 'Replace what differs? You see the plan first.');
+  return replaces ? { conflict: 'replace' } : undefined;
+}
