@@ -97,6 +97,12 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
   });
 }
 
+/** Whether the current folder has a file of this name. */
+export async function isFileInCurrentFolder(cli: Cli, name: string): Promise<boolean> {
+  const path = pathInCurrentFolder(cli, name);
+  return path !== undefined && (await realFilePath(path)) !== undefined;
+}
+
 /** Returns undefined if the current folder was deleted. */
 function pathInCurrentFolder({ terminal }: Cli, name: string): string | undefined {
   return tryParse(() => absolutePath(terminal, name));

@@ -328,6 +328,41 @@ describe('Consul: undo', function () {
     return text;
   }
 
+  it('prints commands that work for a deleted key and for a conflict', async () => {
+    const runNext = async ({ err }: { err: string }, answers: [RegExp, string][] = []) => {
+      const [command] = /(?<=^ {2})cluster-backup .*/m.exec(err) ?? [];
+      assert.ok(command, err);
+      const { code, text } = await onTerminal(cli, command, answers);
+      assert.equal(code, 0, text);
+    };
+    const path = "kv/gone/it's $HOME";
+    await set(path.slice(3), 'one');
+    const from = await backUp();
+    await send('DELETE', '/v1/kv/gone/?recurse');
+    const to = await backUp();
+    assert.match(
+      (await cli.run(['history', 'prod', `${path}x`])).err,
+      /Did you mean "kv\/gone\/it/,
+    );
+    assert.ok((await cli.run(['cat', 'prod', path])).err.includes(`cat ${from} `));
+    await runNext(await cli.run(['restore', 'prod', '--only', 'kv/gone', '--yes']));
+    assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' });
+    const undo = ['undo', from, to, '--only', `${path}/`];
+    await set(path.slice(3), 'two');
+    await runNext(await cli.run([...undo, '--yes']));
+    assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' });
+    await set(path.slice(3), 'three');
+    await runNext({ err: `  cluster-backup undo ${from} ${to} --only kv/gone` }, [
+      [/Replace what differs.*: /, 'y'],
+      [/confirm: /, 'prod'],
+    ]);
+    assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' });
+    await set(path.slice(3), 'four');
+    assert.equal((await cli.run([...undo, '--overwrite', path, '--yes'])).code, 0);
+    assert.equal((await cli.run(['diff', from, to, '--only', `${path}/`])).code, 1);
+    await send('DELETE', '/v1/kv/gone/?recurse');
+  });
+
   it('shows conflicts on the command line, and prints the command that undoes the undo', async () => {
     const setAll = async (value: string, ...keys: string[]) => {
       for (const key of keys) await set(`app/${key}`, value);

@@ -22,6 +22,7 @@ import {
 } from '../../lookup/source';
 import { collectValues } from '../../options/restoreChoices';
 import { liveScopeOf, selectDifferences } from './diffSelection';
+import { withPathHelp } from '../../lookup/missingPath';
 import { isClusterName } from '../../lookup/backupArguments';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { isDumpId } from '../../../core/dumpId';
@@ -156,7 +157,12 @@ async function compareValues(
       : await operations.contentsOpen(sides.after, cli.context);
   const sessions = { before, after };
   const all = await operations.contentsCompare({ ...sessions, limit: Infinity }, cli.context);
-  const compared = only === undefined ? all : await selectDifferences(cli, sessions, all, only);
+  const compared =
+    only === undefined
+      ? all
+      : await selectDifferences(cli, sessions, all, only, (path, error) =>
+          withPathHelp(cli, sides.before, path, error),
+        );
   const print = async () => {
     const { changePatch } = await import('../../terminal/unifiedDiff');
     for (const difference of compared.differences) {

@@ -30,15 +30,20 @@ export async function selectDifferences(
   cli: Cli,
   sessions: { before: number; after: number },
   { differences, lostTables = [], ...rest }: Compared,
-  paths: readonly string[],
+  typed: readonly string[],
+  explain: (path: string, error: unknown) => Promise<unknown>,
 ): Promise<Compared> {
+  const exists = async (path: string) =>
+    (await findPath(cli, sessions.before, path)) ?? (await findPath(cli, sessions.after, path));
+  const paths: string[] = [];
+  for (const path of typed) paths.push((await exists(path)) ? path : path.replace(/\/$/, ''));
   const isSelected = (path: string) =>
     paths.some((one) => path === one || path.startsWith(one.endsWith('/') ? one : `${one}/`));
   let isAllCompared = true;
   for (const path of paths) {
     const before = await findPath(cli, sessions.before, path);
     const after = await findPath(cli, sessions.after, path);
-    if ((before ?? after) === undefined) throw pathNotFoundError(path);
+    if ((before ?? after) === undefined) throw await explain(path, pathNotFoundError(path));
     const isCompared = before === after || differences.some((one) => one.path === path);
     isAllCompared &&= isCompared && ![before, after].includes('folder');
   }

@@ -42,6 +42,15 @@ describe('create with a backup plan', () => {
     assert.equal((paramsOfCall(outcome, 'planBackup') as { on?: string }).on, 'two');
   });
 
+  it('prints the command that answers a blocker, for this cluster alone', async () => {
+    const questions = [{ answer: 'pause', title: 'Longest pause', value: '60' }];
+    const items = [
+      { severity: 'blocker', code: 'sys.pause', title: 'Too long', questions },
+    ] as const;
+    const { err } = await run(['backup', '--all'], world({ items: [...items] }));
+    assert.match(err, /^ {2}cluster-backup backup prod --answer pause=60$/m);
+  });
+
   it('prints no plan with --quiet, and only JSON on stdout with --json', async () => {
     const quiet = await run(['create', 'prod', '--quiet'], world(plan));
     assert.equal(quiet.err, '');
