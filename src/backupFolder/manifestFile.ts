@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import * as z from 'zod';
 import { rename, rm } from './fs/retryingFs';
 import { toErrorInfo } from '../core/errors';
 import { manifestSchema, NEWEST_MANIFEST_VERSION } from '../core/manifest';
@@ -17,6 +18,16 @@ export type Json = Record<string, unknown>;
 export interface StoredManifest {
   manifest: Manifest;
   raw: Json;
+}
+
+/** Compiling the parser halves its time, but takes as long as that saves for this many manifests. */
+const COMPILE_FROM = 500;
+
+let compiledSchema: typeof manifestSchema | undefined;
+
+/** Prepares `parseManifest` for this many calls. */
+export function expectManifests(count: number): void {
+  if (count >= COMPILE_FROM) compiledSchema ??= z.compile(manifestSchema);
 }
 
 /**
@@ -45,8 +56,7 @@ export function parseManifest(
     const message = `The manifest ${path} has version ${raw['version']}, but this program reads up to version ${NEWEST_MANIFEST_VERSION}.`;
     return backupFolderProblem(path, backupFolderErrors.newerManifest({ message }));
   }
-  // Compiling a parser takes longer than parsing hundreds of manifests.
-  const parsed = manifestSchema.safeParse(raw);
+  const parsed = (compiledSchema ?? manifestSchema).safeParse(raw);
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
     return damaged(`is not valid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);

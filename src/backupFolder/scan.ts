@@ -7,7 +7,7 @@ import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, backupFolderError } from './errors';
 import { mapLimited } from './fs/files';
 import { ownerFileState } from './locks/ownerFile';
-import { backupFolderProblem, type BackupFolderProblem } from './manifestFile';
+import { expectManifests, backupFolderProblem, type BackupFolderProblem } from './manifestFile';
 import {
   backupFileOf,
   type CachedManifest,
@@ -101,6 +101,7 @@ async function scanCluster(
   const names = [...entries.keys()].filter(
     (name) => name.endsWith(MANIFEST_SUFFIX) && !name.startsWith('._'),
   );
+  expectManifests(names.length);
   const result: ScanResult = { found: [], problems: [] };
   await forEachFile(join(root, cluster), names, async (name, calls) => {
     const reading = await reader.read(root, cluster, name, entries.get(name), calls);

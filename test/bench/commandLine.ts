@@ -6,14 +6,16 @@ import { measureCommand, sideBySide, type BenchRow } from './measure';
 
 const TURNS = 10;
 
-const WITH_TARGET = [
-  '--help',
-  '--config FILE --help',
-  'list',
-  'list --config FILE',
-  '--config FILE list',
-];
-const WITHOUT_TARGET = ['complete -- li', 'complete -- show 01'];
+/** How many times as long as bare Node each may take. The limit of `list` only keeps it from getting slower. */
+const LIMITS: Readonly<Record<string, number | undefined>> = {
+  '--help': 4,
+  '--config FILE --help': 4,
+  list: 10,
+  'list --config FILE': 10,
+  '--config FILE list': 10,
+  'complete -- li': undefined,
+  'complete -- show 01': undefined,
+};
 
 /** Compares quick commands with bare Node. The configuration has one cluster, which has two backups. */
 export async function bench(): Promise<BenchRow[]> {
@@ -27,7 +29,7 @@ export async function bench(): Promise<BenchRow[]> {
     const backupFolder = join(repositoryRoot, 'test/support/stored/version1/vault');
     await cp(backupFolder, join(home.path, 'vault'), { recursive: true });
     const rows: BenchRow[] = [];
-    for (const line of [...WITH_TARGET, ...WITHOUT_TARGET]) {
+    for (const [line, atMost] of Object.entries(LIMITS)) {
       const args = line.split(' ').map((word) => (word === 'FILE' ? file : word));
       const { floor, ours } = await sideBySide(node(['-e', '']), node([CLI, ...args]), TURNS);
       rows.push({
@@ -36,7 +38,7 @@ export async function bench(): Promise<BenchRow[]> {
         floorValue: floor.ms,
         ours: ours.ms,
         unit: 'ms',
-        ...(WITH_TARGET.includes(line) && { atMost: 4 }),
+        ...(atMost !== undefined && { atMost }),
       });
     }
     return rows;

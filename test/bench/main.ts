@@ -1,6 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { repositoryRoot } from '../programs/folders';
 import type { Bench, BenchRow } from './measure';
 import { ratioOf, verdictOf } from './targets';
 
@@ -15,16 +14,15 @@ const FILES = new Map(
 
 /**
  * Runs the benchmarks that the command line names, or all below this folder, and prints each result next to its baseline.
- * Exits with 1 if a target is missed, unless docs/reference/speed.md documents the miss.
+ * Exits with 1 if a target is missed, unless targets.ts lists it as a known miss.
  */
 async function main(): Promise<void> {
-  const speedPage = readFileSync(join(repositoryRoot, 'docs/reference/speed.md'), 'utf8');
   for (const name of chosenBenchmarks()) {
     const started = performance.now();
     const rows = await run(name);
     console.log(`\n${name} (${Math.round((performance.now() - started) / 1000)} s)`);
     for (const row of rows) {
-      const verdict = verdictOf(row, speedPage);
+      const verdict = verdictOf(row);
       const target = row.atMost === undefined ? '' : `; at most ${row.atMost} times: ${verdict}`;
       console.log(`  ${row.what}: ${figures(row)}${target}`);
       if (verdict === 'MISSED') process.exitCode = 1;

@@ -6,7 +6,7 @@ import { repositoryRoot } from '../programs/folders';
 
 /** One result, and usually a baseline (`floor`) measured in the same run. */
 export interface BenchRow {
-  /** For a target, the same text as in docs/reference/speed.md. */
+  /** Also the key of a known miss in targets.ts. */
   what: string;
   /** A short description of the baseline. */
   floor?: string;

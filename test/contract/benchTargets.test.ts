@@ -2,16 +2,11 @@ import assert from 'node:assert/strict';
 import type { BenchRow } from '../bench/measure';
 import { verdictOf } from '../bench/targets';
 
-const SPEED_PAGE = `
-| What is measured | Target  | Measured        |
-| ---------------- | ------- | --------------- |
-| \`list\`           | 4 times | missed: 6 times |
-| \`list --json\`    | 4 times | 3 times         |
-`;
+const KNOWN_MISSES = { list: '6 times' };
 
 function verdict(what: string, ours: number, target: Partial<BenchRow> = { atMost: 4 }) {
   const row: BenchRow = { what, floor: 'bare Node', floorValue: 10, ours, unit: 'ms', ...target };
-  return verdictOf(row, SPEED_PAGE);
+  return verdictOf(row, KNOWN_MISSES);
 }
 
 describe('The targets of the benchmark', () => {
@@ -24,8 +19,8 @@ describe('The targets of the benchmark', () => {
     assert.equal(verdict('show', 1000, {}), 'measured');
   });
 
-  it('accepts a miss that speed.md documents for this row', () => {
-    assert.equal(verdict('list', 60), 'missed, as documented');
+  it('accepts a known miss', () => {
+    assert.equal(verdict('list', 60), 'missed, as known');
   });
 
   it('fails for any other miss, and for a result that is not a number', () => {

@@ -108,7 +108,7 @@ function clusterDocument(
 
 /** A cluster's health for a row. */
 export function healthText({ document: { status, error }, errorLabel }: ClusterReport): string {
-  if (status === undefined) return errorLabel ?? error?.code ?? 'not asked';
+  if (status === undefined) return error ? (errorLabel ?? error.code) : 'not asked';
   const { health, quorum, storage, unfinished } = status;
   const { word, tone } = HEALTH_DISPLAY[health];
   const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';

@@ -1,0 +1,36 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CLI } from '../integration/cli/support/cliWorkspace';
+import { temporaryFolder } from '../programs/folders';
+import { writeManyBackups } from '../support/manyBackups';
+import { measureCommand, type BenchRow } from './measure';
+
+const BACKUPS = 1000;
+const LIMIT_MS = 500;
+const TURNS = 10;
+
+/** Times whole commands for one cluster with many backups. Its socket does not exist, so no server is waited for. */
+export async function bench(): Promise<BenchRow[]> {
+  const home = await temporaryFolder('bench');
+  try {
+    const prod = { system: 'consul', address: `unix://${home.path}/unused.sock` };
+    await writeFile(
+      join(home.path, 'cluster-backup.jsonc'),
+      JSON.stringify({ clusters: { prod } }),
+    );
+    await writeManyBackups(join(home.path, 'vault'), ['prod'], BACKUPS);
+    const rows: BenchRow[] = [];
+    for (const command of ['status', 'list']) {
+      let ours = Infinity;
+      for (let turn = 0; turn < TURNS; turn++) {
+        const env = { CLUSTER_BACKUP_HOME: home.path };
+        ours = Math.min(ours, (await measureCommand(process.execPath, [CLI, command], env)).ms);
+      }
+      const what = `${command} with 1,000 backups`;
+      rows.push({ what, floor: 'the limit', floorValue: LIMIT_MS, ours, unit: 'ms', atMost: 1 });
+    }
+    return rows;
+  } finally {
+    await home.remove();
+  }
+}
