@@ -1,5 +1,5 @@
 import type { Command, CommanderError } from 'commander';
-import { closestName } from '../text/closestName';
+import { closestName, didYouMean } from '../text/closestName';
 import { cliErrors } from './cliErrors';
 import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
 import { fullName } from './commandNames';
@@ -49,10 +49,7 @@ export function usageError(error: CommanderError, program: Command) {
   const [, text = '', similar] =
     /^(?:error: )?(.*?)(?:\s*\(Did you mean (?:one of )?([^,?]+).*)?$/s.exec(error.message) ?? [];
   const usage = (message: string, meant?: string) =>
-    cliErrors.usage({
-      message,
-      next: meant === undefined ? seeHelp : `Did you mean "${meant}"? ${seeHelp}`,
-    });
+    cliErrors.usage({ message, next: didYouMean(meant) + seeHelp });
   const word = command.args.find((one) => one !== 'help');
   const isCommandExpected = ['commander.unknownCommand', 'commander.help'].includes(error.code);
   // `agent` also runs without a subcommand, and other tools have "backup create".
@@ -97,10 +94,8 @@ function meantCommand(parent: Command, word: string): string | undefined {
       for (const name of words.split(' ')) add(name, form);
   }
   const names = [...forms.keys()];
-  const letters = (text: string) => Array.from(text).sort().join('');
   const name =
     names.find((one) => one === word) ??
-    names.find((one) => letters(one) === letters(word)) ??
     names.find((one) => word.length > 2 && one.startsWith(word)) ??
     closestName(word, names);
   return forms.get(name ?? '');

@@ -121,7 +121,7 @@ describe('the texts for users', () => {
     const advice = new RegExp(`commandPart\\(\\s*'\\w+',\\s*['\`](${names})\\b`, 'g');
     // Some other old names are also fields of the configuration, or words of other programs.
     const quoted =
-      /`(doctor|rehearse|inspect|refill|acknowledge|(create|resume|recover) (--|prod)|hosted \w)/g;
+      /`((doctor|rehearse|inspect|refill|acknowledge)\b|(create|resume|recover) (--|prod)|hosted \w)/g;
     const found = (files: string[], ...patterns: RegExp[]) =>
       files.flatMap((file) => {
         const text = read(file).split('\n## Old names\n')[0] ?? '';

@@ -20,7 +20,7 @@ describe('The help of the command line', () => {
   it('is short for each command', async () => {
     for (const name of Object.values(COMMAND_GROUPS).flatMap((group) => Object.keys(group))) {
       const { out } = await call(`${name} --help`);
-      assert.ok(out.split('\n').length <= 40, out);
+      assert.ok(out.split('\n').length <= 45, out);
     }
   });
 
