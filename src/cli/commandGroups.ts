@@ -194,7 +194,7 @@ export const OLD_COMMANDS: Readonly<Record<string, { now: string; load: LoadComm
   },
   acknowledge: {
     now: 'repair --acknowledge',
-    load: async () => (await import('./commands/backup/acknowledge')).acknowledgeCommand,
+    load: async () => (await import('./commands/restore/acknowledge')).acknowledgeCommand,
   },
   recover: {
     now: 'repair --step ID',

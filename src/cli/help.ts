@@ -12,12 +12,12 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 refused, 4 incomplete, 130 cancelled`;
 const RARE_OPTIONS: Readonly<Record<string, string>> = {
   '': '--private-key --cluster --group --keys-file --keys-env --answer --accept --new-backup-folder',
   backup: '--part --no-part --on --new-passphrase --new-cluster',
-  restore:
-    '--no-safety-backup --check-token-env --conflict-of --rename --patch --init-swarm --secret --secret-env',
+  restore: '--no-safety-backup --check-token-env --rename --patch --secret --secret-env',
   verify: '--dry-run --yes --remove',
   list: '--state --wide',
   show: '--format --kvdetails --kvdepth --kvfilter',
-  repair: '--timeout --no-safety-backup --patch --secret --secret-env --passphrase-env --all --always --undo --answer-env',
+  repair:
+    '--timeout --no-safety-backup --patch --secret --secret-env --passphrase-env --all --always --undo --answer-env',
   undo: '--no-safety-backup',
   prune: '--schedule --without-schedules --manual-count --max-backups',
 };

@@ -3,7 +3,7 @@ import { VERSION } from '../core/version';
 import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
-import type { CommandGroups } from './commandGroups';
+import type { CommandGroups, LoadCommand } from './commandGroups';
 import { fullName, taskOf } from './commandNames';
 import { HELP } from './help';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
@@ -89,7 +89,11 @@ async function addCommands(
     }
   };
   await addGroups(program, COMMAND_GROUPS);
-  for (const commands of [OLD_COMMANDS, ...Object.values(MANAGE_GROUPS)]) {
+  const hidden: Record<string, { load: LoadCommand }>[] = [
+    OLD_COMMANDS,
+    ...Object.values(MANAGE_GROUPS),
+  ];
+  for (const commands of hidden) {
     for (const [name, { load }] of Object.entries(commands)) {
       if (isNamed(name)) (await load())(program, withCli);
     }

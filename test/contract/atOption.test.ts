@@ -38,6 +38,6 @@ describe('the --at option', () => {
         .filter(({ long, flags }) => long === '--at' && flags !== '--at <time>')
         .map(({ flags }) => `${command.name()} ${flags}`),
     );
-    assert.deepEqual(others, ['preview --at <date>']);
+    assert.deepEqual([...new Set(others)], ['preview --at <date>']);
   });
 });

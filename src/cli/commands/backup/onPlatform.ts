@@ -46,15 +46,25 @@ export async function findOnNamedPlatform(
   });
 }
 
+interface Options extends GroupOptions {
+  to?: string;
+  platform?: boolean;
+}
+
 /** Adds a command, and runs `around` in place of its action. */
-function addAround<O>(
+function addAround(
   add: AddCommand,
   parent: Command,
   withCli: WithCli,
-  around: (cli: Cli, args: string[], options: O, action: () => Promise<void>) => Promise<void>,
+  around: (
+    cli: Cli,
+    args: string[],
+    options: Options,
+    action: () => Promise<void>,
+  ) => Promise<void>,
 ): Command {
   const wrap = <P>(action: CommandAction<P>) =>
-    withCli<O & P>((cli, args, options) =>
+    withCli<Options & P>((cli, args, options) =>
       around(cli, args, options, () => action(cli, args, options)),
     );
   add(parent, wrap);
@@ -64,8 +74,7 @@ function addAround<O>(
 /** Lets `restore` find a backup on a platform by its ID alone, or in a group. */
 export function restoringOnPlatforms(add: AddCommand): AddCommand {
   return (parent, withCli) => {
-    type Options = GroupOptions & { to?: string };
-    addAround<Options>(add, parent, withCli, async (cli, [text = ''], { to, group }, restore) => {
+    addAround(add, parent, withCli, async (cli, [text = ''], { to, group }, restore) => {
       const found =
         group !== undefined
           ? await findOnNamedPlatform(cli, text, { ...(to && { cluster: to }), group }, 'restore')
@@ -92,8 +101,7 @@ async function findIfOnlyOnPlatform(cli: Cli, text: string): Promise<FoundHosted
 /** Adds `--platform` and its filters to `list`. */
 export function listingPlatforms(add: AddCommand): AddCommand {
   return (parent, withCli) => {
-    type Options = GroupOptions & { platform?: boolean };
-    const command = addAround<Options>(add, parent, withCli, async (cli, args, options, list) => {
+    const command = addAround(add, parent, withCli, async (cli, args, options, list) => {
       if (options.platform !== true) return list();
       if (args[0] !== undefined)
         return (await import('./hosted')).printHostedBackups(cli, args, options);

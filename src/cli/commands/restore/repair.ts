@@ -3,11 +3,7 @@ import { listText } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { parsePositiveInteger } from '../../options/optionValues';
-import {
-  acknowledge,
-  withAcknowledgeOptions,
-  type AcknowledgeOptions,
-} from '../backup/acknowledge';
+import { acknowledge, withAcknowledgeOptions, type AcknowledgeOptions } from './acknowledge';
 import { offerRepairs, type OfferOptions } from './offerRepairs';
 import { recover, withRecoverOptions, type RecoverOptions } from './recover';
 import { refill, withRefillOptions, type RefillOptions } from './refill';
