@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { RunningEngine } from '../../programs/docker/engine';
+import { temporaryFolder } from '../../programs/folders';
+import { noLog } from '../../programs/log';
+import { type RunningMinio, startMinio } from '../../programs/storage/minio';
+import { ADMIN_KEYS } from '../../programs/storage/s3Server';
+import { type ComposeShop, queryShop, startComposeShop } from '../../support/machines/composeShop';
+import type { Answer } from '../cli/support/onTerminal';
+import { PageReader, blocksOf } from '../cli/support/pageReader';
+
+const SECRETS = '.config/cluster-backup/secrets';
+const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
+const CONFIRM: Answer = [/to confirm: /, 'shop'];
+const ORDERS = 'SELECT count(*) FROM orders';
+
+describe('The pages to copy from, with their commands as printed', function () {
+  this.timeout(600_000);
+  const stops: (() => Promise<void>)[] = [];
+  let top: string;
+  let shop: ComposeShop;
+  let s3: RunningMinio;
+  let values: Record<string, string>;
+  let crontab: string;
+  let passphrase: string;
+
+  /** Stands in for `/var/run/docker.sock`, which is the same path on both machines. */
+  const socket = () => join(top, 'docker.sock');
+  async function readerAt(name: string, engine: RunningEngine): Promise<PageReader> {
+    const reader = new PageReader(join(top, name), { DOCKER_HOST: engine.host });
+    await reader.install({ docker: engine.cli });
+    await reader.type(`ln -sf ${engine.socket} ${socket()}`);
+    return reader;
+  }
+  const copies = async () =>
+    (await s3.mc('find', `minio/${s3.bucket}`, '--name', '*.tar*.gpg')).trim().split('\n');
+
+  before(async () => {
+    const folder = await temporaryFolder('pages');
+    top = folder.path;
+    s3 = await startMinio();
+    stops.push(s3.stop, folder.remove);
+    shop = await startComposeShop(noLog, (stop) => stops.unshift(stop));
+    values = {
+      '?region=eu-central-1': `?endpoint=${s3.endpoint}`,
+      '=KEY_ID': `=${ADMIN_KEYS.id}`,
+      '=SECRET_KEY': `=${ADMIN_KEYS.secret}`,
+    };
+  });
+  after(async () => {
+    for (const stop of stops) await stop();
+  });
+
+  it('lead from a Compose project to a proven backup in a bucket, and restore it', async () => {
+    const own = { ...values, '/var/run/docker.sock': socket() };
+    const blocks = await blocksOf('docs/compose-to-bucket.md', own);
+    const [secrets = '', first = '', proof = '', restore = '', ...more] = blocks('sh');
+    assert.deepEqual(more, []);
+    const load = first.slice(0, first.indexOf('\n') + 1);
+    crontab = blocks('crontab').join('');
+    const reader = await readerAt('old', shop.engine);
+
+    await reader.type(secrets);
+    const stored = await readFile(join(reader.home, SECRETS), 'utf8');
+    passphrase = stored.slice(stored.indexOf('=') + 1).trim();
+    await reader.append(SECRETS, blocks('ini').join(''));
+    await reader.append(CONFIGURATION, blocks('jsonc').join(''));
+    await reader.type(first);
+    assert.equal((await copies()).length, 1);
+
+    // Cron needs the bucket's keys for the copy, and the passphrase for the backup.
+    assert.equal(await reader.runCron(crontab), '');
+    assert.equal((await copies()).length, 2);
+
+    const proven = await reader.type(load + proof);
+    assert.match(proven, /intact[^]*2 tables, 1,002 rows[^]*\bRestorable/);
+
+    await queryShop(shop.engine, 'DELETE FROM orders');
+    await reader.type(load + restore, [CONFIRM]);
+    assert.equal(await queryShop(shop.engine, ORDERS), '1000');
+  });
+
+  it('lead from only the bucket to running data on an empty machine', async () => {
+    const engine = await shop.startMachine();
+    await shop.engine.stopDaemon();
+    for (const lost of [shop.folder, join(top, 'old')]) await rm(lost, { recursive: true });
+    const own = { ...values, OLD_PASSPHRASE: passphrase };
+    const blocks = await blocksOf('docs/only-the-bucket.md', own);
+    const [prepare = '', ...commands] = blocks('sh');
+    const reader = await readerAt('new', engine);
+    const before = (await copies()).length;
+
+    await reader.type(prepare);
+    await reader.append(SECRETS, blocks('ini').join(''));
+    const shown = await reader.type(commands.join(''), [
+      [/Connect as the lost machine did\?/, ''],
+      [/Add "shop" to/, ''],
+      CONFIRM,
+    ]);
+    assert.match(shown, /Up .*shop-web-1[^]*\bRestorable/);
+    assert.equal(await queryShop(engine, ORDERS), '1000');
+    assert.ok(existsSync(join(shop.folder, '.env')));
+    assert.ok((await copies()).length > before);
+    assert.equal(await reader.runCron(crontab), '');
+  });
+});
