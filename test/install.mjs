@@ -65,10 +65,16 @@ async function isInstalled() {
 /** Installs the npm packages if they are missing or differ from the lock file. */
 export async function ensureInstalled() {
   if (await isInstalled()) return;
-  console.log('Installing the npm packages of package-lock.json');
+  console.log('Installing the npm packages …');
   // `npm install --global` of a git URL passes its `--global` on to nested calls.
   const env = { ...process.env, npm_config_global: 'false' };
-  const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--include=dev'];
+  const options = [
+    '--no-audit',
+    '--no-fund',
+    '--ignore-scripts',
+    '--include=dev',
+    '--loglevel=error',
+  ];
   const { program, args } = npm('ci', ...options);
   await runHere(program, args, withDownloadCounter(env));
 }

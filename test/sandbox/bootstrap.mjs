@@ -7,6 +7,6 @@ import { build, countDownloads, ensureInstalled, root } from '../install.mjs';
 countDownloads();
 const editor = installEarly();
 await ensureInstalled();
-console.log('Building the extension');
+console.log('Building the extension …');
 await build();
 createRequire(import.meta.url)(join(root, 'out', 'test', 'sandbox', 'start.js')).start(editor);

@@ -5,8 +5,10 @@ import type { Log } from '../programs/log';
 import { MissingPart } from '../programs/missingPart';
 import { plainEnvironment, run, startProcess } from '../programs/processes';
 import type { RunningProcess } from '../programs/processes';
+import { startComposeCluster } from './composeCluster';
 import { startConsulCluster } from './consulCluster';
 import { startSwarmCluster, startUcpMockCluster } from './dockerClusters';
+import { startEtcdCluster } from './etcdCluster';
 import { startNomadCluster, startVaultCluster } from './hashicorpClusters';
 import { startKubernetesCluster } from './kubernetesCluster';
 import { startDcosMockCluster, startUpsunMockCluster } from './mockClusters';
@@ -22,25 +24,34 @@ export interface Sandbox {
   missing: readonly string[];
 }
 
-/** How to start a cluster, by the title of its type. */
+/** How to start a cluster, by the name of its sample. */
 export type Starters = Readonly<Record<string, (log: Log) => Promise<SampleCluster>>>;
 
 export const STARTERS: Starters = {
-  Consul: startConsulCluster,
-  Nomad: startNomadCluster,
-  Vault: startVaultCluster,
-  'Docker Swarm': startSwarmCluster,
-  Kubernetes: startKubernetesCluster,
-  'Docker UCP / MKE': startUcpMockCluster,
-  'DC/OS': startDcosMockCluster,
-  Upsun: () => startUpsunMockCluster(),
+  consul: startConsulCluster,
+  compose: startComposeCluster,
+  nomad: startNomadCluster,
+  vault: startVaultCluster,
+  etcd: startEtcdCluster,
+  swarm: startSwarmCluster,
+  kubernetes: startKubernetesCluster,
+  ucp: startUcpMockCluster,
+  dcos: startDcosMockCluster,
+  upsun: () => startUpsunMockCluster(),
 };
 
+export const DEFAULT_SAMPLES: readonly string[] = ['consul', 'compose'];
+
+export function startersOf(samples: readonly string[]): Starters {
+  return Object.fromEntries(Object.entries(STARTERS).filter(([name]) => samples.includes(name)));
+}
+
 const CONFIGURATION = 'cluster-backup.jsonc';
+const SEE_WHY = 'To see why, run "npm start -- --verbose".';
 const CLI = join(repositoryRoot, 'dist', 'cli.js');
 
 /**
- * Starts one cluster of each type that can run here, gives it a history, and writes their configuration below `work`.
+ * Starts the samples that can run here, gives each a history, and writes their configuration below `work`.
  *
  * @param onStarted receives the function that stops a cluster, as soon as that cluster runs
  */
@@ -53,17 +64,19 @@ export async function startClusters(
   const folder = join(work, 'sandbox');
   await mkdir(join(folder, 'copies'), { recursive: true });
   const missing: string[] = [];
-  const started = Object.entries(starters).map(async ([title, start]) => {
+  const started = Object.entries(starters).map(async ([name, start]) => {
     try {
       const cluster = await start(log);
       onStarted(cluster.stop);
       log(`The cluster ${cluster.name} is at ${cluster.address}`);
       if (cluster.limit !== undefined) missing.push(cluster.limit);
-      await addHistory(cluster, folder, log);
+      // The cluster is of use without its history.
+      await addHistory(cluster, folder).catch((error: unknown) => {
+        missing.push(`The sample "${name}" lacks some backups. ${reasonOf(error, log)}`);
+      });
       return [cluster];
     } catch (error) {
-      const reason = error instanceof MissingPart ? error.reason : String(error);
-      missing.push(`The cluster type ${title} is missing. ${reason}`);
+      missing.push(`The sample "${name}" is left out. ${reasonOf(error, log)}`);
       return [];
     }
   });
@@ -108,17 +121,20 @@ export function startSampleAgent({ folder, env }: Sandbox): RunningProcess {
   });
 }
 
-/** A failure is only logged, because the cluster is of use without its history. */
-async function addHistory(cluster: SampleCluster, folder: string, log: Log): Promise<void> {
-  const { name } = cluster;
-  try {
-    await cluster.addHistory?.({
-      name,
-      backupFolder: join(folder, 'backups'),
-      copies: [join(folder, 'copies')],
-      env: { ...plainEnvironment(), ...cluster.env },
-    });
-  } catch (error) {
-    log(`The history of ${name} is incomplete: ${String(error)}`);
-  }
+async function addHistory(cluster: SampleCluster, folder: string): Promise<void> {
+  await cluster.addHistory?.({
+    name: cluster.name,
+    backupFolder: join(folder, 'backups'),
+    copies: [join(folder, 'copies')],
+    env: { ...plainEnvironment(), ...cluster.env },
+  });
+}
+
+/** Returns one line with the next step, and logs the whole error. */
+export function reasonOf(error: unknown, log: Log): string {
+  log(error instanceof Error ? (error.stack ?? error.message) : String(error));
+  if (!(error instanceof MissingPart)) return SEE_WHY;
+  // A failed installation ends with the installer's output.
+  if (error.reason.includes('Error:')) return `${error.part} could not be installed. ${SEE_WHY}`;
+  return `It needs ${error.part}. ${error.reason}`;
 }

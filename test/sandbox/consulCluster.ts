@@ -1,7 +1,9 @@
-import { delimiter, dirname } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { startConsulMock } from '../mocks/consul/server';
 import { startConsulContainer } from '../programs/consul/container';
 import { startConsul } from '../programs/consul/server';
+import { repositoryRoot } from '../programs/folders';
 import { httpRequest } from '../programs/http';
 import type { Log } from '../programs/log';
 import { MissingPart } from '../programs/missingPart';
@@ -32,11 +34,20 @@ export async function startConsulCluster(log: Log): Promise<SampleCluster> {
     entry: { system: 'consul', address, policy: DAILY_POLICY },
     // *Add Cluster…* then probes only this address.
     env: { ...server.env, CONSUL_HTTP_ADDR: address },
+    hint: mistakeHint(server.name),
     addHistory: async (target) => {
       await addConsulHistory({ ...target, address, rehearse: server.limit === undefined });
       await changeKeys(put);
     },
   };
+}
+
+/** Says how to undo the mistake that `addConsulHistory` makes. */
+function mistakeHint(name: string): string {
+  const titles = JSON.parse(
+    readFileSync(join(repositoryRoot, 'package.nls.json'), 'utf8'),
+  ) as Record<string, string>;
+  return `Someone deleted a key in "${name}". To get it back: press F1, run "${titles['command.object.history']}", select ${name}, enter provider-url, and click "Restore Deleted Object…".`;
 }
 
 /** Starts the first available of: the Consul program, Consul in a container, a mock. */

@@ -1,12 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { delimiter, dirname } from 'node:path';
-import { cachedFolderOf } from '../programs/condaForge';
-import { exists } from '../programs/folders';
 import type { Members } from '../programs/hashicorp/members';
-import type { Log } from '../programs/log';
-import { MissingPart } from '../programs/missingPart';
-import { nomadVersions, startNomad } from '../programs/nomad/server';
-import { startVault, vaultVersions } from '../programs/vault/server';
+import { startNomad } from '../programs/nomad/server';
+import { startVault } from '../programs/vault/server';
 import { DAILY_POLICY, inThePast } from '../support/history/pastCluster';
 import type { SampleCluster } from './sampleCluster';
 
@@ -25,7 +21,6 @@ const jobSource = (release: string): string => `job "shop" {
 
 /** Starts a server with a job and a variable. It has no client, so the job stays pending. */
 export async function startNomadCluster(): Promise<SampleCluster> {
-  await requireInstalled('nomad', nomadVersions.newest);
   const nomad = await startNomad({ version: 'newest' });
   return sampleOf('nomad', nomad, async (release) => {
     await nomad.cli(['job', 'run', '-detach', '-'], { input: jobSource(release) });
@@ -34,23 +29,19 @@ export async function startNomadCluster(): Promise<SampleCluster> {
 }
 
 /** Starts a server with a KV secret. */
-export async function startVaultCluster(log: Log): Promise<SampleCluster> {
-  await requireInstalled('vault', vaultVersions.newest);
+export async function startVaultCluster(): Promise<SampleCluster> {
   const vault = await startVault({ version: 'newest' });
   await vault.api('POST', '/v1/sys/mounts/secret', { type: 'kv-v2' });
-  log(`The unseal key of the sample Vault is ${vault.keys.join()}`);
-  return sampleOf('vault', vault, async (release) => {
+  const sample = sampleOf('vault', vault, async (release) => {
     const data = { password: `made up for ${release}` };
     await vault.until('the new mount', () =>
       vault.api('PUT', '/v1/secret/data/shop/database', { data }),
     );
   });
-}
-
-/** These programs are too large to download for a first look. */
-async function requireInstalled(program: string, version: string): Promise<void> {
-  if (await exists(cachedFolderOf(`${program}=${version}`))) return;
-  throw new MissingPart(program, `To install it, run: npm run test:one ${program}/contract`);
+  return {
+    ...sample,
+    hint: `If a restore of "vault" asks for the unseal key, enter ${vault.keys.join()}`,
+  };
 }
 
 function sampleOf(

@@ -12,6 +12,8 @@ export interface SampleCluster {
   env: Record<string, string>;
   /** Makes backups with past dates. It ends with a change of the cluster, so that a comparison has something to show. */
   addHistory?: (target: HistoryTarget) => Promise<void>;
+  /** One line that says what to try with it. */
+  hint?: string;
   /** Says what does not work with it on this machine, and why. */
   limit?: string;
   stop: () => Promise<void>;

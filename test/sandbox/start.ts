@@ -2,17 +2,29 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '../../src/core/errors';
 import { onSignal } from '../programs/cleanup';
 import { downloadedBytes } from '../programs/downloads';
 import { bareSettings, serveVSCode } from '../programs/editor/codeServer';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
-import { MissingPart } from '../programs/missingPart';
 import { findOnPath, startProcess } from '../programs/processes';
-import { type Sandbox, homeIn, startClusters, startSampleAgent } from './clusters';
+import {
+  type Sandbox,
+  homeIn,
+  reasonOf,
+  startClusters,
+  startSampleAgent,
+  startersOf,
+} from './clusters';
+import { MORE_SAMPLES, type StartOptions, USAGE, parseOptions } from './options';
 
-/** Prints a line with the seconds since the start, to show which steps are slow. */
-const log = (text: string) =>
-  console.log(`${String(Math.round(performance.now() / 1000)).padStart(4)} s  ${text}`);
+let verbose = false;
+
+/** Prints a line for maintainers, with the seconds since the start, to show which steps are slow. */
+function log(text: string): void {
+  if (verbose)
+    console.log(`${String(Math.round(performance.now() / 1000)).padStart(4)} s  ${text}`);
+}
 
 /** A running editor. `closed` resolves when the user closes it. */
 interface Editor {
@@ -76,7 +88,7 @@ async function openDesktop(code: string, work: string, { folder, env }: Sandbox)
     ],
     { env: { ...process.env, ...env } },
   );
-  return { hint: `VS Code opens ${folder}`, stop: () => editor.stop(), closed: editor.end };
+  return { hint: 'VS Code opens in a new window.', stop: () => editor.stop(), closed: editor.end };
 }
 
 async function openInBrowser(work: string, { folder, env }: Sandbox): Promise<Editor> {
@@ -85,7 +97,6 @@ async function openInBrowser(work: string, { folder, env }: Sandbox): Promise<Ed
   await writeGuide(join(dataDir, 'extensions', 'guide'));
   // Machine settings, because user settings are stored in the browser.
   await writeSettings(join(dataDir, 'data', 'Machine'));
-  log('Starting VS Code');
   const served = await serveVSCode({
     dataDir,
     disableTrust: true,
@@ -95,7 +106,7 @@ async function openInBrowser(work: string, { folder, env }: Sandbox): Promise<Ed
     env: { ...env },
     log,
   });
-  const hint = `Open VS Code at\n\n  ${served.folderUrl(folder)}\n`;
+  const hint = `Open this address in your browser:\n\n  ${served.folderUrl(folder)}`;
   return { hint, stop: served.stop, closed: new Promise(() => undefined) };
 }
 
@@ -144,7 +155,7 @@ function grandparent(parent: number): string {
   }
 }
 
-async function main(installed: Promise<unknown>): Promise<void> {
+async function main(installed: Promise<unknown>, { samples }: StartOptions): Promise<void> {
   const stops: (() => Promise<void>)[] = [];
   const stopAll = async (): Promise<void> => {
     for (const stop of stops.reverse()) await stop().catch((error: unknown) => log(String(error)));
@@ -154,17 +165,19 @@ async function main(installed: Promise<unknown>): Promise<void> {
   const keys = watchForKeyPress();
   const stopped = Promise.race([keys.pressed, waitForNpmExit()]).then(() => 'stop' as const);
   try {
-    const up = startSandbox(stops, installed);
+    const up = startSandbox(stops, installed, samples);
     // A key press also stops the sandbox while it is starting.
     const editor = await Promise.race([up, stopped]);
     if (editor === 'stop') {
-      log('Stopping …');
+      console.log('Stopping, and deleting the samples …');
       await up.catch(() => undefined);
       return;
     }
-    log(process.stdin.isTTY ? 'Press any key to stop' : 'Running until it gets a signal to stop');
+    console.log(
+      `Press ${process.stdin.isTTY ? 'any key' : 'Ctrl+C'} to stop. The samples are then deleted.`,
+    );
     await Promise.race([stopped, editor.closed]);
-    log('Stopping …');
+    console.log('Stopping, and deleting the samples …');
   } finally {
     keys.end();
     await stopAll();
@@ -174,15 +187,24 @@ async function main(installed: Promise<unknown>): Promise<void> {
 async function startSandbox(
   stops: (() => Promise<void>)[],
   installed: Promise<unknown>,
+  samples: readonly string[],
 ): Promise<Editor> {
   const work = await temporaryFolder('sandbox');
   stops.push(work.remove);
   // This process makes the sample backups, and must not record their folder in the user's own state.
   process.env['CLUSTER_BACKUP_HOME'] = homeIn(work.path);
-  log('Starting the sample clusters');
-  const sandbox = await startClusters(work.path, log, (stop) => stops.push(stop));
+  console.log(`Starting the samples (${samples.join(', ')}), and making backups with past dates …`);
+  console.log('  The first start downloads their programs, which can take a few minutes.');
+  const sandbox = await startClusters(
+    work.path,
+    log,
+    (stop) => stops.push(stop),
+    startersOf(samples),
+  );
   const agent = startSampleAgent(sandbox);
   stops.push(() => agent.stop());
+  for (const line of sandbox.missing) console.log(line);
+  console.log('Starting VS Code …');
   await installed;
   const code = findOnPath('code');
   const editor =
@@ -191,18 +213,35 @@ async function startSandbox(
       : await openDesktop(code, work.path, sandbox);
   stops.push(editor.stop);
   log(`Downloaded ${downloadedBytes().toLocaleString('en-US')} bytes with npm and apt`);
-  for (const line of sandbox.missing) log(line);
-  log('The five weeks of history are made up: the backups were just made, with past dates.');
-  log(editor.hint);
+  console.log(`\n${editor.hint}\n`);
+  for (const { hint } of sandbox.clusters) if (hint !== undefined) console.log(`- ${hint}`);
+  console.log(`\n${MORE_SAMPLES}`);
   return editor;
+}
+
+/** Exits after the usage, if it was asked for or an option is wrong. */
+function readOptions(): StartOptions {
+  try {
+    const options = parseOptions(process.argv.slice(2));
+    if (!options.help) return options;
+    console.log(USAGE);
+    process.exit(0);
+  } catch (error) {
+    // Node.js goes on with advice for programmers.
+    const [problem] = messageOf(error).split(/(?<=\.) /);
+    console.error(`${problem}\n${USAGE}`);
+    process.exit(2);
+  }
 }
 
 /** @param installed settles when the early installation of the VS Code server has finished */
 export function start(installed: Promise<unknown>): void {
-  main(installed).then(
+  const options = readOptions();
+  verbose = options.verbose;
+  main(installed, options).then(
     () => process.exit(0),
     (error: unknown) => {
-      console.error(error instanceof MissingPart ? error.message : error);
+      console.error(`VS Code did not start. ${reasonOf(error, log)}`);
       process.exit(1);
     },
   );

@@ -4,7 +4,7 @@ import { startConsul } from '../programs/consul/server';
 import { startEngine } from '../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
 import { noLog } from '../programs/log';
-import { startClusters } from '../sandbox/clusters';
+import { DEFAULT_SAMPLES, startClusters, startersOf } from '../sandbox/clusters';
 import { seed } from '../sandbox/seed';
 import { startDcosMockCluster, startUpsunMockCluster } from '../sandbox/mockClusters';
 import { installUcp } from '../mocks/ucp/image';
@@ -22,11 +22,18 @@ const CONFIG = 'cluster-backup.jsonc';
 /** @param height cuts off the bottom of the window */
 type TakeScreenshot = (window: Workbench, name: string, height?: number) => Promise<void>;
 
-/** The sample clusters of `npm start`. */
+/** The samples of `npm start -- --with kubernetes,swarm`. The swarm shows a verdict that is not green. */
 async function overview(shoot: TakeScreenshot): Promise<void> {
   const work = await temporaryFolder('pictures');
   const stops = [work.remove];
-  const { folder, env } = await startClusters(work.path, noLog, (stop) => stops.unshift(stop));
+  const starters = startersOf([...DEFAULT_SAMPLES, 'kubernetes', 'swarm']);
+  const { folder, env, missing } = await startClusters(
+    work.path,
+    noLog,
+    (stop) => stops.unshift(stop),
+    starters,
+  );
+  for (const line of missing) console.error(line);
   const configuration = await readFile(join(folder, CONFIG), 'utf8');
   const files = { [CONFIG]: configuration.replaceAll('"./', `"${folder}/`) };
   const window = await openWorkbench({ files, env });

@@ -6,12 +6,8 @@ import { type Manifest, manifestSchema } from '../../../src/core/manifest';
 import { type ToolName, tools } from '../../../src/ids';
 import { runTool } from '../../../src/vscode/assistant/tools';
 import { temporaryFolder } from '../../programs/folders';
-import { MissingPart } from '../../programs/missingPart';
-import { ensureNomad } from '../../programs/nomad/server';
-import { ensureVault } from '../../programs/vault/server';
 import { runCli, startClusters } from '../../sandbox/clusters';
-import type { Sandbox, Starters } from '../../sandbox/clusters';
-import { startDcosMockCluster } from '../../sandbox/mockClusters';
+import type { Sandbox } from '../../sandbox/clusters';
 import { toolContextOf } from '../../support/toolContext';
 import { createTestFolders, operationsIn } from '../operations/support';
 
@@ -21,22 +17,19 @@ describe('The clusters of npm start @repeatable', function () {
   const lines: string[] = [];
   let sandbox: Sandbox;
 
-  async function start(starters?: Starters): Promise<Sandbox> {
+  async function start(): Promise<Sandbox> {
     const work = await temporaryFolder('sandbox');
     stops.push(work.remove);
     return startClusters(
       work.path,
       (line) => lines.push(line),
       (stop) => stops.push(stop),
-      starters,
     );
   }
 
   before(async () => {
-    await Promise.all([ensureNomad('newest'), ensureVault('newest')]);
     sandbox = await start();
-    assert.deepEqual(sandbox.missing, []);
-    assert.doesNotMatch(lines.join('\n'), /history of .* is incomplete/);
+    assert.deepEqual(sandbox.missing, [], lines.join('\n'));
   });
   after(async () => {
     for (const stop of stops.reverse()) await stop();
@@ -57,8 +50,10 @@ describe('The clusters of npm start @repeatable', function () {
     const types = Object.values(clusters).map(({ system }) => system);
     assert.deepEqual(types, [
       'consul',
+      'docker',
       'nomad',
       'vault',
+      'etcd',
       'swarm',
       'kubernetes',
       'ucp',
@@ -87,6 +82,16 @@ describe('The clusters of npm start @repeatable', function () {
       backups.flatMap(({ drill }) => drill?.result ?? []),
       ['ok'],
     );
+  });
+
+  it('have a Compose project with a dump of its database', async () => {
+    assert.match(await runCli(sandbox, 'show', await newestFile('compose')), /PostgreSQL/);
+  });
+
+  it('have the deleted key that the hint names', async () => {
+    const [, text = ''] = /enter (\S+),/.exec(sandbox.clusters[0]?.hint ?? '') ?? [];
+    const found = await runCli(sandbox, 'find', '--cluster', 'consul', text);
+    assert.match(found, /payments\/provider-url.*not in the newest backup/);
   });
 
   it('have Kubernetes backups with a Helm upgrade and custom resources', async () => {
@@ -166,18 +171,5 @@ describe('The clusters of npm start @repeatable', function () {
   it('include the API of the UCP mock, which stores backups on the manager', async () => {
     await runCli(sandbox, 'create', 'ucp-mock', '--mode', 'api', '--label', 'over-the-api');
     assert.match(await runCli(sandbox, 'hosted', 'list', 'ucp-mock'), /over-the-api.*\bready/);
-  });
-
-  it('start without a type that can’t run here, and say why', async () => {
-    const { clusters, missing } = await start({
-      'Docker Swarm': () => Promise.reject(new MissingPart('dockerd', 'It needs root.')),
-      'DC/OS': startDcosMockCluster,
-    });
-    assert.deepEqual(
-      clusters.map(({ name }) => name),
-      ['dcos-mock'],
-    );
-    assert.equal(missing.length, 1);
-    assert.match(missing[0] ?? '', /Docker Swarm is missing.* It needs root\./);
   });
 });

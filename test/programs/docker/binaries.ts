@@ -34,7 +34,10 @@ export async function ensureEnginePrograms(
 ): Promise<EnginePrograms> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     const why = process.platform === 'linux' ? 'you are not root' : 'this is not Linux';
-    throw new MissingPart('dockerd', `A private Docker engine needs Linux and root, but ${why}.`);
+    throw new MissingPart(
+      'dockerd',
+      `A private Docker engine needs Linux and root, but ${why}. Run this as root on Linux, such as in a virtual machine.`,
+    );
   }
   const path = process.env['PATH'] ?? '';
   const programs =

@@ -85,9 +85,7 @@ export async function installEarly() {
   const target = join(cache, `vscode-host-${parts.codeServer}`);
   const canCompile = ['g++', 'make', 'python3'].every(isOnPath);
   if (existsSync(target) || isOnPath('code') || !canCompile || process.platform === 'win32') return;
-  console.log(
-    `Installing VS Code ${parts.codeServer} meanwhile; the first start takes two minutes`,
-  );
+  console.log('Installing VS Code for the browser, which takes two minutes …');
   const draft = `${target}.${process.pid}.partial`;
   await mkdir(draft, { recursive: true });
   const child = spawn(process.execPath, [here, draft], { stdio: 'ignore', detached: true });

@@ -50,7 +50,10 @@ export async function ensureRuntime(log: Log): Promise<{ containerd: string; plu
 /** @throws MissingPart if this machine can't isolate a cluster */
 export async function ensureNamespaces(log: Log): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-    throw new MissingPart('kube-apiserver', 'A private Kubernetes cluster needs Linux and root.');
+    throw new MissingPart(
+      'kube-apiserver',
+      'A private Kubernetes cluster needs Linux and root. Run this as root on Linux, such as in a virtual machine.',
+    );
   }
   await ensureDebianPackage('iproute2', 'ip', log);
   await ensureDebianPackage('util-linux', 'unshare', log);
