@@ -62,6 +62,8 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.match(err, /Half restored: .*Kept stopped: .*shop-db-1/);
     assert.match((await run('clusters')).out, /RESTORE UNFINISHED/);
     assert.match((await run('doctor')).out, /repair shop --go-back --config/);
+    for (const command of ['status', 'repair'])
+      assert.match((await run(command)).out, /is unfinished.*\n.*repair shop --go-back --config/);
 
     await runPrinted(err, '--go-back');
     assert.deepEqual(await project.states(), ['live']);

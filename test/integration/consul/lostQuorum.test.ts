@@ -29,6 +29,9 @@ describe('A Consul that has lost its quorum @repeatable', function () {
       const healthy = await at.run(['recover', 'prod']);
       assert.equal(healthy.code, 2);
       assert.match(healthy.err, /has a leader.* nothing to recover/);
+      assert.equal((await at.run(['backup', 'prod'])).code, 0);
+      const working = await at.run(['repair']);
+      assert.deepEqual([working.out, working.err], ['Nothing to repair in prod.\n', '']);
 
       await Promise.all([consul.stopServer(1), consul.stopServer(2)]);
       const lost = () =>
@@ -41,6 +44,7 @@ describe('A Consul that has lost its quorum @repeatable', function () {
         });
       const { state, steps } = await waitFor('the loss to be noticed', lost, { timeoutMs: 60_000 });
       assert.equal(state, 'lost');
+      assert.match((await at.run(['repair'])).out, /^prod: [^]*peers\.json/);
       const commands = (id: string) => steps.find((step) => step.id === id)?.commands ?? [];
       assert.deepEqual(commands('save'), ['cluster-backup backup prod --mode stale']);
       const saved = await at.run(['create', 'prod', '--mode', 'stale']);

@@ -5,8 +5,8 @@ import type { BackupFile } from '../../../src/core/model';
 import { manifestFor, temporaryBackupFolder, writeBackup } from './fixtures';
 import { requireUnixFeature } from '../../support/platform';
 
-/** More than are read at once. */
-const MANY = 300;
+/** More than are read at once, and enough to compile the parser. */
+const MANY = 500;
 
 describe('a backup folder: hundreds of backups', () => {
   let at: Awaited<ReturnType<typeof temporaryBackupFolder>>;

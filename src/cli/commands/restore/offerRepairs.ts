@@ -122,7 +122,8 @@ async function pendingRecovery(
     return recovery.state === 'healthy' ? undefined : recovery;
   } catch (error) {
     throwIfCancelled(cli.context.signal);
-    if (document.error === undefined)
+    // A type may refuse to list the steps for a cluster that works.
+    if (document.error === undefined && toErrorInfo(error).category !== 'usage')
       cli.out.warn(
         `It is not known whether "${config.name}" has to be recovered. ${toErrorInfo(error).message}`,
       );

@@ -286,7 +286,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       assert.match(await output('diff', 'prod'), /deployments.apps\/stop is stopped/);
       const listed = await output('clusters', '--timeout', '120');
       assert.match(listed, NAMED);
-      await output(...(/"cluster-backup (resume[^"]*)"/.exec(listed)?.[1]?.split(' ') ?? []));
+      await output(...(/"cluster-backup (repair[^"]*)"/.exec(listed)?.[1]?.split(' ') ?? []));
       assert.equal(await replicas(), '1');
     });
 

@@ -20,6 +20,19 @@ describe('the activity log', () => {
     assert.match((await activities.log(activity.id)).slice(-200), /15 MiB.*\n.*ended: done$/);
   });
 
+  it('lists only the activities since a time', async () => {
+    let time = 0;
+    const activities = openActivityFolder({ folder, clock: { now: () => new Date(time) } });
+    for (time of [1000, 2000, 3000]) {
+      const activity = await activities.start({ kind: 'backup', cluster: `c${time}`, by: 'me' });
+      await activity.finish({ state: 'done' });
+    }
+    assert.deepEqual(
+      (await activities.list(10, 2000)).map(({ cluster }) => cluster),
+      ['c3000', 'c2000'],
+    );
+  });
+
   it('lists and shows an activity whose log has become very long', async () => {
     const activities = openActivityFolder({ folder, clock: { now: () => new Date() } });
     const activity = await activities.start({ kind: 'backup', cluster: 'prod', by: 'me' });
