@@ -42,7 +42,12 @@ export const COMMAND_GROUPS = {
     [commands.verifyFile, 'Verify a File…', 'a snapshot or another backup file on disk'],
   ],
   repair: [
-    [commands.resolveRestore, 'Show Unfinished Restore', 'finish it, or go back', CAN.restore],
+    [
+      commands.resolveRestore,
+      'Show Unfinished Restore',
+      'if a restore was interrupted',
+      CAN.restore,
+    ],
     [
       commands.recoverCluster,
       'Recover Quorum or Unseal…',

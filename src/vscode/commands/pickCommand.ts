@@ -27,7 +27,9 @@ export async function pickCommand(
   const fixes = group === 'repair' ? fixItems(services, entries) : undefined;
   const items: Item[] = [
     ...(fixes ?? []),
-    ...commandsOf(group, entries).map((one) => ({ ...one, argument: entry && { entry } })),
+    ...commandsOf(group, entries)
+      .filter((one) => !fixes?.some(({ command }) => command === one.command))
+      .map((one) => ({ ...one, argument: entry && { entry } })),
   ];
   const of = entry === undefined ? '' : ` for ${entry.config.name}`;
   const placeHolder = `${fixes?.length === 0 ? 'No problem is known. ' : ''}Select an action${of}`;
