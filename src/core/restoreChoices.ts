@@ -211,3 +211,8 @@ export function notableResults(results: readonly ChangeResult[]): ChangeResult[]
 export function destructiveLines(items: readonly PlanLine[]): PlanLine[] {
   return items.filter(({ destructive }) => destructive === true);
 }
+
+/** Converts a secret's ID to the name that `--secret` uses. */
+export function secretName(id: string): string {
+  return id.startsWith('secret/') ? id.slice('secret/'.length) : id;
+}

@@ -6,6 +6,7 @@ import type { ItemSelector, RestoreChoices } from '../../core/model';
 import { isDamageCode } from '../../core/operations/verifySource';
 import type { AnyRestorePlan, PlanLine } from '../../core/plan';
 import type { AnswerFlag } from '../../core/ports';
+import { secretName } from '../../core/restoreChoices';
 import { answerFlags } from '../../systems/answerFlags';
 import { cliErrors } from '../cliErrors';
 import { conflictOption } from './conflictOption';
@@ -184,11 +185,6 @@ export function assertAnswersMatchPlan(
       next: asked === '' ? 'Remove this option.' : `Use one of: ${asked}.`,
     });
   }
-}
-
-/** Converts a secret's ID to the name that `--secret` uses. */
-export function secretName(id: string): string {
-  return id.startsWith('secret/') ? id.slice('secret/'.length) : id;
 }
 
 export function unknownItemError(text: string, next?: string) {

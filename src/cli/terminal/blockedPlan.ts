@@ -3,7 +3,7 @@ import { adviceOf } from '../../core/advice';
 import { hasCode, rewordError } from '../../core/errors';
 import type { ConflictPolicy, RestoreChoices } from '../../core/model';
 import type { PlanLine, PlannedChange, PlanQuestion } from '../../core/plan';
-import { secretName } from '../options/restoreChoices';
+import { secretName } from '../../core/restoreChoices';
 import { commandLine } from './commandLine';
 
 /** A question with more answers gets a placeholder instead of one command for each. */

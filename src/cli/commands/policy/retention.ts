@@ -139,7 +139,7 @@ function previewRetentionCommand(retention: Command, withCli: WithCli): void {
     .option('--kind <kind>', 'kind of environment (default: the first one)')
     .option('--group <name>', 'only this group, e.g. an environment')
     .option(
-      '--at <time>',
+      '--at <date>',
       'list the backups that exist at the end of this day in UTC, e.g. tomorrow or 2027-03-31; repeatable (default: their number at the end of each month for a year)',
       collectValues,
     );

@@ -23,8 +23,8 @@ import {
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import { conflictOption } from '../../options/conflictOption';
-import { toUndoChoices, undoDecisions, withKnownPaths } from '../../options/undoChoices';
-import type { UndoOptions } from '../../options/undoChoices';
+import { toUndoChoices, undoDecisions, withKnownPaths } from './undoChoices';
+import type { UndoOptions } from './undoChoices';
 import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import type { Decisions } from '../../terminal/blockedPlan';
 import { noteHowToRun } from '../../terminal/commandLine';

@@ -1,11 +1,11 @@
-import { selectorsOf } from '../../core/operations/undo/selection';
-import type { UndoChoices, UndoPlan } from '../../core/plan';
-import { defined } from '../../core/util/defined';
-import { cliErrors } from '../cliErrors';
-import { withSimilarPath } from '../lookup/missingPath';
-import type { Decisions } from '../terminal/blockedPlan';
-import { otherSpelling } from './paths';
-import type { ChoiceOptions } from './restoreChoices';
+import { selectorsOf } from '../../../core/operations/undo/selection';
+import type { UndoChoices, UndoPlan } from '../../../core/plan';
+import { defined } from '../../../core/util/defined';
+import { cliErrors } from '../../cliErrors';
+import { withSimilarPath } from '../../lookup/missingPath';
+import type { Decisions } from '../../terminal/blockedPlan';
+import { otherSpelling } from '../../options/paths';
+import type { ChoiceOptions } from '../../options/restoreChoices';
 
 /** The options of `undo` that choose what is written. */
 export interface UndoOptions extends Pick<ChoiceOptions, 'accept' | 'answer' | 'conflict'> {
