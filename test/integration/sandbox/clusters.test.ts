@@ -85,7 +85,7 @@ describe('The clusters of npm start @repeatable', function () {
   });
 
   it('have a Compose project with a dump of its database', async () => {
-    assert.match(await runCli(sandbox, 'show', await newestFile('compose')), /PostgreSQL/);
+    assert.match(await runCli(sandbox, 'show', await newestFile('compose')), /orders .* 1,?240 /);
   });
 
   it('have the deleted key that the hint names', async () => {
