@@ -42,8 +42,8 @@ export function parsePeriod(
 }
 
 /**
- * Reads a time in the cluster's zone. Released versions read some texts in another zone. A script must not silently
- * get another backup for these, so it is refused, and a person is warned.
+ * Reads a time in the cluster's zone. Released versions read some texts in another zone. Scripts keep that
+ * meaning, and both they and a person are warned.
  *
  * @param edge what a day without a time means: its end for `--at`, its start for `--since`
  */
@@ -60,17 +60,16 @@ function parseTime(cli: Cli, text: string, zone: string, edge: 'time' | 'start')
   const local = parsePastTime(text, zone, now, machineZone());
   const released = ofJavaScript ?? ('problem' in local ? time : local[edge]);
   if (released === time) return time;
-  const [here, before] = [zonedTimeText(time, zone), zonedTimeText(released, zone)];
-  const message = `Times are read in the cluster's zone, so "${text}" is ${here}.`;
-  const other = `If you mean ${zonedTimeText(released, machineZone())}, write that.`;
-  const isWatched = cli.interactive && cli.terminal.isTerminal.stdout;
-  if (!isWatched || cli.argv.includes('--yes')) {
-    throw cliErrors.usage({
-      message: `${message} Earlier versions read it as ${before}.`,
-      next: `Name the zone: "${text} (${zone})". ${other}`,
-    });
+  if (!cli.interactive) {
+    const read = zonedTimeText(released, zone);
+    cli.out.alert(
+      `In a script, "${text}" is ${read}, as in 0.4.0. Name its zone, such as "(${zone})".`,
+    );
+    return released;
   }
-  cli.out.alert(`${message} ${other}`);
+  cli.out.alert(
+    `Times are read in the cluster's zone, so "${text}" is ${zonedTimeText(time, zone)}. If you mean ${zonedTimeText(released, machineZone())}, write that.`,
+  );
   return time;
 }
 

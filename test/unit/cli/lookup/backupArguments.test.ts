@@ -251,11 +251,13 @@ describe('list', () => {
       assert.equal((await list('--since', text)).code, 0, text);
   });
 
-  it('refuses a date of --since that meant another time to scripts', async () => {
+  it('keeps what a date of --since meant to scripts, and warns', async () => {
     const config = { clusters: [cluster({ policy: { timeZone: 'Pacific/Chatham' } })] };
     const list = (text: string) => run(['list', '--json', '--since', text], { backups, config });
     for (const text of ['2026-11-19', '2026-11-19T10:00', 'Nov 19, 2026']) {
-      assert.match((await list(text)).err, /Earlier versions read it as/, text);
+      const { out, err } = await list(text);
+      assert.match(err, /as in 0\.4\.0/, text);
+      assert.ok(out.includes(`"${new Date(text).toISOString()}"`), text);
       assert.equal((await list(`${text} (Pacific/Chatham)`)).code, 0, text);
     }
     for (const text of ['2026-11-19 10:00:00Z', '2999-01'])
