@@ -72,7 +72,7 @@ describe('--at', () => {
       const { err } = await run(argv, { backups, typed: '' });
       assert.match(err, /Warning:.*If you mean 2026-11-20 10:00:00 \(Asia\/Tokyo\)/);
       assert.match(err, /before 2026-11-20 10:00:00 \(UTC\)/);
-      assert.equal((await run(argv, { backups })).code, 2);
+      assert.match((await run(argv, { backups })).err, /In a script.* 01:00:00 \(UTC\), as in/);
       const named = await run(argv.with(3, '2026-11-20 10:00:00 (Asia/Tokyo)'), { backups });
       assert.match(named.err, /before 2026-11-20 01:00:00 \(UTC\)/);
     } finally {
