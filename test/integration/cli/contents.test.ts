@@ -85,10 +85,15 @@ describe('Browsing a backup from the command line', function () {
     const outside = join(folder.path, 'outside.snap.gpg');
     await writeFile(outside, await readFile(file));
     const key = ['--passphrase-env', 'PASS'];
-    assert.deepEqual(await at.json(['show', id, '--contents']), await at.json(['inspect', id]));
+    // The time of the verification differs between two runs.
+    const summary = async (...args: string[]) => ({
+      ...((await at.json(args)) as object),
+      verification: undefined,
+    });
+    assert.deepEqual(await summary('show', id, '--contents'), await summary('inspect', id));
     assert.deepEqual(
-      await at.json(['show', outside, ...key]),
-      await at.json(['inspect', outside, ...key]),
+      await summary('show', outside, ...key),
+      await summary('inspect', outside, ...key),
     );
     assert.deepEqual(await at.json(['show', file]), await at.json(['show', id]));
   });
