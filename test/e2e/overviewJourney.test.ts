@@ -142,5 +142,6 @@ describe('A person who opens the overview @repeatable', function () {
       'Compare as Backups',
       activeTab('a.snap ↔ b.snap'),
     );
+    await workbench.page.locator('.multiDiffEditor .view-line').first().waitFor();
   });
 });
