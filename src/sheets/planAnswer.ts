@@ -7,6 +7,7 @@ import type { Fact } from '../core/sheet';
 import { counted, countText, pluralOf } from '../text/figures';
 
 const MAX_NAMES = 3;
+const MAX_KINDS = 6;
 
 const EFFECTS = [
   { change: 'removed', verb: 'delete', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
@@ -65,12 +66,28 @@ function objectFacts(active: readonly PlannedChange[], names: Names): Fact[] {
     ...idsOf(({ action }) => action === 'delete'),
     ...active.flatMap(({ deletes = [] }) => deletes),
   ];
+  const harmless = (action: PlannedChange['action']) => {
+    const all = active.filter((one) => one.action === action && !replaces(one));
+    return all.length > MAX_NAMES ? names([kindsText(all)]) : names(all.map(overwrittenName));
+  };
   return [
     ['Replaces', names(idsOf(replaces)), { tone: 'warning' }],
     ['Deletes', names(deleted), { tone: 'warning' }],
-    ['Changes', names(idsOf((one) => one.action === 'update' && !replaces(one)))],
-    ['Creates', names(idsOf((one) => one.action === 'create' && !replaces(one)))],
+    ['Changes', harmless('update')],
+    ['Creates', harmless('create')],
   ];
+}
+
+/** `45 configs, 4 secrets`, the most frequent kind first. */
+function kindsText(changes: readonly PlannedChange[]): string {
+  const counts = new Map<string, number>();
+  for (const { kind } of changes) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const sorted = [...counts].sort(([, a], [, b]) => b - a);
+  const others = sorted.splice(MAX_KINDS).reduce((sum, [, count]) => sum + count, 0);
+  return applicableEntries([
+    ...sorted.map(([kind, count]) => counted(count, kind, pluralOf(kind))),
+    others > 0 && counted(others, 'other object'),
+  ]).join(', ');
 }
 
 function wholeFacts(plan: RestorePlan, names: Names): Fact[] {

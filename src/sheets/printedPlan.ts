@@ -30,7 +30,7 @@ import {
   resultsSection,
   statusCountsText,
 } from './restoreChanges';
-import type { Change, ChangeStatus } from './restoreChanges';
+import type { Change } from './restoreChanges';
 import { undoSections } from './undo';
 
 const MAIN_FACTS = ['Backup', 'Made', 'Before the change', 'After the change', 'Not chosen'];
@@ -149,7 +149,7 @@ function countsSection(changes: readonly Change[]): Section {
   };
 }
 
-const PLAIN_RESULTS: readonly ChangeStatus[] = ['done', 'left'];
+const isPlain = (result: ChangeResult) => ['done', 'left'].includes(changeStatusOf(result));
 
 /** @param verdict absent if an error follows */
 export function resultForms(
@@ -167,9 +167,9 @@ export function resultForms(
   });
   const short = (all: readonly ChangeResult[]): Section => ({
     ...resultsSection(all, []),
-    text: `${counted(all.length, 'object')} in all. Those that need no attention are not listed.`,
+    text: all.every(isPlain) ? 'No object needs attention.' : undefined,
     notices: merged(
-      all.filter((one) => !PLAIN_RESULTS.includes(changeStatusOf(one))),
+      all.filter((one) => !isPlain(one)),
       // The command can't be repeated to see the other reasons.
       (one) => [changeStatusOf(one), changeReasonText(one)].join(),
       (one) => ({

@@ -287,15 +287,15 @@ export function restoreQuestion(plan: AnyPlan): string {
 export function restoreConfirmation(plan: AnyPlan) {
   const { changes, items } = plan;
   const overwritten = destructiveChanges(changes ?? []).map(overwrittenName);
+  const safety = safetyBackupNotice(plan);
   const dataLossText = overwritten.length
     ? `${wordsOf(plan).overwritten} will be lost from: ${truncatedListText(overwritten, 8)}.`
     : 'No existing data will be lost.';
   return {
-    question: applicableEntries([restoreQuestion(plan), changes && restoreEffectText(plan)]).join(
-      ' ',
-    ),
+    question: restoreQuestion(plan),
     losses: applicableEntries([
-      safetyBackupNotice(plan).title,
+      changes && restoreEffectText(plan),
+      safety.tone === 'warning' && safety.title,
       // Only these lines say what a platform replaces.
       ...destructiveLines(items).map(({ title, detail }) =>
         applicableEntries([`${title}.`, isHostedPlan(plan) && detail]).join(' '),

@@ -107,6 +107,7 @@ export function listText(names: readonly string[]): string {
 }
 
 export function pluralOf(noun: string): string {
+  if (noun.endsWith('s')) return noun.endsWith('ss') ? `${noun}es` : noun;
   return /[^aeiou]y$/.test(noun) ? `${noun.slice(0, -1)}ies` : `${noun}s`;
 }
 

@@ -29,7 +29,7 @@ describe('A large plan in a terminal', () => {
     assert.ok(text.split('\n').length <= 30, text);
     assert.match(
       text,
-      /Replaces +volume\/db\n.*297 more\n +Stops +shop_db\n +To decide +40 conflicts\n[^]*The only warning[^]*CONFLICT: .*37 more[^]*Namespace team0 +34 create, 5 conflict[^]*--verbose/,
+      /Replaces +volume\/db\n +Creates +300 configs\n +Stops +shop_db\n +To decide +40 conflicts\n[^]*The only warning[^]*CONFLICT: .*37 more[^]*Namespace team0 +34 create, 5 conflict[^]*--verbose/,
     );
   });
 

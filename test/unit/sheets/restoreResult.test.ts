@@ -25,10 +25,7 @@ describe('The texts of a restore of a whole cluster', () => {
       }),
     );
     assert.equal(question, 'Replace everything in cluster "prod"?');
-    assert.deepEqual(losses, [
-      'A safety backup is made first.',
-      'MKE 3.8.1 is uninstalled before the restore.',
-    ]);
+    assert.deepEqual(losses, ['MKE 3.8.1 is uninstalled before the restore.']);
   });
 
   it('distinguish counts of the content from other checks', () => {

@@ -50,8 +50,8 @@ describe('the plan of an undo', () => {
   it('lists what is deleted with an object, and does not promise that nothing is lost', () => {
     const plan = planOf({ action: 'delete', deletes: ['shop/orders'] });
     assert.match(JSON.stringify(planForms(plan).usual()), /Also deletes.*shop\/orders/);
-    const { question, losses } = restoreConfirmation(plan);
-    assert.match(question, /This undo will delete 1 object/);
+    const { losses } = restoreConfirmation(plan);
+    assert.match(losses.join(), /This undo will delete 1 object/);
     assert.doesNotMatch(losses.join(), /No existing data|unchanged/);
   });
 

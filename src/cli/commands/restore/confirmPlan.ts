@@ -17,7 +17,7 @@ export async function confirmPlan(
 ): Promise<void> {
   if (yes) assertRoomForSafetyBackup(plan);
   const { question, losses } = restoreConfirmation(plan);
-  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
+  const prompt = ['', ...losses, question, "Type the cluster's name to confirm: "].join('\n');
   await confirmByTyping(cli, yes, prompt, plan.cluster);
 }
 

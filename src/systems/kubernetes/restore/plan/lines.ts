@@ -200,7 +200,7 @@ export function planLines({ steps }: Planning): PlanLine[] {
     line(omitted, (count) =>
       info(
         'kubernetes.omitted',
-        `${counted(count, 'object')} will be left to the cluster`,
+        `Not written, because the cluster makes or removes them itself: ${counted(count, 'object')}`,
         `Made by controllers or the platform, ended or being deleted: ${[...new Set(omitted.map(({ resource }) => resource.kind))].sort().join(', ')}.`,
       ),
     ),

@@ -269,7 +269,7 @@ note: It goes where it came from [p.target]
     const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
     const plan = restorePlan({ items: [lost, warning] });
     const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
-    assert.match(outcome.err, /Newer tasks are killed\. Restore nightly .*platform .*"prod"/);
+    assert.match(outcome.err, /Newer tasks are killed\.\nRestore nightly .*platform .*"prod"/);
   });
 
   it('fails before reading anything if it cannot ask for confirmation', async () => {

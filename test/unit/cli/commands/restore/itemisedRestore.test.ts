@@ -227,7 +227,7 @@ describe('a restore of selected objects on the command line', () => {
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
       outcome.err,
-      /No safety backup.* lost from: volume\/node1\/data\..* create 1 object and change 1 object\. Type/,
+      /create 1 object and change 1 object\.\nNo safety backup.*\n.* lost from: volume\/node1\/data\./,
     );
     assert.doesNotMatch(outcome.err, /everything in/i);
   });

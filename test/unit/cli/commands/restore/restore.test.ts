@@ -240,7 +240,7 @@ describe('delete on the command line', () => {
 
     it('names in the confirmation what is uninstalled first', async () => {
       const outcome = await run([...to, ...given], world({ env, typed: 'prod' }, asking));
-      assert.match(outcome.err, /Version 1 is uninstalled first\. Replace everything .*"prod"/);
+      assert.match(outcome.err, /Version 1 is uninstalled first\.\nReplace everything .*"prod"/);
     });
 
     it('refuses what the plan does not ask for', async () => {
