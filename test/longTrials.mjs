@@ -16,6 +16,7 @@ const longTrials = [
   ...integration([
     'databases/postgresRestores',
     'databases/mongo',
+    'databases/pagesToCopy',
     'databases/mysql',
     'databases/mariadb',
     'databases/redisRestores',
