@@ -2,6 +2,7 @@ import { pickNextStep } from '../core/advice';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
 import type { Notice, Row, Sheet, Table, Tone } from '../core/sheet';
 import { applicableEntries } from '../core/sheet';
+import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
 import { protectionCounts, verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
 import { bytesText, counted } from '../text/figures';
@@ -25,13 +26,17 @@ export function protectionSummary(protection: readonly Protection[]): string {
 
 /** The page of a cluster, and `status`: the verdict, each reason with its step, and all that the cluster has. */
 export function protectionSheet(cluster: string, verdict: Verdict, now: Date): Sheet {
-  const { reasons, protection = [] } = verdict;
+  const { protection = [] } = verdict;
   const tone = verdictTone(verdict);
   return {
     title: cluster,
     verdict: { tone, title: verdictHeadline(verdictReport(verdict, now)) },
     notices: [
-      ...reasons.map((one): Notice => ({ tone, title: one.text, ...pickNextStep(one) })),
+      ...reasonsByCause(verdict).map((one): Notice => ({
+        tone,
+        title: one.text,
+        ...pickNextStep(one),
+      })),
       ...startedTexts(verdict, now).map((text): Notice => ({
         tone: 'good',
         icon: 'database',

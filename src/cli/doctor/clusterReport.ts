@@ -12,6 +12,7 @@ import type { Cli } from '../cli';
 import { backupDocument, type BackupDocument } from '../lookup/backupOutput';
 import { queryClusterStatuses, type StatusResult } from '../lookup/clusterStatuses';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
+import { lookForCopies, withGoneCopies, type SeenCopy } from './lookForCopies';
 
 /** A cluster in the `--json` output. Fields may be added, never changed. */
 export interface ClusterDocument {
@@ -34,6 +35,8 @@ export interface ClusterReport extends JudgedBackups {
   errorLabel: string | undefined;
   /** Its type has steps for a lost quorum. */
   canRecover: boolean;
+  /** The copies of the verdict's backup. Undefined if the locations were not asked. */
+  seenCopies: SeenCopy[] | undefined;
 }
 
 interface ReportOptions {
@@ -41,6 +44,8 @@ interface ReportOptions {
   timeout: number;
   offline?: boolean | undefined;
   keysMaxAgeMs?: number;
+  /** Also asks the locations for the copies of the verdict's backup. */
+  withCopies?: boolean;
 }
 
 const PARALLEL_LISTINGS = 8;
@@ -56,7 +61,7 @@ const NOT_ASKED: ErrorInfo = {
 export async function reportClusters(
   cli: Cli,
   clusters: readonly ClusterConfig[],
-  { timeout, offline, ...keys }: ReportOptions,
+  { timeout, offline, withCopies, ...keys }: ReportOptions,
 ): Promise<ClusterReport[]> {
   const results = offline
     ? []
@@ -68,11 +73,16 @@ export async function reportClusters(
       platformError: offline ? NOT_ASKED : result?.error,
       platformTimeoutMs: timeout * 1000,
     });
-    const judged = { list, verdict: withStopped(verdict, result?.status?.stopped, config.name) };
+    const seenCopies = withCopies
+      ? await lookForCopies(cli, config, verdict.backup, timeout)
+      : undefined;
+    const current = withGoneCopies(verdict, seenCopies ?? [], config.name);
+    const judged = { list, verdict: withStopped(current, result?.status?.stopped, config.name) };
     const definition = systems.find(({ id }) => id === config.system);
     return {
       ...judged,
       config,
+      seenCopies,
       errorLabel: result?.error && definition?.errorLabels?.[result.error.code],
       canRecover: definition?.capabilities.recovery !== undefined,
       document: clusterDocument(config, judged, result, cli.services.clock.now()),
@@ -108,6 +118,7 @@ function clusterDocument(
 
 /** A cluster's health for a row. */
 export function healthText({ document: { status, error }, errorLabel }: ClusterReport): string {
+  if (error?.code === 'config.secretMissing') return 'secret missing';
   if (status === undefined) return error ? (errorLabel ?? error.code) : 'not asked';
   const { health, quorum, storage, unfinished } = status;
   const { word, tone } = HEALTH_DISPLAY[health];

@@ -9,6 +9,7 @@ import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { backUpArguments } from '../../core/protection/reasons';
 import { applicableEntries, type Notice } from '../../core/sheet';
+import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import { ageText } from '../../text/figures';
 import type { Cli } from '../cli';
 import type { ClusterReport } from './clusterReport';
@@ -39,7 +40,7 @@ const FAILED: readonly Activity['state'][] = ['failed', 'refused', 'interrupted'
 /** Returns a cluster's problems in the order in which to fix them: a backup needs a cluster that works. */
 export async function problemsOf(cli: Cli, report: ClusterReport): Promise<Problem[]> {
   const unfinished = unfinishedProblem(cli, report);
-  const reasons = report.verdict.reasons
+  const reasons = reasonsByCause(report.verdict)
     .filter(({ code }) => code !== 'unfinishedRestore' || unfinished === undefined)
     .map((reason): Problem => {
       const { code, text, next } = reason;

@@ -3,7 +3,7 @@ import type { LimitFunction } from 'p-limit';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterConfig } from '../../core/config/parse';
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import type { Cli } from '../cli';
@@ -111,7 +111,14 @@ async function queryClusterStatus(
   };
   const signal = AbortSignal.any([context.signal, timeout.signal]);
   try {
-    const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
+    const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false }).catch(
+      async (error: unknown) => {
+        if (testAccess || !hasCode(error, 'config.secretMissing')) throw error;
+        // The health needs no passphrase.
+        const plain = { ...cluster, encryption: 'none' as const };
+        return { ...(await resolveClusterSecrets(cli, plain, { ask: false })), config: cluster };
+      },
+    );
     const operations = await cli.operations();
     const request = operations.status(
       { cluster: resolvedCluster, testAccess, keysMaxAgeMs, mode: cluster.policy?.mode },

@@ -1,4 +1,4 @@
-// Help for a path that a backup does not contain: an older backup that has it, or a similar path.
+// Help for a path that a backup does not contain: another backup that has it, or a similar path.
 import { locationsOf } from '../../core/copies/copyAddress';
 import { hasCode, rewordError, unlessCancelled } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
@@ -8,6 +8,7 @@ import { closestName, didYouMean } from '../../text/closestName';
 import { utcTimeText } from '../../text/terminal';
 import type { Cli } from '../cli';
 import { commandLine } from '../terminal/commandLine';
+import { tryFindBackup } from './folderBackups';
 
 /** How many objects of a deleted folder are looked up. */
 const MAX_LOOKUPS = 20;
@@ -26,12 +27,12 @@ export async function withPathHelp(
 ): Promise<unknown> {
   if (!hasCode(error, /^(contents\.notThere|cli\.unknownItem)$/)) return error;
   const none = unlessCancelled(() => undefined);
-  const older = await olderBackupText(cli, searched, path).catch(none);
-  if (older !== undefined) return rewordError(error, () => ({ next: older }));
+  const other = await otherBackupText(cli, searched, path).catch(none);
+  if (other !== undefined) return rewordError(error, () => ({ next: other }));
   const { source, decryption = {} } = searched;
   if (source.kind === 'hosted' || (source.kind === 'file' && source.path === STDIN)) return error;
   const operations = await cli.operations();
-  const similar = await closestPath(path, async (folder) => {
+  const similar = await meantPath(path, async (folder) => {
     const request = { source, decryption, path: folder };
     return (await operations.contentsFolder(request, cli.context)).map((entry) => entry.path);
   }).catch(none);
@@ -45,12 +46,27 @@ export async function withSimilarPath(error: unknown, path: string, all: readonl
     const entries = below.map((one) => one.slice(0, one.indexOf('/', folder.length) + 1) || one);
     return Promise.resolve([...new Set(entries)]);
   };
-  return withSuggestion(error, path, await closestPath(path, list));
+  return withSuggestion(error, path, await meantPath(path, list));
 }
 
 function withSuggestion(error: unknown, path: string, similar: string | undefined): unknown {
   if (similar === undefined || similar === path) return error;
   return rewordError(error, ({ next }) => ({ next: didYouMean(similar) + next }));
+}
+
+/** Adds the top folder, such as `kv/`, if only that is missing. Otherwise corrects a typo. */
+async function meantPath(
+  path: string,
+  list: (folder: string) => Promise<string[]>,
+): Promise<string | undefined> {
+  const tops = (await list('')).filter((top) => top.endsWith('/'));
+  for (const top of tops.some((one) => path.startsWith(one)) ? [] : tops) {
+    const whole = top + path.replace(/\/$/, '');
+    const entries = await list(whole.slice(0, whole.lastIndexOf('/') + 1));
+    const found = entries.find((entry) => entry === whole || entry === `${whole}/`);
+    if (found !== undefined) return found;
+  }
+  return closestPath(path, list);
 }
 
 /** Corrects the last name of a path, and its folders if they don't exist. */
@@ -72,33 +88,50 @@ async function closestPath(
   return name === undefined ? undefined : folder + name;
 }
 
-/** If a cluster's name stood for its newest backup: returns the command for the last backup before the deletion. */
-async function olderBackupText(
+/** Returns the command for a backup of the same cluster that has the path: for a deleted one, the last. */
+async function otherBackupText(
   cli: Cli,
   { source, decryption = {} }: Searched,
   path: string,
 ): Promise<string | undefined> {
   const { argv, context } = cli;
-  const chosen = source.kind === 'backup' ? cli.chosenBackups.get(source.id) : undefined;
-  if (chosen === undefined || 'hosted' in chosen) return undefined;
-  const { cluster } = chosen.list;
+  if (source.kind !== 'backup' || argv.some((word) => /^--at(=|$)/.test(word))) return undefined;
+  const isChosen = cli.chosenBackups.has(source.id);
+  // The IDs of an undo are a period, which another backup would change.
+  if (!isChosen && argv.includes('undo')) return undefined;
+  const used = await tryFindBackup(cli, source.id);
+  if (used === undefined) return undefined;
+  const { cluster } = used.list;
+  const namesBackup = (word: string) =>
+    isChosen ? word === cluster.name : word.length >= 6 && source.id.includes(word.toUpperCase());
   const position = argv.findIndex(
-    (word, at) => word === cluster.name && !/^--(to|config)$/.test(argv[at - 1] ?? ''),
+    (word, at) => namesBackup(word) && !/^--(to|config)$/.test(argv[at - 1] ?? ''),
   );
-  if (position < 0 || argv.some((word) => /^--at(=|$)/.test(word))) return undefined;
+  if (position < 0) return undefined;
   const { backupFolder, name } = cluster;
   const index = { backupFolder, cluster: name, locations: locationsOf(cluster), decryption };
   const operations = await cli.operations();
   const folder = path.replace(/\/?$/, '/');
-  const { deleted } = await operations.listPaths(index, context);
-  const paths = deleted.includes(path) ? [path] : deleted.filter((one) => one.startsWith(folder));
-  let newest: { id: string; created: string } | undefined;
+  const { existing, deleted } = await operations.listPaths(index, context);
+  const all = [...deleted, ...existing];
+  const paths = all.includes(path) ? [path] : all.filter((one) => one.startsWith(folder));
+  if (paths.length === 0) {
+    const meant = all.find((one) => `${one.slice(one.indexOf('/') + 1)}/` === folder);
+    return meant && didYouMean(meant).trimEnd();
+  }
+  let newest: { id: string; created: string; isDeleted: boolean } | undefined;
   for (const one of paths.slice(0, MAX_LOOKUPS)) {
     const { versions } = await operations.listVersions({ ...index, path: one }, context);
-    const last = versions.findLast(({ change }) => change === 'removed')?.after;
-    if (last !== undefined && last.created > (newest?.created ?? '')) newest = last;
+    const last = versions.at(-1);
+    const then = versions.findLast(({ created }) => created <= used.backup.manifest.created);
+    // The object existed at the time of this backup, so the error has another cause.
+    if (last === undefined || (!isChosen && then && then.change !== 'removed')) continue;
+    const isDeleted = last.change === 'removed';
+    const having = isDeleted ? last.after : then === last ? undefined : last;
+    if (having !== undefined && having.created > (newest?.created ?? ''))
+      newest = { ...having, isDeleted };
   }
-  if (newest === undefined) return undefined;
+  if (newest === undefined || newest.id === source.id) return undefined;
   const command = commandLine(argv.with(position, newest.id));
-  return `It was deleted after the backup of ${utcTimeText(newest.created)}. To use that backup, run:\n${command}`;
+  return `It ${newest.isDeleted ? 'was deleted after' : 'is in'} the backup of ${utcTimeText(newest.created)}. To use that backup, run:\n${command}`;
 }

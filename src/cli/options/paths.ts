@@ -27,14 +27,14 @@ export function otherSpelling(path: string): string {
 export function collectPaths(text: string, previous: ItemSelector[] = []): ItemSelector[] {
   const selector = parsePath(text);
   if (selector !== undefined) return [...previous, selector];
-  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db or stack/web.');
+  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db.');
 }
 
 /** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */
 export function collectScopes(text: string, previous: ItemSelector[] = []): ItemSelector[] {
   const selector = parsePath(text.replace(/(?<=[^:/])\/$/, ''));
   if (selector?.name) return [...previous, selector];
-  throw new InvalidArgumentError('Write a path such as stack/web or namespace/shop.');
+  throw new InvalidArgumentError('Write a path such as namespace/shop.');
 }
 
 /** Returns the path as an ID: without a final slash. */

@@ -6,6 +6,7 @@ import type { Log, ProgressUpdate } from '../../core/ports';
 import { redact } from '../../core/util/redact';
 import type { Terminal } from './terminal';
 import { TerminalProgress } from './terminalProgress';
+import { wrapProse } from './textLayout';
 import { printable } from '../../text/escape';
 import type { Sheet, SheetForms } from '../../core/sheet';
 import { renderResult, renderSheet } from './renderSheet';
@@ -68,6 +69,11 @@ export class Output {
     if (!this.options.json) this.write(this.terminal.stdout, printable(this.mask(text)));
   }
 
+  /** Like `text`, for sentences: in a terminal, they are wrapped. */
+  prose(text: string): void {
+    this.text(wrapProse(this.sanitize(text), this.terminal, 'stdout'));
+  }
+
   /** Prints a sheet or a part of one. Does nothing with --json. */
   sheet(sheet: Partial<Sheet>, now = new Date()): void {
     if (!this.options.json) this.text(this.sheetText(sheet, now));
@@ -84,7 +90,9 @@ export class Output {
   /** Prints a command's result as one line, and its remarks. Does nothing with --json. */
   result(sheet: Sheet): void {
     const { lines, remarks } = renderResult(sheet);
-    this.text(`${lines.join('\n')}\n`);
+    const [summary = '', ...paths] = lines;
+    this.prose(`${summary}\n`);
+    for (const path of paths) this.text(`${path}\n`);
     for (const remark of remarks) this.note(remark);
   }
 
@@ -117,7 +125,7 @@ export class Output {
   announce(message: string): void {
     if (this.options.json)
       this.writeJsonLine({ type: 'log', level: 'info', message: this.mask(message) });
-    else this.write(this.terminal.stderr, `${this.sanitize(message)}\n`);
+    else this.writeProse(message);
   }
 
   private maskedJson(value: unknown): string {
@@ -132,7 +140,7 @@ export class Output {
   /** Prints a side note to stderr. Does nothing with --json or --quiet. */
   note(text: string): void {
     if (this.options.json || this.options.quiet) return;
-    this.write(this.terminal.stderr, `${printable(this.mask(text))}\n`);
+    this.writeProse(text);
   }
 
   warn(message: string): void {
@@ -175,7 +183,7 @@ export class Output {
       return;
     }
     this.message('Error:', 31, `${info.message} [${info.code}]`);
-    if (next !== '') this.write(this.terminal.stderr, `Next: ${printable(next)}\n`);
+    if (next !== '') this.writeProse(`Next: ${next}`);
     if (detail !== undefined) this.write(this.terminal.stderr, `${this.sanitize(detail)}\n`);
   }
 
@@ -209,7 +217,13 @@ export class Output {
 
   private message(head: string, colour: number, text: string): void {
     const shown = this.colour ? `\x1b[${colour}m${head}\x1b[0m` : head;
-    this.write(this.terminal.stderr, `${shown} ${this.sanitize(text)}\n`);
+    const wrapped = wrapProse(`${head} ${this.sanitize(text)}`, this.terminal);
+    this.write(this.terminal.stderr, `${shown}${wrapped.slice(head.length)}\n`);
+  }
+
+  /** Secrets are masked first, because wrapping could split them. */
+  private writeProse(text: string): void {
+    this.write(this.terminal.stderr, `${wrapProse(this.sanitize(text), this.terminal)}\n`);
   }
 
   private writeJsonLine(value: unknown): void {

@@ -6,6 +6,7 @@ import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import type { Terminal } from './terminal';
+import { wrapProse } from './textLayout';
 import { printable } from '../../text/escape';
 
 /**
@@ -31,9 +32,10 @@ export async function promptLine(
     historySize: 0,
   });
   // Prints the question only now: until readline controls the terminal, the terminal itself echoes what is typed.
-  if (hidden) stderr.write(printable(question));
+  const prompt = wrapProse(printable(question), terminal);
+  if (hidden) stderr.write(prompt);
   else {
-    lines.setPrompt(printable(question));
+    lines.setPrompt(prompt);
     lines.prompt();
   }
   const asked = new AbortController();

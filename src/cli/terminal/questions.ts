@@ -4,6 +4,7 @@ import type { SetupQuestion } from '../../core/ports';
 import { printable } from '../../text/escape';
 import type { Cli } from '../cli';
 import { promptLine } from './prompt';
+import { wrapProse } from './textLayout';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -13,7 +14,7 @@ export const SECRET_PLACEHOLDER = Symbol('secret');
 /** Prints a part of a question, also with --quiet. */
 function show({ out, terminal }: Cli, text: string): void {
   out.clearProgress();
-  terminal.stderr.write(`${printable(text)}\n`);
+  terminal.stderr.write(`${wrapProse(printable(text), terminal)}\n`);
 }
 
 /**

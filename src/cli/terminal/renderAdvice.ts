@@ -10,7 +10,7 @@ export interface GivenOptions {
   secretEnv?: [name: string, variable: string][];
 }
 
-/** The commands that report an unfinished restore, and whose options mean the same for `repair`. */
+/** The commands that advise `repair` or `restore`, and whose options mean the same there. */
 export const COMMANDS_WITH_ADVICE = [
   'restore',
   'undo',
@@ -20,6 +20,8 @@ export const COMMANDS_WITH_ADVICE = [
   'status',
   'clusters',
   'doctor',
+  'find',
+  'history',
 ];
 
 /** Adds the options of this invocation to the commands that need them, so that they work as printed, in any folder. */

@@ -1,6 +1,8 @@
+import { isRawPath } from '../../core/contents/rawRecords';
 import type { NotSearched } from '../../core/search/searchResults';
 import { notSearchedHint, notSearchedNames, notSearchedText } from '../../sheets/search';
-import { truncatedListText } from '../../text/figures';
+import { shellWord } from '../../text/escape';
+import { counted, truncatedListText } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
 import type { Cli } from '../cli';
 import type { DatedBackup } from '../../core/backups/datedBackup';
@@ -10,10 +12,39 @@ export function backupTimeText({ created, undated }: DatedBackup): string {
 }
 
 export function printNotSearched({ out }: Cli, cluster: string, part: NotSearched): void {
-  const names = truncatedListText(notSearchedNames(part), 3);
+  const all = notSearchedNames(part);
+  // The path of an undecoded part is needed to open it.
+  const listed = part.reason === 'masked' ? all.filter((name) => !isRawPath(name)) : all;
+  const raw = listed.length < all.length ? [counted(all.length - listed.length, 'raw record')] : [];
+  const names = [truncatedListText(listed, 3), ...raw].filter(Boolean).join(', ');
   const text = `Not searched in ${cluster}: ${notSearchedText(part)}${names && ` (${names})`}.`;
   const hint =
     part.reason === 'masked' ? 'To search them, add --show-secrets.' : notSearchedHint(part);
   if ('error' in part) out.alert(`${text} ${part.error.message} ${part.error.next}`);
   else out.note(hint === undefined ? text : `${text} ${hint}`);
+}
+
+/** An object that newer backups lack, and a backup that has it. */
+export interface DeletedObject {
+  system: string;
+  path: string;
+  id: string;
+}
+
+const MAX_COMMANDS = 3;
+
+/** Prints the commands that get deleted objects back. One that can't be restored alone can still be read. */
+export async function noteHowToGetBack(cli: Cli, deleted: readonly DeletedObject[]): Promise<void> {
+  const { out } = cli;
+  for (const { system, path, id } of deleted.slice(0, MAX_COMMANDS)) {
+    const definition = (await cli.services.systems()).find((one) => one.id === system);
+    const canRestore = definition?.capabilities.inside?.restores?.(path) === true;
+    const words = canRestore ? ['restore', id, '--only', path] : ['cat', id, path];
+    const text = `cluster-backup ${words.map(shellWord).join(' ')}`;
+    const command = out.adviceText([{ text, needs: 'secrets' }]);
+    out.note(`To ${canRestore ? 'get back' : 'read'} the deleted ${path}, run:\n  ${command}`);
+  }
+  if (deleted.length <= MAX_COMMANDS) return;
+  const others = counted(deleted.length - MAX_COMMANDS, 'more deleted object');
+  out.note(`For ${others}, "cluster-backup history CLUSTER PATH" prints the command.`);
 }

@@ -13,6 +13,8 @@ export interface Terminal {
   readonly isTerminal: { stdin: boolean; stdout: boolean; stderr: boolean };
   /** Width of stderr in characters. */
   columns(): number;
+  /** The terminal reports its width, so `columns` is no guess. */
+  readonly hasWidth?: boolean;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
 }
@@ -29,6 +31,7 @@ export function processTerminal(): Terminal {
     stdin: () => process.stdin,
     isTerminal: { stdin: isatty(0), stdout: isatty(1), stderr: isatty(2) },
     columns: () => process.stderr.columns || 80,
+    hasWidth: process.stderr.columns > 0,
     env: process.env,
     get cwd() {
       if (cwd !== undefined) return cwd;

@@ -1,5 +1,6 @@
 import { printable } from '../../text/escape';
 import { maxTextLength } from '../../text/terminal';
+import type { Terminal } from './terminal';
 
 export interface TerminalLayout {
   /** Columns of the terminal. `Infinity` for a pipe, where each fact stays on one line. */
@@ -23,7 +24,7 @@ export function oneLine(text: string): string {
 /** Wraps at spaces, but not within quotes: they may contain a command to copy. */
 export function wrapText(
   text: string,
-  { width }: TerminalLayout,
+  { width }: Pick<TerminalLayout, 'width'>,
   firstPrefix = '',
   indent = firstPrefix.length,
 ): string[] {
@@ -42,4 +43,24 @@ export function wrapText(
     lines.push((start() + line).trimEnd());
   }
   return lines;
+}
+
+/** Wraps the sentences of a message for a terminal. A command is never wrapped, so that it can be copied. */
+export function wrapProse(
+  text: string,
+  terminal: Terminal,
+  stream: 'stdout' | 'stderr' = 'stderr',
+): string {
+  if (!terminal.isTerminal[stream] || terminal.hasWidth !== true) return text;
+  const width = terminal.columns();
+  const wrapLine = (line: string): string[] => {
+    // An indented line that is no sentence is a command, or data.
+    if (line.length <= width || /^( +[^A-Z ]|cluster-backup )/.test(line)) return [line];
+    const [, label, command] = /^([^"]*:) (cluster-backup .*)$/.exec(line) ?? [];
+    if (label !== undefined) return [...wrapLine(label), `  ${command}`];
+    const lines = wrapText(line, { width }, '', 2);
+    // A prompt ends with a space.
+    return line.endsWith(' ') ? lines.with(-1, `${lines.at(-1)} `) : lines;
+  };
+  return text.split('\n').flatMap(wrapLine).join('\n');
 }

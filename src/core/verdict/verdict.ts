@@ -257,10 +257,8 @@ function onlyCopyReason(
     copyOnly === 'deleted'
       ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
       : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
-  const isLost = backup.missing || backup.copyOnly !== undefined;
-  const next = isLost
-    ? `To get it back, run "cluster-backup repair ${name} --refill". ${backUp}`
-    : backUp;
+  const isLost = copyOnly === undefined ? backup.missing : copyOnly !== 'deleted';
+  const next = isLost ? `To get it back, run "cluster-backup repair ${name} --refill".` : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, next };
 }
 

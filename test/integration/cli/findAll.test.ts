@@ -71,7 +71,7 @@ describe('Searching all backups from the command line', function () {
       `  only 2026-03-04 12:00:00Z (${ids[3]})`,
       '',
     ]);
-    assert.match(err, /^Found in prod, dates follow: kv\/app\/url\n/);
+    assert.doesNotMatch(err, /deleted/);
     assert.match(err, /prod: masked secrets in 1 object \(kv\/db\/password\).*--show-secrets/);
   });
 
@@ -119,6 +119,14 @@ describe('Searching all backups from the command line', function () {
     assert.equal(skipped.code, 1, skipped.text);
     assert.match(skipped.text, /prod {2}kv\/db\/password.*Not searched in sealed/s);
     assert.equal((await onTerminal(at, line, [search, [prompt, '\x03']])).code, 130);
+  });
+
+  it('wraps messages at words on a terminal, but not in a pipe', async () => {
+    const line = 'cluster-backup find --cluster prod db.old';
+    const { text } = await onTerminal(at, `stty cols 40; ${line} --config ${at.config}`, []);
+    assert.match(text, /Not searched in prod: masked secrets in\r\n {2}1 object/);
+    const { err } = await at.run(line.split(' ').slice(1));
+    assert.match(err, /^Not searched in prod: .* add --show-secrets\.$/m);
   });
 
   it('refuses a missing or a second text, and still needs both arguments without --all', async () => {

@@ -347,6 +347,21 @@ describe('Consul: undo', function () {
     assert.ok((await cli.run(['cat', 'prod', path])).err.includes(`cat ${from} `));
     await runNext(await cli.run(['restore', 'prod', '--only', 'kv/gone', '--yes']));
     assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' });
+    for (const args of [
+      ['history', 'prod', path],
+      ['find', '--all', 'gone/it'],
+      ['restore', to.slice(-6).toLowerCase(), '--only', path],
+    ]) {
+      await send('DELETE', '/v1/kv/gone/?recurse');
+      const isRestore = args[0] === 'restore';
+      const result = await cli.run(isRestore ? [...args, '--yes'] : args);
+      await runNext(result, isRestore ? [] : [[/confirm: /, 'prod']]);
+      assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' }, args[0]);
+    }
+    for (const id of [from, to]) {
+      const { err } = await cli.run(['restore', id, '--only', path.slice(3), '--dry-run']);
+      assert.ok(err.includes(`Did you mean "${path}"?`), err);
+    }
     const undo = ['undo', from, to, '--only', `${path}/`];
     await set(path.slice(3), 'two');
     await runNext(await cli.run([...undo, '--yes']));
@@ -539,7 +554,7 @@ describe('Consul: undo', function () {
     const older = await at.run([...find, '--passphrase-env', 'TOKEN']);
     assert.match(older.out, /kv\/locked\/url/, older.err);
     assert.match((await at.run(find)).err, /1 locked backup.*no passphrase was given/);
-    assert.match((await at.run([...history, ...key])).out, /there.*\n.*changed/);
+    assert.match((await at.run([...history, ...key])).out, /first seen.*\n.*changed/);
     const same = await at.run(['undo', 'prod', ...late, ...late, '--yes', ...key]);
     assert.equal(same.code, 2, same.out);
     assert.match(same.err, /same backup/);

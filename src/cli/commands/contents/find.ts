@@ -67,7 +67,9 @@ export function findCommand(program: Command, withCli: WithCli): void {
         ...(secretsLeft > 0 && { secretsLeft }),
         ...(undecoded.length > 0 && { undecoded }),
       });
-      cli.out.text(found.map(({ path }) => `${path}\n`).join(''));
+      const paths = found.map(({ path }) => path);
+      const rawLast = paths.toSorted((a, b) => Number(isRawPath(a)) - Number(isRawPath(b)));
+      cli.out.text(rawLast.map((path) => `${path}\n`).join(''));
       if (found.length === 0) cli.out.note(`No matches in ${source.name}.`);
       if (found.some(({ path }) => isRawPath(path))) cli.out.note(RAW_HINT);
       const skippedText = skippedFilesText(skipped);

@@ -6,7 +6,8 @@ import { isRawPath } from '../../../core/contents/rawRecords';
 import type { SearchMatch } from '../../../core/search/search';
 import { unreadPart } from '../../../core/search/searchResults';
 import type { HistoryMatch, NotSearched } from '../../../core/search/searchResults';
-import { toErrorInfo } from '../../../core/errors';
+import { locationsOf } from '../../../core/copies/copyAddress';
+import { toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { untilCancelled } from '../../../core/util/untilCancelled';
@@ -19,7 +20,8 @@ import { importWaitingFiles } from '../../lookup/clusterBackups';
 import { backupSource, resolveIndexDecryption } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
-import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
+import { backupTimeText, noteHowToGetBack, printNotSearched } from '../../terminal/searchOutput';
+import type { DeletedObject } from '../../terminal/searchOutput';
 import type { DatedBackup } from '../../../core/backups/datedBackup';
 
 export interface FindOptions extends DecryptionOptions {
@@ -39,6 +41,9 @@ interface ClusterResult {
   /** Why a passphrase or key is not available, by the ID of the backup that needs it. */
   lockErrors?: Map<string, ErrorInfo>;
 }
+
+/** A search that ends sooner needs no word about matches whose dates are still open. */
+const ANNOUNCE_AFTER_MS = 3000;
 
 /** `find --all` and `find --cluster`. */
 export async function findInAllBackups(
@@ -78,15 +83,21 @@ export async function findInAllBackups(
       return Promise.resolve();
     };
   const operations = await cli.operations();
+  const started = performance.now();
   await operations.searchAllBackups(
     {
       clusters,
       text,
       by,
       secrets,
-      onFound: onResult((result, { matches, isFinal }) =>
-        (isFinal ? printMatches : announceMatches)(cli, result, matches),
-      ),
+      onFound: onResult((result, { matches, isFinal }) => {
+        const objects = matches.filter(({ path }) => !isRawPath(path));
+        if (isFinal) {
+          result.found.push(...matches);
+          printMatches(cli, result.name, objects);
+        } else if (performance.now() - started > ANNOUNCE_AFTER_MS)
+          announceMatches(cli, result, objects);
+      }),
       onNotSearched: onResult(({ notSearched, lockErrors }, parts) => {
         for (const part of parts) {
           const error = part.reason === 'locked' && lockErrors?.get(part.backups[0] ?? '');
@@ -103,11 +114,44 @@ export async function findInAllBackups(
     notSearched.map((part) => ({ cluster, ...part })),
   );
   out.document({ found, notSearched });
-  out.note(found.length === 0 ? 'No matches.' : `Found in ${counted(found.length, 'object')}.`);
-  if (found.some(({ path }) => isRawPath(path))) out.note(RAW_HINT);
+  if (found.length === 0) out.note('No matches.');
+  const raw = found.filter(({ path }) => isRawPath(path));
+  // Whoever looks for a password needs each place that has it.
+  if (raw.length > 0 && (raw.length === found.length || secrets || out.options.verbose)) {
+    for (const match of raw) printMatches(cli, match.cluster, [match]);
+    out.note(RAW_HINT);
+  } else if (raw.length > 0)
+    out.prose(`Also in ${counted(raw.length, 'raw record')}. To list all, add --verbose.\n`);
   for (const part of notSearched) printNotSearched(cli, part.cluster, part);
+  const deleted: DeletedObject[][] = [];
+  for (const [at, cluster] of clusters.entries())
+    deleted.push(await deletedObjects(cli, cluster, results[at]?.found ?? []));
+  await noteHowToGetBack(cli, deleted.flat());
   // A script must not conclude that the text occurs nowhere else.
   if (notSearched.some((part) => 'error' in part)) cli.outcome.exit = EXIT.failed;
+}
+
+/** Returns the matches that the newest backup lacks, each with the last backup in which it matched. */
+async function deletedObjects(
+  cli: Cli,
+  { backupFolder, cluster, system, policy, decryption }: SearchedCluster,
+  found: readonly HistoryMatch[],
+): Promise<DeletedObject[]> {
+  const gone = found.filter(({ path, inNewest }) => inNewest === false && !isRawPath(path));
+  // A value that no longer matches may only have changed.
+  const index = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
+  const listed = gone.some(({ by }) => by === 'value')
+    ? await (
+        await cli.operations()
+      )
+        .listPaths(index, cli.context)
+        .catch(unlessCancelled(() => undefined))
+    : undefined;
+  const deleted = new Set(listed?.deleted);
+  return gone.flatMap(({ path, by, periods }) => {
+    const id = periods.at(-1)?.last.id;
+    return id !== undefined && (by === 'path' || deleted.has(path)) ? { system, path, id } : [];
+  });
 }
 
 function emptyResult(name: string): ClusterResult {
@@ -169,8 +213,7 @@ async function findDecryption(
   return { decryption, lockErrors };
 }
 
-function printMatches({ out }: Cli, { name, found }: ClusterResult, matches: HistoryMatch[]): void {
-  found.push(...matches);
+function printMatches({ out }: Cli, name: string, matches: HistoryMatch[]): void {
   const texts = new Map<string, string>();
   const backupText = (backup: DatedBackup) => {
     const { id } = backup;
@@ -186,7 +229,7 @@ function printMatches({ out }: Cli, { name, found }: ClusterResult, matches: His
         : `  from ${backupText(first)} to ${backupText(last)}\n`,
     ),
   ]);
-  out.text(lines.join(''));
+  out.prose(lines.join(''));
 }
 
 /** Standard output gets each path once, so a match whose periods are still open is announced on standard error. */

@@ -13,7 +13,7 @@ import type { WithCli } from '../../cli';
 import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { utcTimeText } from '../../../text/terminal';
-import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
+import { backupTimeText, noteHowToGetBack, printNotSearched } from '../../terminal/searchOutput';
 import { changePatch } from '../../terminal/unifiedDiff';
 import { isReadable } from '../../../core/backups/policyBackup';
 
@@ -67,6 +67,9 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       for (const { id, error } of unread) cli.out.warn(`${id} could not be read: ${error.message}`);
       // Last, so that a location that does not respond does not delay the versions.
       const notSearched = await reportNotSearched();
+      const last = versions.at(-1);
+      if (last?.change === 'removed' && last.after !== undefined)
+        await noteHowToGetBack(cli, [{ system, path, id: last.after.id }]);
       cli.out.document({
         cluster,
         path,
@@ -79,19 +82,19 @@ export function historyCommand(program: Command, withCli: WithCli): void {
 }
 
 function versionsTable(versions: readonly ObjectVersion[]): Table {
-  const titles = ['First seen in backup of', 'What', 'Size', 'After', 'Backup'];
+  const titles = ['Backup of', 'Change', 'Size', 'Previous backup of', 'ID'];
   const rows = versions.map((version) => {
     const { change, id, after, size } = version;
     const [changeLabel, since] = after
       ? [CHANGE_LABELS[change], utcTimeText(after.created)]
-      : ['there', ''];
+      : ['first seen', ''];
     return {
       cells: [
         backupTimeText(version),
         changeLabel,
         size === undefined ? '' : bytesText(size),
         since,
-        id,
+        id.slice(-6).toLowerCase(),
       ],
     };
   });
@@ -111,7 +114,7 @@ function patchText(
 ): string {
   const { change, after, id } = version;
   const since = after === undefined ? '' : `, after ${utcTimeText(after.created)}`;
-  const changeLabel = after === undefined ? 'there' : CHANGE_LABELS[change];
+  const changeLabel = after === undefined ? 'first seen' : CHANGE_LABELS[change];
   const head = `${changeLabel} in the backup of ${backupTimeText(version)}${since} (${id})\n`;
   if ([before, version].some((one) => one?.kind !== undefined && one.shown === undefined)) {
     return `${head}A backup could not be read.\n`;

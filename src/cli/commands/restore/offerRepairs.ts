@@ -47,6 +47,7 @@ export async function offerRepairs(
   for (const report of await reportClusters(cli, clusters, {
     timeout: options.timeout,
     keysMaxAgeMs: 0,
+    withCopies: true,
   }))
     found.push(await findingsOf(cli, report));
   out.document({

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import { isStored } from '../../../core/backups/backup';
-import { locationsOf } from '../../../core/copies/copyAddress';
+import { locationsOf, locationText } from '../../../core/copies/copyAddress';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
 import type { Notice, Table } from '../../../core/sheet';
@@ -9,7 +9,7 @@ import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictRe
 import { startedTexts } from '../../../sheets/databases';
 import { protectionSummary, protectionTable } from '../../../sheets/protection';
 import { verdictTone } from '../../../sheets/verdict';
-import { ageText, counted } from '../../../text/figures';
+import { ageText, counted, truncatedListText } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { EXIT } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
@@ -48,6 +48,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           timeout,
           offline,
           keysMaxAgeMs: 0,
+          withCopies: !offline,
         }))
           all.push({ ...one, problems: await problemsOf(cli, one) });
         out.document({ clusters: all.map(statusDocument) });
@@ -56,6 +57,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
         else if (second === undefined) printCluster(cli, first);
         else printClusters(cli, all);
+        noteMissingPolicy(cli, all, configuration.file);
         if (all.some(({ verdict }) => verdict.state !== 'restorable'))
           cli.outcome.exit = EXIT.incomplete;
         if (name === undefined) assertAllClustersValid(out, configuration);
@@ -120,23 +122,57 @@ function protectionTexts(
   return texts;
 }
 
-function warningNotices({ document }: Status): Notice[] {
-  return (document.status?.warnings ?? []).map((title) => ({ tone: 'warning', title }));
+/** Only a hint: backups by hand on one machine can be intended. Problems come first. */
+function noteMissingPolicy({ out }: Cli, all: readonly Status[], file: string): void {
+  const fine = all.filter(({ verdict }) => verdict.state === 'restorable');
+  const unscheduled = fine.filter(({ config }) => !config.policy?.schedules?.length);
+  const uncopied = fine.filter(
+    (one) => backupFacts(one).copies !== undefined && locationsOf(one.config).length === 0,
+  );
+  const lack = (what: string, field: string, some: readonly Status[]) => {
+    const names = truncatedListText(
+      some.map(({ config }) => config.name),
+      3,
+    );
+    return some.length === 0 ? [] : [{ text: `${what} for ${names}`, field }];
+  };
+  const lacks = [
+    ...lack(
+      'schedule',
+      '"policy": { "schedules": [{ "interval": "1d", "count": 14 }] }',
+      unscheduled,
+    ),
+    ...lack('copy', '"copies": ["FOLDER or s3://BUCKET"]', uncopied),
+  ];
+  if (lacks.length === 0) return;
+  const texts = lacks.map(({ text }) => text).join(', and no ');
+  const fields = lacks.map(({ field }) => field).join(' and ');
+  const agent = unscheduled.length > 0 ? ', and keep "cluster-backup agent" running' : '';
+  out.note(`\nThere is no ${texts}. Add ${fields} to the cluster in ${file}${agent}.`);
+}
+
+function warningNotices({ document, seenCopies = [] }: Status): Notice[] {
+  const copies = seenCopies.flatMap((one) =>
+    one.state === 'notKnown'
+      ? `It is not known whether the copy at ${locationText(one.at)} still exists. ${one.reason}`
+      : [],
+  );
+  const titles = [...(document.status?.warnings ?? []), ...copies];
+  return titles.map((title) => ({ tone: 'warning', title }));
 }
 
 function statusTable(all: readonly Status[], now: Date): Table {
   const titles = ['Cluster', 'Verdict', 'Restore from', 'Encrypted', 'Copies', 'Health'];
   const rows = all.map((status) => {
     const { config, verdict } = status;
-    const { isEncrypted, copies } = backupFacts(status);
-    const wanted = locationsOf(config).length;
+    const { isEncrypted } = backupFacts(status);
     return {
       cells: [
         config.name,
         { text: VERDICT_TITLES[verdict.state], tone: verdictTone(verdict) },
         backupCell(status, now),
         isEncrypted === undefined ? '-' : isEncrypted ? 'yes' : 'no',
-        copies === undefined ? '-' : copies < wanted ? `${copies} of ${wanted}` : String(copies),
+        copiesCell(status),
         healthText(status),
       ],
     };
@@ -152,13 +188,32 @@ function backupCell({ verdict: { backup } }: Status, now: Date): string {
   return backup.undated ? id : `${id}, ${ageText(backup.created, now)}`;
 }
 
+function copiesCell(status: Status): string {
+  const { copies, copiesNotKnown } = backupFacts(status);
+  if (copies === undefined) return '-';
+  if (copiesNotKnown) return copies === 0 ? 'not known' : `${copies}, ${copiesNotKnown} not known`;
+  const wanted = locationsOf(status.config).length;
+  const count = copies < wanted ? `${copies} of ${wanted}` : String(copies);
+  return copies > 0 && status.seenCopies === undefined ? `${count}, not asked` : count;
+}
+
+interface BackupFacts {
+  isEncrypted?: boolean;
+  copies?: number;
+  copiesNotKnown?: number;
+}
+
 /** Of the backup to restore from, unless the platform stores it. */
-function backupFacts({ verdict: { backup } }: Status): { isEncrypted?: boolean; copies?: number } {
+function backupFacts({ config, verdict: { backup }, seenCopies = [] }: Status): BackupFacts {
   if (backup === undefined || !isStored(backup)) return {};
-  const locations = new Set([...(backup.copies ?? []), ...[backup.intactCopy ?? []].flat()]);
+  const recorded = locationsOf(config).filter((at) => backup.copies?.includes(at));
+  const locations = new Set([...recorded, ...[backup.intactCopy ?? []].flat()]);
+  for (const { at, state } of seenCopies) if (state !== 'present') locations.delete(at);
+  const copiesNotKnown = seenCopies.filter(({ state }) => state === 'notKnown').length;
   return {
     isEncrypted: backup.files[0].manifest.encryption.kind !== 'none',
     copies: locations.size,
+    ...(copiesNotKnown > 0 && { copiesNotKnown }),
   };
 }
 

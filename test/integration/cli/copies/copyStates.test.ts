@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { temporaryFolder } from '../../../programs/folders';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
+import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { CliWorkspace } from '../support/cliWorkspace';
 
 const location = z.object({
@@ -25,6 +26,34 @@ describe('The state of copies on the command line', function () {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   before(async () => (folder = await temporaryFolder('copy-states')));
   after(() => folder.remove());
+
+  it('has a status that looks for the copy, and reports a lost file once', async () => {
+    const home = join(folder.path, 'status');
+    const there = join(home, 'there');
+    await mkdir(home);
+    const at = new CliWorkspace(home);
+    await at.configure({ prod: { system: 'consul', address: 'unix:///nobody', copies: [there] } });
+    const content = await keysContent({ key: 'value' });
+    const { id } = await writeBackupOfDay([at.backupFolder, 'prod'], 1, content);
+    assert.equal((await at.run(['verify', id])).code, 0);
+    const [file = ''] = (await readdir(join(at.backupFolder, 'prod'))).filter((name) => name.endsWith('.snap'));
+    const copy = async () => assert.equal((await at.run(['manage', 'copy'])).code, 0);
+    const status = async (...args: string[]) => (await at.run(['status', ...args])).out;
+    await copy();
+    assert.match(await status(), /^prod +Restorable .* no +1 /m);
+
+    const copyFile = join(there, 'prod', file);
+    await Promise.all([rm(copyFile), rm(`${copyFile}.manifest.json`)]);
+    assert.match(await status(), /^prod +At risk .* 0 of 1 [^]*is no longer at .*\n.*manage copy/m);
+    assert.match(await status('--offline'), / 1, not asked /);
+    await copy();
+    assert.match(await status(), /^prod +Restorable .* no +1 /m);
+
+    await rm(join(at.backupFolder, 'prod', file));
+    const lost = await status();
+    assert.match(lost, /is missing\. Backup \w+ can be restored from its copy/);
+    assert.equal(lost.match(/--refill/g)?.length, 1, lost);
+  });
 
   it('distinguishes unreadable copies from missing ones, and finds those of a renamed cluster', async () => {
     const at = new CliWorkspace(folder.path);

@@ -69,6 +69,19 @@ describe('status', () => {
     assert.match((await run(['status', '--verbose'], many)).out, /data29/);
   });
 
+  it('shows the health without the passphrase for backups', async () => {
+    const config = { clusters: [cluster({ encryption: { passphrase: { env: 'UNSET' } } })] };
+    const { out } = await run(['status'], world({}, { config }));
+    assert.match(out, /^prod .* healthy$/m);
+    assert.doesNotMatch(out, /UNSET/);
+  });
+
+  it('says how to get a schedule and a copy, without changing the verdict', async () => {
+    const { err, code } = await run(['status'], world());
+    assert.match(err, /no schedule for prod, and no copy for prod\. Add "policy".* and "copies"/);
+    assert.equal(code, 0);
+  });
+
   it('asks no cluster with --offline', async () => {
     const { out, calls } = await run(['status', '--offline'], world());
     assert.match(out, /not asked/);
