@@ -36,7 +36,9 @@ describe('The state of copies on the command line', function () {
     const content = await keysContent({ key: 'value' });
     const { id } = await writeBackupOfDay([at.backupFolder, 'prod'], 1, content);
     assert.equal((await at.run(['verify', id])).code, 0);
-    const [file = ''] = (await readdir(join(at.backupFolder, 'prod'))).filter((name) => name.endsWith('.snap'));
+    const [file = ''] = (await readdir(join(at.backupFolder, 'prod'))).filter((name) =>
+      name.endsWith('.snap'),
+    );
     const copy = async () => assert.equal((await at.run(['manage', 'copy'])).code, 0);
     const status = async (...args: string[]) => (await at.run(['status', ...args])).out;
     await copy();
