@@ -37,7 +37,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/contents/compare.ts': ['consul', 'swarm', 'dcos'],
   'cli/commands/contents/contents.ts': ['consul'],
   'cli/commands/contents/inspect.ts': ['consul'],
-  'cli/options/restoreChoices.ts': ['stack'],
+  'cli/options/restoreChoices.ts': ['stack', 'consul', 'etcd', 'nomad', 'docker'],
   // The manifest's `index` and `term`, which any type that uses Raft can set.
   'core/operations/undo/order.ts': ['raft'],
   'sheets/backup.ts': ['raft'],
