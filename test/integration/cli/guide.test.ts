@@ -29,7 +29,10 @@ describe('The README’s first backup and the guide, with their commands as prin
     exports = commands.match(/^export .*\n/gm)?.join('') ?? '';
 
     await reader.append('.config/cluster-backup/cluster-backup.jsonc', blocks('jsonc').join(''));
-    assert.match(await reader.type(commands), /\bRestorable[^]*Restore plan/);
+    assert.match(
+      await reader.type(commands),
+      /\bRestorable[^]*Nothing runs the schedules[^]*Restore plan/,
+    );
     assert.equal((await copies()).length, 1);
   });
 

@@ -16,6 +16,7 @@ import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { healthText, reportClusters, type ClusterReport } from '../../doctor/clusterReport';
 import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
 import { parsePositiveInteger } from '../../options/optionValues';
+import { scheduleRunnerOf, START_AGENT } from '../../../core/schedule/scheduleRunner';
 
 interface Options {
   timeout: number;
@@ -58,6 +59,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         else if (second === undefined) printCluster(cli, first);
         else printClusters(cli, all);
         noteMissingPolicy(cli, all, configuration.file);
+        await warnOfMissingAgent(cli, all);
         if (all.some(({ verdict }) => verdict.state !== 'restorable'))
           cli.outcome.exit = EXIT.incomplete;
         if (name === undefined) assertAllClustersValid(out, configuration);
@@ -120,6 +122,20 @@ function protectionTexts(
     texts.push(`If you no longer need what newer backups lack, run ${command}.\n`);
   }
   return texts;
+}
+
+/** The verdict allows some minutes to set the agent up, and a new user may leave before they end. */
+async function warnOfMissingAgent({ out, services }: Cli, all: readonly Status[]): Promise<void> {
+  const { judgedCluster } = await import('../../../runtime/cluster/verdictSources');
+  const now = services.clock.now();
+  const names = all.flatMap(({ config, verdict, list: { observed, backups } }) =>
+    verdict.state === 'restorable' &&
+    scheduleRunnerOf(judgedCluster(config), observed?.runners, backups, now)?.state === 'none'
+      ? config.name
+      : [],
+  );
+  if (names.length > 0)
+    out.warn(`Nothing runs the schedules of ${truncatedListText(names, 3)} yet. ${START_AGENT}`);
 }
 
 /** Only a hint: backups by hand on one machine can be intended. Problems come first. */
