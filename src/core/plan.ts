@@ -67,6 +67,8 @@ export interface PlanQuestion {
   options?: { value: string; label: string; detail?: string }[];
   /** A person is asked before a backup. Without an answer, `value` applies. */
   offered?: boolean;
+  /** The answer moves this folder of a project. A person is asked on a new machine. */
+  folder?: { path: string; lacksParent: boolean };
   /** Several options may be chosen. The answer joins them with commas. */
   many?: boolean;
   /** The title of the button that submits the answer: "Create a swarm on this engine". */

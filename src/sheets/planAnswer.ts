@@ -5,6 +5,7 @@ import { countActions, isActiveChange } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Fact } from '../core/sheet';
 import { counted, countText, pluralOf } from '../text/figures';
+import { targetText } from './restoreChanges';
 
 const MAX_NAMES = 3;
 const MAX_KINDS = 6;
@@ -27,8 +28,8 @@ export function effectsOf({ differences = {} }: RestorePlan) {
   });
 }
 
-export const overwrittenName = ({ id, target }: PlannedChange) =>
-  applicableEntries([id, target]).join(' as ');
+export const overwrittenName = (change: PlannedChange) =>
+  applicableEntries([change.id, change.target && targetText(change, change.target)]).join(' as ');
 
 /** @param pathText escapes the name of an object for its target */
 export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = String): Fact[] {

@@ -22,7 +22,7 @@ export function offText(off: readonly OffSetting[]): string | undefined {
   if (off.length === 0) return undefined;
   const names = listText([...new Set(off.map(settingName))]);
   const isMasked = off.some(({ value }) => settingText(value).includes(MASK));
-  return `These settings are off: ${names}. To turn one on, check its line in the configuration${isMasked ? `, replace each ${MASK},` : ''} and remove the "//". Delete the lines that you don't want.`;
+  return `These settings are off: ${names}. They can run programs or send data elsewhere, and whoever can write to the location may have changed them. To turn one on, check its line in the configuration${isMasked ? `, replace each ${MASK},` : ''} and remove the "//". Delete the lines that you don't want.`;
 }
 
 /** Says what follows for a recovery if several backup folders have copied backups under one name. */

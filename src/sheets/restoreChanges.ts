@@ -161,7 +161,7 @@ function secretFlag(id: string, { given, stored }: NonNullable<Change['asks']>):
 }
 
 /** Folders and files can be moved, but not renamed. Their names are paths without the first slash. */
-function targetText(change: Change, target: string): string {
+export function targetText(change: Change, target: string): string {
   const { kind, renamable } = change;
   const isPath =
     !isOfUndo(change) && renamable !== true && ['folder', 'config', 'secret'].includes(kind);

@@ -137,7 +137,7 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.screenshot('database-added');
     assert.match(
       await readFile(configuration(), 'utf8'),
-      /"second"[^]*"databases": true[^]*"drill"/,
+      /"second"[^]*"databases": true[^]*"rehearse"/,
     );
   });
 });

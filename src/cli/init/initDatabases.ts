@@ -31,7 +31,9 @@ export async function initDatabases(
   if (obstacle !== undefined) cli.out.alert(obstacle);
   if (config.policy?.drill === undefined) {
     await changeConfigFile(file, (text) => withWeeklyRehearsal(text, name));
-    cli.out.note('The agent rehearses a restore each week, as "drill" in the configuration says.');
+    cli.out.note(
+      `Added "policy.rehearse" to ${file}: while the agent runs, it rehearses a restore each week.`,
+    );
   }
   return found;
 }

@@ -110,7 +110,7 @@ export async function chooseBackup(
   if (!isStored(used)) cli.chosenBackups.set(used.id, { cluster, hosted: used.onPlatform });
   else if (stored !== undefined) {
     cli.chosenBackups.set(used.id, listedBackup(stored, used));
-    warnIfOnlyCopies(cli, listedBackup(stored, used));
+    await warnIfOnlyCopies(cli, listedBackup(stored, used));
   }
   const iso = (value: number) => new Date(value).toISOString();
   return {

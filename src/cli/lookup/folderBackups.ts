@@ -18,6 +18,7 @@ import {
   usingCopiesText,
   withCopies,
 } from './allBackups';
+import { awaitsRestore } from '../awaitsRestore';
 import type { ClusterBackups, FoundBackup, ListedBackup } from './lookupTypes';
 import { findHostedBackup, hostedHint } from './hostedBackups';
 import type { FoundHosted } from './hostedBackups';
@@ -89,7 +90,7 @@ export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBacku
   // An unreadable backup folder may contain this backup, or another one with the same prefix.
   if (failure !== undefined && !isCertain) throw fromErrorInfo(failure);
   if (found !== undefined) {
-    warnIfOnlyCopies(cli, found);
+    await warnIfOnlyCopies(cli, found);
     return found;
   }
   const unknown = lists.flatMap((list) => list.unknown);
@@ -100,9 +101,12 @@ export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBacku
 }
 
 /** Says that the copies are used, if the backup folder has no backup of the cluster. */
-export function warnIfOnlyCopies(cli: Cli, { list, backupFolder }: ListedBackup): void {
-  if (list.backups.every(({ copyOnly }) => copyOnly))
-    cli.out.warn(usingCopiesText(list, [backupFolder]));
+export async function warnIfOnlyCopies(cli: Cli, { list, backupFolder }: ListedBackup) {
+  if (!list.backups.every(({ copyOnly }) => copyOnly)) return;
+  // On a new machine, an empty backup folder is expected.
+  if (folderErrorOf(list) === undefined && (await awaitsRestore(cli, list.cluster)))
+    cli.out.note(`Using the copies at ${locationText(backupFolder)}.`);
+  else cli.out.warn(usingCopiesText(list, [backupFolder]));
 }
 
 /** Lists the copies of clusters that have another name in this configuration, as on a new machine. */

@@ -3,6 +3,7 @@ import { counted, truncatedListText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { acceptableChanges, openConflicts } from './blockedPlan';
 import type { DecidablePlan, Decisions } from './blockedPlan';
+import { askForFolders } from './folderQuestions';
 import { askPlanQuestions } from './planQuestions';
 import { askYesOrNo } from './prompt';
 
@@ -16,8 +17,11 @@ export async function askPlanDecisions<P extends DecidablePlan>(
   initial: Decisions,
   replan: (decided: Decisions) => Promise<P>,
 ): Promise<P> {
-  let plan = initialPlan;
-  let decided = initial;
+  const moved = await askForFolders(cli, initialPlan, initial.answers ?? {}, (answers) =>
+    replan({ ...initial, answers }),
+  );
+  let { plan } = moved;
+  let decided = plan === initialPlan ? initial : { ...initial, answers: moved.answers };
   const declined = new Set<string>();
   while (cli.interactive) {
     const answered = await askPlanQuestions(cli, plan, decided.answers ?? {}, (answers) =>

@@ -19,7 +19,7 @@ export function newDatabaseFields({ capabilities }: SystemDefinition): { databas
 
 /** Returns the text of a configuration in which a cluster is rehearsed each week. */
 export function withWeeklyRehearsal(text: string, name: string): string {
-  return editConfig(text, ['clusters', name, 'drill'], { every: '1w' });
+  return editConfig(text, ['clusters', name, 'policy', 'rehearse'], { every: '1w' });
 }
 
 /** Returns what a cluster needs for its dumps besides the field `databases`, as a sentence. */

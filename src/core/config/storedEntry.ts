@@ -28,7 +28,8 @@ export function storedEntryOf(
   config: ClusterConfig,
   system: SystemDefinition,
 ): Record<string, unknown> {
-  const { copies, drill, ...policy } = config.policy ?? {};
+  const { copies, drill, ...rest } = config.policy ?? {};
+  const policy = { ...rest, ...defined({ rehearse: drill }) };
   const isDefault = ([field, value]: [string, unknown]) =>
     isDeepStrictEqual(z.safeParse(system.schema.shape[field] as z.ZodType, undefined).data, value);
   const entry = {
@@ -36,7 +37,7 @@ export function storedEntryOf(
     ...Object.fromEntries(Object.entries(config.connection).filter((one) => !isDefault(one))),
     ...(config.isDefaultBackupFolder !== true && { backupFolder: config.backupFolder }),
     encryption: config.encryption,
-    ...defined({ copies, drill }),
+    ...defined({ copies }),
     ...(Object.keys(policy).length > 0 && { policy }),
   };
   // Those that are off are stored too, so that a second recovery still lists them.

@@ -194,7 +194,7 @@ async function restoreIntoSystem(
       // A host that is refused is the wrong one for databases, too.
       if (on !== undefined && error.category === 'refused') throw error;
       const what = report.incremental ? 'volumes and databases' : 'databases';
-      const notes = [`Only the ${what} were rehearsed. ${error.message}`];
+      const notes = [`Only the ${what} were rehearsed. ${error.message} ${error.next}`];
       return { report, isSkipped: true, notes, restored: {} };
     }
     try {

@@ -9,12 +9,12 @@ export const swarmErrors = errorTable('swarm', {
   /** The engine of a rehearsal could not be started. */
   noScratch: {
     category: 'failed',
-    next: 'Run it as root on a Linux machine (not in a container) with dockerd, unshare and ip on PATH. Or name an engine for it in `drill.host`.',
+    next: 'Run it as root on a Linux machine (not in a container) with dockerd, unshare and ip on PATH. Or name an engine for it in `policy.rehearse.host`.',
   },
-  /** The engine in `drill.host` belongs to the cluster, or is used for something else. The engine was not changed. */
+  /** The engine in `policy.rehearse.host` belongs to the cluster, or is used for something else. The engine was not changed. */
   notForDrills: {
     category: 'refused',
-    next: 'Name an engine in `drill.host` that is used only for rehearsals. It must not be in a swarm or have volumes.',
+    next: 'Name an engine in `policy.rehearse.host` that is used only for rehearsals. It must not be in a swarm or have volumes.',
   },
   /** The operation needs a swarm manager, but the engine is not a manager. */
   noManager: {

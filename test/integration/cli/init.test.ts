@@ -107,13 +107,21 @@ describe('init, on a machine without an outside connection', function () {
       [/Name for the cluster \[docker\]: /, 'my docker'],
       [/Use up to 63 letters[^]*: /, ''],
       [/passphrase\? \[yes\]: /, 'n'],
+      [/every night[^]*\[yes\]: /, ''],
+      [/Location for copies.*: /, 'nas'],
       [/Back up "docker" now\? \[yes\]: /, ''],
     ]);
     assert.equal(code, 0, text);
-    assert.match(text, /Backed up "docker"/);
+    assert.match(text, /Backed up "docker"[^]*was copied to[^]*agent unit systemd/);
     assert.doesNotMatch(text, /\P{ASCII}/u);
     assert.deepEqual(await clusters(), {
-      docker: { system: 'docker', host: 'unix:///var/run/docker.sock', databases: true },
+      docker: {
+        system: 'docker',
+        host: 'unix:///var/run/docker.sock',
+        databases: true,
+        policy: { at: '02:00', schedules: [{ interval: '1d', count: 14 }] },
+        copies: [join(home.HOME ?? '', 'nas')],
+      },
     });
     const listed = await run(['list'], {}, []);
     assert.match(listed.text, /^\w{6} +docker /m);
@@ -129,7 +137,9 @@ describe('init, on a machine without an outside connection', function () {
       [/1 {2}Enter a token[^]*ACL token \[1\]: /, ''],
       [/oken[^\n]*"prod"[^\n]*: /, TOKEN],
       [/passphrase\? \[yes\]: /, ''],
-      [/set CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE[^]*now\? \[yes\]: /, ''],
+      [/export CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE_FILE=[^]*every night[^]*\[yes\]: /, 'no'],
+      [/Location for copies.*: /, ''],
+      [/now\? \[yes\]: /, ''],
       [/Passphrase for [^\n]*: /, PASSPHRASE],
       [/again: /, PASSPHRASE],
     ]);

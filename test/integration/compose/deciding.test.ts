@@ -88,7 +88,9 @@ describe('Deciding on mounted folders in the command line', () => {
     const { code, text } = await onTerminal(at, line, [
       [/leave out the values of secrets[^]*Back up \S+films .*\[yes\]: /i, 'no'],
       [/Back up \S+photos \(2\.0\d MB\).*\[yes\]: /, 'later'],
-      [/lack 1 folder[^]*now\? \[yes\]: /, 'no'],
+      [/lack 1 folder[^]*every night[^]*\[yes\]: /, 'no'],
+      [/Location for copies.*: /, ''],
+      [/now\? \[yes\]: /, 'no'],
       [/Back up \S+photos .*\[yes\]: /, ''],
     ]);
     assert.equal(code, 0, text);

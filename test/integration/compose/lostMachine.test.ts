@@ -81,6 +81,7 @@ describe('The loss of a machine with a Compose project', function () {
       [/Backup folder \(it was/, ''],
       [/Add "prod" to/, ''],
       [/cluster-backup restore prod[^]*Passphrase for backups/, PASSPHRASE],
+      [/Restore the project to .*: /, ''],
       [/to confirm: /, 'prod'],
     ]);
     assert.equal(code, 0, text);

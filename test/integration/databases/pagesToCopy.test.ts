@@ -97,11 +97,13 @@ describe('The pages to copy from, with their commands as printed', function () {
     const shown = await reader.type(commands.join(''), [
       [/Connect as the lost machine did\?/, ''],
       [/Add "shop" to/, ''],
+      [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
     ]);
+    assert.doesNotMatch(shown, /has no backups/);
     assert.match(shown, /Up .*shop-web-1[^]*\bRestorable/);
     assert.equal(await queryShop(engine, ORDERS), '1000');
-    assert.ok(existsSync(join(shop.folder, '.env')));
+    assert.ok(existsSync(join(reader.home, 'moved/.env')));
     assert.ok((await copies()).length > before);
     assert.equal(await reader.runCron(crontab), '');
   });

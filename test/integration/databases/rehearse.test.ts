@@ -17,7 +17,7 @@ describe('The database of a backup', () => {
     const { code, out, err } = await at.cli.run(['rehearse', backup], WITHOUT_DOCKERD);
     assert.equal(code, 0, err);
     assert.match(out, /shop-db-1: started from this backup in \d+ s, 2 tables, 1,002 rows\./);
-    assert.match(err, /Only the databases were rehearsed/);
+    assert.match(err, /Only the databases were rehearsed.*is not on the PATH\. Add the folder/);
     const status = await at.cli.run(['status']);
     assert.match(status.out, /shop-db-1: started from a backup made .* 2 tables, 1,002 rows/);
   });

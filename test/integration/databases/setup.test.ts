@@ -30,7 +30,7 @@ describe('Setting up dumps', () => {
     const { out, err } = await at.cli.run(args);
     assert.match(out, /PostgreSQL +\S* ?dump +shop-db-1 +volume\/node1\/shop_db/, err);
     const text = (await readFile(at.cli.config, 'utf8')).replace(/\s/g, '');
-    assert.match(text, /"databases":true,"drill":\{"every":"1w"\}/);
+    assert.match(text, /"databases":true,"policy":\{"rehearse":\{"every":"1w"\}/);
   });
 
   it('ends the risk of an existing configuration, and keeps its comments', async () => {

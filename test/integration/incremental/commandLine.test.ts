@@ -66,6 +66,8 @@ describe('An incremental cluster on the command line @repeatable', () => {
       `cluster-backup init prod --encrypt ${address.join(' ')}`,
       [
         [/Make incremental/, ''],
+        [/every night[^]*\[yes\]: /, 'no'],
+        [/Location for copies.*: /, ''],
         [/now\?/, 'no'],
       ],
     );

@@ -21,11 +21,12 @@ import { listText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { toFields } from '../../init/chooseCluster';
+import { noteSecrets } from '../../init/noteSecrets';
 import { openAtLocation } from '../../init/openAtLocation';
 import { askSetupQuestions, askText, askYesOrNo } from '../../terminal/questions';
 import type { Fields } from '../../terminal/questions';
 import { absolutePath } from '../../terminal/terminal';
-import { noteSecrets, readExistingClusters, withSecretReferences } from './runInit';
+import { readExistingClusters, withSecretReferences } from './runInit';
 import type { InitOptions } from './runInit';
 
 /** `init --from`: shows the clusters at a location, and adds them to the configuration. It contacts no cluster. */

@@ -5,8 +5,6 @@ import { newDatabaseFields } from '../../../core/config/databases';
 import { addCluster } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { secretNeeds } from '../../../core/config/secretNeeds';
-import { secretVariable } from '../../../core/config/secrets';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../../core/errors';
 import { clusterNameProblem } from '../../../core/model';
 import type { SystemDefinition } from '../../../core/ports';
@@ -31,6 +29,8 @@ import {
 import type { Fields } from '../../terminal/questions';
 import type { DecryptionOptions } from '../../lookup/source';
 import { initIncremental } from '../../init/initIncremental';
+import { noteAgent, offerLocation, offerSchedule } from '../../init/initProtection';
+import { noteSecrets } from '../../init/noteSecrets';
 
 export interface InitOptions extends ClusterOptions, DecryptionOptions {
   encrypt?: boolean;
@@ -81,6 +81,10 @@ export async function runInit(
   const { system, backupFolder: vault } = config;
   cli.out.document({ file, cluster: name, system, vault, folders, databases });
 
+  if (cli.interactive) {
+    await offerSchedule(cli, config, chosen.system);
+    if (hasBackupFolder(chosen.system)) await offerLocation(cli, config);
+  }
   if (cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`))) {
     const made = await backUpCluster(cli, name, {});
     if (made !== undefined) await copyNewBackups(cli, [made]);
@@ -88,6 +92,9 @@ export async function runInit(
   } else {
     cli.out.note(`To make the first backup, run "cluster-backup backup ${name}".`);
   }
+  if (!cli.interactive) return;
+  const { clusters: now } = await readExistingClusters(cli);
+  noteAgent(cli, now.find((one) => one.name === name) ?? config);
 }
 
 /** @throws `config.invalid` if the file as a whole is invalid */
@@ -230,26 +237,4 @@ function noteSettingVariables(
   out.note(
     '  If the cluster needs them, set them for cron and the agent too, or add their settings to the configuration.',
   );
-}
-
-/** Says where later commands get each secret, because none is stored. */
-export function noteSecrets(
-  { out, terminal }: Cli,
-  config: ClusterConfig,
-  system: SystemDefinition,
-) {
-  const needs = secretNeeds(config, system);
-  for (const { title, reference, opens } of needs) {
-    const source =
-      'env' in reference
-        ? `Set ${reference.env}.`
-        : `Enter it when asked, or set ${secretVariable(reference.secret)}.`;
-    out.note(`The ${title} is not stored.\n  ${source}`);
-    if (opens) out.note('  Keep a copy in a safe place: without it, nobody can open the backups.');
-  }
-  const named = needs.flatMap(({ reference }) => ('env' in reference ? reference.env : []));
-  for (const variable of system.secretVariables ?? []) {
-    if (!terminal.env[variable] || named.includes(variable)) continue;
-    out.note(`${variable} is not stored. If the cluster needs it, set it for each backup.`);
-  }
 }

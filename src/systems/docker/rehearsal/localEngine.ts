@@ -74,6 +74,13 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
     const responds = () => succeeds(engine.apiVersion(signal));
     try {
       const failure = await waitOrExplainFailure(responds, program.ended, signal);
+      if (program.ended()?.isMissing === true) {
+        const [, name = 'dockerd'] = /\b(unshare|hostname|ip):/.exec(failure ?? '') ?? [];
+        throw swarmErrors.noScratch({
+          message: `A rehearsal starts its own Docker engine, but ${name} is not on the PATH.`,
+          next: `Add the folder of ${name} to the PATH, or name an unused engine in "policy.rehearse.host".`,
+        });
+      }
       if (failure !== undefined) {
         throw swarmErrors.noScratch({
           message: `The Docker engine of the rehearsal did not start: ${failure}`,

@@ -14,6 +14,8 @@ import { definitionId } from '../archive/layout';
 import { localChanges } from '../compose/projects/stops';
 import { plannedData, savedIdOf } from './places/plannedData';
 import { compareFolders } from './folders/compareFolders';
+import { withHomeExpanded } from './folders/homeAnswers';
+import { projectsWithoutParent } from './folders/missingParents';
 import { moveBlockers, moveFolders, moveNotices } from './folders/moveFolders';
 import { TargetFolders } from './folders/targetFolders';
 import { serviceImage } from '../swarm/restore/decideService';
@@ -64,7 +66,8 @@ export async function planChanges(
   context: RunContext,
 ): Promise<ItemisedPlan> {
   const backup = await openSavedBackup(request, context);
-  const plan = await planSelection(swarm, { ...request, backup }, context);
+  const choices = await withHomeExpanded(swarm, request.choices, context);
+  const plan = await planSelection(swarm, { ...request, choices, backup }, context);
   await assertDataPresent(plan.changes, backup);
   return plan;
 }
@@ -98,8 +101,8 @@ async function planSelection(
     helpers,
     context,
   );
-  const { changes, input, cachedReads, data, spaceLines } = await planned.finally(() =>
-    helpers.close(),
+  const { changes, input, cachedReads, data, spaceLines, withoutParent } = await planned.finally(
+    () => helpers.close(),
   );
   const items = [
     ...spaceLines,
@@ -108,7 +111,7 @@ async function planSelection(
     ...projectNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
-    ...moveNotices(saved, choices, changes),
+    ...moveNotices(saved, choices, changes, withoutParent),
   ];
   return { items, changes, data, safety: safetyBackupScope(changes, input), cachedReads };
 }
@@ -200,7 +203,8 @@ async function buildPlan(
   });
   addLoadedBytes(data.places, finalInput.source);
   const spaceLines = [...blockers, ...sparse.lines];
-  return { changes, input: finalInput, cachedReads, data, spaceLines };
+  const withoutParent = await projectsWithoutParent(changes, input, live, helpers, context.signal);
+  return { changes, input: finalInput, cachedReads, data, spaceLines, withoutParent };
 }
 
 /** Looks for the images of the containers that may be created. */

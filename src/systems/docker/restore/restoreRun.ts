@@ -18,6 +18,7 @@ import { SparseWriters } from '../data/sparse/sparseWriters';
 import { BLOCKER_CODES } from '../changes/model';
 import { walkBackup } from '../data/incremental/restore/walkBackup';
 import { applyDumps, areDumpChanges } from './dumps/restoreDumps';
+import { withHomeExpanded } from './folders/homeAnswers';
 import { moveFolders } from './folders/moveFolders';
 import { openFolderSink, writesFolder } from './apply/openFolderSink';
 import { applyNetwork } from '../swarm/restore/applyNetwork';
@@ -112,7 +113,7 @@ class RestoreRun extends RunState {
     const { request, context } = this;
     this.source = moveFolders(
       buildRestoreSource(head, request.content, request.choices),
-      request.choices,
+      await withHomeExpanded(this.swarm, request.choices, context),
     );
     const contents = repositoryContents(head, request.content.incremental, request.data, context);
     this.restic = new NodeRestic(this.swarm, this.helpers, contents, context);

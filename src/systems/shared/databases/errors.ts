@@ -19,7 +19,7 @@ export const databaseErrors = errorTable('database', {
   /** A temporary database lacks disk space or memory. The backup may be intact. */
   noSpace: {
     category: 'failed',
-    next: 'Free disk space or memory on that machine. For Docker, you can name another engine in `drill.host`.',
+    next: 'Free disk space or memory on that machine. For Docker, you can name another engine in `policy.rehearse.host`.',
   },
   /** The backup has no such dump or database, or has several dumps. */
   notFound: {

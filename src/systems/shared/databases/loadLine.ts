@@ -1,4 +1,3 @@
-import { advise, cliOnly } from '../../../core/advice';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { info, warning } from '../../../core/planLines';
@@ -30,7 +29,7 @@ export function loadLine(names: readonly string[], choices: RestoreChoices): Pla
   return info(
     'database.load',
     `Loaded from a dump before anything starts: ${list}`,
-    advise`The dump of a whole server also brings back its passwords of that time. The first error ends a load${cliOnly(`, unless you add --answer ${LENIENT_ANSWER}=yes`, '')}.`,
+    'The dump of a whole server also brings back its passwords of that time. The first error ends a load.',
     { questions: [question] },
   );
 }

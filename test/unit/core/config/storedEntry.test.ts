@@ -93,8 +93,8 @@ describe('A configuration from a location', () => {
     assert.deepEqual(Object.keys(connection), ['host', 'clientKey']);
     assert.deepEqual(ownLocation, { keep: { manualCount: 9 } });
     assert.deepEqual(off.map(settingName).sort(), [
-      ...['copies', 'drill', 'dumps', 'engines', 'incremental.image', 'incremental.repository'],
-      ...['insecureSkipVerify', 'policy.before', 'policy.notices'],
+      ...['copies', 'dumps', 'engines', 'incremental.image', 'incremental.repository'],
+      ...['insecureSkipVerify', 'policy.before', 'policy.notices', 'policy.rehearse'],
     ]);
   });
 

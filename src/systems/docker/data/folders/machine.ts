@@ -17,22 +17,25 @@ export async function findMachinePaths(
   on: NodeEngine,
   signal: AbortSignal,
 ): Promise<MachinePaths> {
+  const { backupFolder } = connections;
   const root = on.info.DockerRootDir;
   return {
     dockerData: root?.startsWith('/') === true ? root : undefined,
-    backupFolder: await findBackupFolder(connections, on, signal),
+    backupFolder:
+      backupFolder === undefined
+        ? undefined
+        : await pathOnMachine(connections, on, backupFolder, signal),
   };
 }
 
-/** Returns undefined for another machine, where the same path is an ordinary folder. */
-async function findBackupFolder(
+/** Returns the engine's path for a local folder. Undefined for another machine, where that path is an ordinary folder. */
+export async function pathOnMachine(
   connections: DockerConnections,
   { engine, info }: NodeEngine,
+  folder: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { backupFolder } = connections;
-  if (backupFolder === undefined) return undefined;
-  const path = await realpath(backupFolder).catch(() => resolve(backupFolder));
+  const path = await realpath(folder).catch(() => resolve(folder));
   for (const id of await findOwnContainerIds()) {
     const request = { purpose: 'describe the container of Cluster Backup', signal };
     const schema = containerSchema.pick({ Mounts: true });

@@ -18,7 +18,8 @@ import {
 } from '../../data/folders/write/pathsInUse';
 
 /** Begins the answer that restores a path to another one: `folder:/srv/shop=/opt/shop`. */
-const MOVE_ANSWER = 'folder:';
+export const MOVE_ANSWER = 'folder:';
+export const IN_HOME = /^~(?:\/|$)/;
 
 interface Move {
   from: string;
@@ -32,7 +33,7 @@ function movesOf({ answers = {} }: RestoreChoices): Move[] {
     .filter(([key, to]) => key.startsWith(MOVE_ANSWER) && to !== '')
     .map(([key, to]) => ({
       from: normalizedPath(key.slice(MOVE_ANSWER.length)),
-      to: normalizedPath(to),
+      to: IN_HOME.test(to) ? to : normalizedPath(to),
     }))
     .sort((a, b) => b.from.length - a.from.length);
 }
@@ -85,6 +86,8 @@ function moved(definition: Definition, move: Mover): Definition {
 }
 
 function problemOf({ from, to }: Move, { definitions }: RestoreSource): string | undefined {
+  if (IN_HOME.test(to))
+    return 'Your home folder is not on the machine of each engine, so "~" has no meaning. Give an absolute path.';
   if (!to.startsWith('/') || to === '/' || !isPlainPath(to) || /[:,]/.test(to))
     return 'Give an absolute path other than "/", without colons and commas.';
   const paths = definitions.filter(hasPath).map(machinePathOf);
@@ -109,8 +112,9 @@ export function moveNotices(
   source: RestoreSource,
   choices: RestoreChoices,
   changes: readonly PlannedChange[],
+  withoutParent: readonly string[] = [],
 ): RestorePlanItem[] {
-  const moves = movesOf(choices);
+  const moves = movesOf(choices).filter((one) => problemOf(one, source) === undefined);
   const chosen = new Set(changes.flatMap(({ id, chosen }) => (chosen ? id : [])));
   const written = source.definitions
     .filter(({ id }) => chosen.has(id))
@@ -123,6 +127,7 @@ export function moveNotices(
     answer: MOVE_ANSWER + path,
     title: `Another path for ${path}`,
     ...defined({ value: moves.find(({ from }) => from === path)?.to }),
+    ...(projects.includes(path) && { folder: { path, lacksParent: withoutParent.includes(path) } }),
   }));
   const places = offered.map((path) => moves.find(({ from }) => from === path)?.to ?? path);
   const detail =

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import type { PlannedChange } from '../../../../../../src/core/plan';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
 import {
   moveBlockers,
   moveFolders,
+  moveNotices,
 } from '../../../../../../src/systems/docker/restore/folders/moveFolders';
 import type { RestoreSource } from '../../../../../../src/systems/docker/changes/model';
 
@@ -48,7 +50,16 @@ describe('Restoring to another folder', () => {
     assert.deepEqual([folder?.name, secret?.name], ['mnt/data', 'opt/.env']);
   });
 
+  it('suggests no path that it has refused', () => {
+    const choices = { answers: { 'folder:/srv/shop': '~/shop' } };
+    const changes = [{ id: 'folder/node1/x', chosen: true }] as PlannedChange[];
+    const [line] = moveNotices(source, choices, changes, ['/srv/shop']);
+    assert.doesNotMatch(JSON.stringify(line), /~/);
+    assert.deepEqual(line?.questions?.[0]?.folder, { path: '/srv/shop', lacksParent: true });
+  });
+
   for (const [from, to, expected] of [
+    ['/srv/shop', '~/shop', /home folder is not on the machine/],
     ['/srv/shop', 'opt', /absolute path/],
     ['/srv/shop', '/opt/a:b', /without colons/],
     ['/srv/shop', '/opt/\n', /absolute path/],

@@ -1,0 +1,103 @@
+import { addCopyLocation } from '../../core/config/edit';
+import { editedFields, editPolicy, readPolicy } from '../../core/config/editPolicy';
+import type { ClusterConfig } from '../../core/config/parse';
+import { policyErrors } from '../../core/config/policy';
+import { isRemote, locationsOf, locationText } from '../../core/copies/copyAddress';
+import { parseCopyAddress } from '../../core/copies/copyAddress';
+import { isCancellation, toErrorInfo } from '../../core/errors';
+import type { SystemDefinition } from '../../core/ports';
+import { expandHome } from '../../core/util/home';
+import { isInside, samePath } from '../../core/util/paths';
+import { changeConfigFile } from '../../runtime/setup/configFiles';
+import type { Cli } from '../cli';
+import { askText, askYesOrNo } from '../terminal/questions';
+import { absolutePath } from '../terminal/terminal';
+
+const KEPT = 14;
+const NIGHTLY = { at: '02:00', schedules: [{ interval: '1d', count: KEPT }] };
+
+/** Offers a nightly schedule to a cluster that has none, and may have one. */
+export async function offerSchedule(
+  cli: Cli,
+  { name, file, policy = {} }: ClusterConfig,
+  system: SystemDefinition,
+): Promise<void> {
+  if (policy.schedules?.length || policyErrors({ ...policy, ...NIGHTLY }, system).length > 0)
+    return;
+  const time = `${NIGHTLY.at} ${policy.timeZone ?? 'UTC'}`;
+  if (!(await askYesOrNo(cli, `Back up every night at ${time}, and keep ${KEPT} backups?`))) return;
+  await changeConfigFile(file, (text) =>
+    editPolicy(text, name, { ...editedFields(readPolicy(text, name).own ?? {}), ...NIGHTLY }),
+  );
+}
+
+/** Offers a location to a cluster that has none. It is stored only after it has passed its test. */
+export async function offerLocation(cli: Cli, config: ClusterConfig): Promise<void> {
+  if (locationsOf(config).length > 0) return;
+  const { name, file } = config;
+  cli.out.note(
+    [
+      'A copy keeps the backups if this machine is lost. Examples of a location:',
+      '  s3://BUCKET/PREFIX?endpoint=https://HOST',
+      '  rclone:REMOTE:PATH',
+      '  /mnt/nas/backups',
+      'Amazon needs no endpoint. The keys of a bucket come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.',
+    ].join('\n'),
+  );
+  for (;;) {
+    const typed = await askText(cli, 'Location for copies (Enter for none)', '', (text) =>
+      text === '' ? undefined : problemOf(cli, config, text),
+    );
+    if (typed === '') {
+      cli.out.note(`To add a location later, set "copies" in ${file}`);
+      return;
+    }
+    const at = addressOf(cli, typed);
+    if (!(await mayCopyTo(cli, config, at)) || !(await passesTest(cli, config, at))) continue;
+    await changeConfigFile(file, (text) => addCopyLocation(text, name, at));
+    cli.out.note(`New backups will be copied to ${locationText(at)}.`);
+    return;
+  }
+}
+
+const addressOf = ({ terminal }: Cli, typed: string) =>
+  isRemote(typed) ? typed : absolutePath(terminal, expandHome(typed));
+
+function problemOf(cli: Cli, { backupFolder }: ClusterConfig, typed: string): string | undefined {
+  if (/^(y|yes|n|no|none)$/i.test(typed)) return 'Enter a location, or only press Enter.';
+  const address = parseCopyAddress(typed);
+  if (typeof address === 'string') return `${address}.`;
+  const at = addressOf(cli, typed);
+  const isInBackupFolder =
+    !isRemote(at) && (samePath(backupFolder, at) || isInside(backupFolder, at));
+  return isInBackupFolder ? 'Enter a folder outside the backup folder.' : undefined;
+}
+
+async function mayCopyTo(cli: Cli, { encryption }: ClusterConfig, at: string): Promise<boolean> {
+  if (!isRemote(at) || encryption !== 'none') return true;
+  cli.out.alert(`Anyone who can read ${locationText(at)} can read the secrets in the backups.`);
+  return askYesOrNo(cli, 'Copy them unencrypted?', 'no');
+}
+
+async function passesTest(cli: Cli, { name, backupFolder }: ClusterConfig, at: string) {
+  try {
+    await (await cli.operations()).testLocation({ backupFolder, cluster: name, at }, cli.context);
+    return true;
+  } catch (error) {
+    if (isCancellation(error)) throw error;
+    cli.out.error(toErrorInfo(error));
+    return false;
+  }
+}
+
+/** Says how to keep the agent running, if the cluster has work for it. */
+export function noteAgent({ out }: Cli, { policy }: ClusterConfig): void {
+  if (!policy?.schedules?.length && policy?.drill === undefined) return;
+  out.note(
+    [
+      'Nothing runs on schedule without the agent. Keep it running, with the variables of your secrets set:',
+      '  cluster-backup agent                # runs until you stop it',
+      '  cluster-backup agent unit systemd   # prints a service that keeps it running',
+    ].join('\n'),
+  );
+}

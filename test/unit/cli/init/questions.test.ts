@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { createCli } from '../../../../src/cli/cli';
+import type { Cli } from '../../../../src/cli/cli';
+import { offerLocation, offerSchedule } from '../../../../src/cli/init/initProtection';
+import { noteSecrets } from '../../../../src/cli/init/noteSecrets';
+import type { Services } from '../../../../src/cli/services';
+import { askForFolders } from '../../../../src/cli/terminal/folderQuestions';
+import type { PlanLine } from '../../../../src/core/plan';
+import { blocker, info } from '../../../../src/core/planLines';
+import { consul } from '../../../../src/systems/consul/definition';
+import { temporaryFolder } from '../../../programs/folders';
+import { cluster, NOW, platform } from '../mocks';
+
+const BUCKET = 's3://backups/shop';
+const VARIABLE = 'CLUSTER_BACKUP_SECRET_PW';
+
+/** A terminal in which each answer is typed at the next prompt. Only the location `BUCKET` passes its test. */
+function typing(typed: string[], { env = {}, awaitsRestore = false } = {}) {
+  const [stdin, stderr] = [new PassThrough(), new PassThrough()];
+  let shown = '';
+  stderr.setEncoding('utf8').on('data', (chunk: string) => {
+    shown += chunk;
+    if (/: (\p{Cc}\[\d+G)?$/u.test(chunk) && typed.length > 0)
+      setImmediate(() => stdin.write(`${typed.shift() ?? ''}\r`));
+  });
+  const isTerminal = { stdin: true, stdout: true, stderr: true };
+  const terminal = { stdout: stderr, stderr, stdin: () => stdin, isTerminal, env, cwd: '/' };
+  const services = {
+    clock: { now: () => NOW },
+    openFolderOrCopies: () =>
+      Promise.resolve({ takeover: () => Promise.resolve({ awaitsRestore }) }),
+  } as unknown as Services;
+  const testLocation = ({ at }: { at: string }) =>
+    at === BUCKET ? Promise.resolve() : Promise.reject(new Error('No such bucket.'));
+  const { signal } = new AbortController();
+  const cli = {
+    ...createCli({ ...terminal, columns: () => 80 }, services, {}, signal, []),
+    operations: () => Promise.resolve({ testLocation }),
+    configuration: () => Promise.resolve({ clusters: [cluster()] }),
+  } as unknown as Cli;
+  return { cli, shown: () => shown };
+}
+
+describe('The questions of init', () => {
+  const encryption = { passphrase: { secret: 'pw' } };
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let file: string;
+  const entry = async () =>
+    (JSON.parse(await readFile(file, 'utf8')) as { clusters: { prod: object } }).clusters.prod;
+  beforeEach(async () => {
+    folder = await temporaryFolder('init');
+    file = join(folder.path, 'cluster-backup.jsonc');
+    await writeFile(file, '{ "clusters": { "prod": { "policy": { "retries": 1 } } } }');
+  });
+  afterEach(() => folder.remove());
+
+  it('add a nightly schedule, but not if the platform makes the backups', async () => {
+    await offerSchedule(typing([]).cli, cluster({ file }), platform);
+    await offerSchedule(typing(['']).cli, cluster({ file }), consul);
+    const schedules = [{ interval: '1d', count: 14 }];
+    assert.deepEqual(await entry(), { policy: { retries: 1, at: '02:00', schedules } });
+  });
+
+  it('add only a location that passes its test', async () => {
+    const { cli, shown } = typing(['no', 'nas:x', '/vault/in', 's3://other', BUCKET]);
+    await offerLocation(cli, cluster({ file, encryption }));
+    assert.match(shown(), /press Enter[^]*rclone:nas:x[^]*outside the backup[^]*No such bucket/);
+    assert.deepEqual(await entry(), { policy: { retries: 1 }, copies: [BUCKET] });
+  });
+
+  it('send no unencrypted backups to a bucket after only Enter', async () => {
+    await offerLocation(typing([BUCKET, '', '']).cli, cluster({ file }));
+    assert.deepEqual(await entry(), { policy: { retries: 1 } });
+  });
+
+  it('say nothing about a passphrase whose variable is set', () => {
+    const { cli, shown } = typing([], { env: { [`${VARIABLE}_FILE`]: '/secret' } });
+    noteSecrets(cli, cluster({ encryption }), consul);
+    assert.equal(shown(), '');
+  });
+
+  if (process.platform !== 'win32') {
+    it('print two lines that keep the passphrase in a private file', async () => {
+      const { cli, shown } = typing([]);
+      noteSecrets(cli, cluster({ encryption }), consul);
+      await new Promise(setImmediate);
+      const lines = shown().slice(shown().indexOf('export '));
+      const script = `stty() { :; }\n${lines}\nprintenv ${VARIABLE}_FILE`;
+      const env = { PATH: process.env['PATH'], HOME: folder.path };
+      const printed = execFileSync('sh', ['-c', script], { env, input: 'my $ecret\n' });
+      const kept = printed.toString().replace('Passphrase: ', '').trim();
+      assert.equal(await readFile(kept, 'utf8'), 'my $ecret\n');
+      assert.equal((await stat(kept)).mode & 0o777, 0o600);
+    });
+  }
+});
+
+describe('The question for a project’s folder', () => {
+  const answer = 'folder:/old/shop';
+  function planOf(lacksParent: boolean, to?: string): { cluster: string; items: PlanLine[] } {
+    const value = to?.startsWith('/') ? { value: to } : undefined;
+    const questions = [{ answer, title: '', folder: { path: '/old/shop', lacksParent }, ...value }];
+    const refused = to && !value ? [blocker('bad', 'Not absolute', '')] : [];
+    return { cluster: 'prod', items: [...refused, info('folders', '', '', { questions })] };
+  }
+  const ask = async (cli: Cli, lacksParent: boolean) => {
+    const replan = (all: Record<string, string>) => Promise.resolve(planOf(false, all[answer]));
+    return (await askForFolders(cli, planOf(lacksParent), {}, replan)).answers;
+  };
+
+  it('is not asked on the same machine', async () => {
+    assert.deepEqual(await ask(typing(['/new']).cli, false), {});
+  });
+
+  it('is asked again after a refused path, if the parent is missing', async () => {
+    const { cli, shown } = typing(['shop', '/new']);
+    assert.deepEqual(await ask(cli, true), { [answer]: '/new' });
+    assert.match(shown(), /Not absolute[^]*\[\/old\/shop\]/);
+  });
+
+  it('is asked after init --from, and Enter keeps the folder', async () => {
+    const { cli, shown } = typing([''], { awaitsRestore: true });
+    assert.deepEqual(await ask(cli, false), {});
+    assert.match(shown(), /Restore the project to \[\/old\/shop\]/);
+  });
+});
