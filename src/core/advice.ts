@@ -12,6 +12,7 @@ export const ADVICE_ACTIONS = [
   'planRestore',
   'recover',
   'refill',
+  'repair',
   'resume',
   'search',
 ] as const;

@@ -1,5 +1,6 @@
 import { pickNextStep } from '../core/advice';
 import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
+import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
@@ -82,7 +83,7 @@ export function clusterState(
   const severity = verdict?.state === 'notRestorable' ? 'bad' : 'warning';
   const status = health.state === 'known' ? health.status : undefined;
   const unfinished = status?.unfinished && unfinishedProblem(status.unfinished);
-  const reasons = (verdict?.reasons ?? []).map((reason): ClusterProblem => ({
+  const reasons = (verdict ? reasonsByCause(verdict) : []).map((reason): ClusterProblem => ({
     ...reason,
     severity,
     // The cluster reports more about it than the manifests do.

@@ -39,7 +39,7 @@ export function decideAdvice(cluster: string): Advice {
 export function folderReasons(
   { undecidedFolders = [] }: { undecidedFolders?: readonly UndecidedFolder[] },
   { name, decisions }: { name: string; decisions?: FolderDecisions | undefined },
-  backUp: string,
+  backUp: Advice,
 ) {
   const open = undecidedFolders.filter((folder) => decisions?.(folder) === undefined);
   const included = undecidedFolders.filter((folder) => decisions?.(folder) === 'included');
@@ -58,7 +58,7 @@ export function folderReasons(
       code: 'foldersPending' as const,
       label: `${foldersText(included)} not backed up yet`,
       text: `The backup was made before you included ${pathsText(included)}.`,
-      next: backUp,
+      ...nextStep(backUp),
     },
   ];
 }

@@ -1,5 +1,5 @@
 import { listText, truncatedListText } from '../../text/figures';
-import { pickNextStep } from '../advice';
+import { advise, commandPart, nextStep, pickNextStep, type Advice } from '../advice';
 import { missingObjectsOf } from '../backups/halfRestored';
 import { backupName, type PolicyBackup } from '../backups/policyBackup';
 import { lacksParts } from '../backups/restorable';
@@ -46,7 +46,7 @@ interface Judged {
   /** A newer one that can't be used for that. */
   newer?: PolicyBackup | undefined;
   /** The step that makes a backup. */
-  backUp: string;
+  backUp: Advice;
 }
 
 export const CLUSTER_ID = 'cluster';
@@ -178,7 +178,7 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     code: 'partial',
     label: 'parts left out',
     text: `There is no backup with all parts: ${backupName(backup)} contains only ${(backup.parts ?? []).join(', ')}.`,
-    next: `${backUp} If these parts are enough, set "parts" in the policy.`,
+    ...nextStep(advise`${backUp} If these parts are enough, set "parts" in the policy.`),
   };
   return [
     ...(incompletePlaces(backup, backUp) ?? (newer && incompletePlaces(newer, backUp)) ?? []),
@@ -190,7 +190,7 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
       code: 'selectionWider',
       label: 'more selected than backed up',
       text: `The backup lacks what you have since selected with ${listText(wider.map((one) => `"${one}"`))}.`,
-      next: backUp,
+      ...nextStep(backUp),
     }),
   ];
 }
@@ -211,18 +211,20 @@ function newPlaces(
     code: 'newPlace',
     label: 'new data not backed up',
     text: `The backup was made before these were created or selected, and there is no schedule: ${truncatedListText(ids)}.`,
-    next: backUp,
+    ...nextStep(backUp),
   });
 }
 
-function incompletePlaces(backup: PolicyBackup, backUp: string): Protection[] | undefined {
+function incompletePlaces(backup: PolicyBackup, backUp: Advice): Protection[] | undefined {
   const missing = missingObjectsOf(backup);
   if (missing === undefined) return undefined;
   return unprotected(missing, {
     code: 'incomplete',
     label: 'backup incomplete',
     text: `Objects are missing from ${backupName(backup)}. ${missingObjectsText(missing)}`,
-    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it. ${backUp}`,
+    ...nextStep(
+      advise`To see the reason, run ${commandPart('open', `show ${backup.id}`)}. Fix it. ${backUp}`,
+    ),
   });
 }
 
@@ -230,7 +232,7 @@ function lackingPlaces(
   inventory: Inventory | undefined,
   acknowledged: NonNullable<Inventory['acknowledged']>,
   { name, selection, policy }: ProtectedCluster,
-  backUp = '',
+  backUp: Advice = [],
 ): Protection[] {
   const lacks = (inventory?.lacking ?? [])
     .filter(({ id, cause }) => !acknowledged.some((one) => one.id === id && one.cause === cause))

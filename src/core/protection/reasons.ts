@@ -171,12 +171,12 @@ export function lackReason(
 }
 
 /** Replaces the reason `liveDatabase` once dumps are on. */
-export function dumpsPendingReason(lacks: readonly Lack[], backUp: string): ProtectionReason {
+export function dumpsPendingReason(lacks: readonly Lack[], backUp: Advice): ProtectionReason {
   return {
     code: 'selectionWider',
     label: 'databases not dumped yet',
     text: `The backup was made before you turned dumps on, so it has only the files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
-    next: backUp,
+    ...nextStep(backUp),
   };
 }
 

@@ -1,15 +1,16 @@
+import { nextStep, type Advice } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { Observations } from '../backups/observations';
 
 /** The verdict's reason if the cluster's own keys were replaced after the backup, as by a rekey. */
-export function keysChangedReason({ id }: PolicyBackup, { keys }: Observations, next: string) {
+export function keysChangedReason({ id }: PolicyBackup, { keys }: Observations, next: Advice) {
   if (keys?.id !== id || keys.ofCluster === undefined || keys.ofCluster === keys.ofBackup)
     return undefined;
   return {
     code: 'keysChanged',
     label: 'keys changed',
     text: `The cluster's keys were replaced after backup ${id}. The backup needs the earlier keys (${keys.ofBackup}), not the current ones (${keys.ofCluster}).`,
-    next,
+    ...nextStep(next),
   } as const;
 }
 

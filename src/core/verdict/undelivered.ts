@@ -1,4 +1,5 @@
 import { counted } from '../../text/figures';
+import { advise, commandPart, nextStep } from '../advice';
 import type { BackupList } from '../backups/backupList';
 
 /** Returns a reason of the verdict for each user whose notifications are waiting. */
@@ -10,7 +11,9 @@ export function undeliveredReasons(
     code: 'undelivered' as const,
     label: 'notification not delivered',
     text: `${counted(count, 'notification')} could not be delivered to ${fields.join(', ')}. The oldest is from ${since}.`,
-    next: `As user ${user} on ${host}, run "cluster-backup manage notify ${cluster}", and fix the problem it reports.`,
+    ...nextStep(
+      advise`As user ${user} on ${host}, run ${commandPart('notify', `manage notify ${cluster}`)}, and fix the problem it reports.`,
+    ),
   }));
 }
 

@@ -1,3 +1,4 @@
+import { advise, commandPart, nextStep } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { isDatedBy, isVerified } from '../backups/policyBackup';
 import type { PolicyConfig } from '../config/policy';
@@ -39,6 +40,6 @@ export function unreadDataReason(
     id: backup.id,
     label: 'data not read',
     text: `The data of the incremental backups ${wasRead ? `was last read at ${new Date(lastRead).toISOString()}` : 'was never read'}, so damage would not be noticed.`,
-    next: `Run "cluster-backup verify ${backup.id}".`,
+    ...nextStep(advise`Run ${commandPart('repair', `verify ${backup.id}`)}.`),
   } as const;
 }

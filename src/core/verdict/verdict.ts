@@ -1,4 +1,4 @@
-import { advise, cliOnly, nextStep, pickNextStep, type Advice } from '../advice';
+import { advise, cliOnly, commandPart, nextStep, pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
 import type { OffSetting } from '../config/offSettings';
 import type { PolicyConfig } from '../config/policy';
@@ -92,7 +92,7 @@ export function verdictOf<B extends PolicyBackup>(
 ): Verdict<B> {
   const backup = newestRestorable(list.backups, cluster, now);
   const mode = cluster.policy?.mode === undefined ? '' : ` --mode ${cluster.policy.mode}`;
-  const backUp = `Make a backup: run "cluster-backup backup ${cluster.name}${mode}".`;
+  const backUp = advise`Make a backup: run ${commandPart('backUp', `backup ${cluster.name}${mode}`)}.`;
   const newest = list.backups.find(
     (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
   );
@@ -180,12 +180,12 @@ function unreadableReason({ what, error }: UnknownPart): VerdictReason {
   return { code: 'unreadable', label, text: error.message, ...pickNextStep(error) };
 }
 
-function noBackupReason({ backups }: BackupList<PolicyBackup>, next: string): VerdictReason {
+function noBackupReason({ backups }: BackupList<PolicyBackup>, next: Advice): VerdictReason {
   const text =
     backups.length === 0
       ? 'There is no backup.'
       : 'There is no backup of the cluster. Safety backups, backups of single objects, exports and failed backups do not count.';
-  return { code: 'noBackup', label: 'no backup', text, next };
+  return { code: 'noBackup', label: 'no backup', text, ...nextStep(next) };
 }
 
 function vanishedReason(
@@ -199,7 +199,7 @@ function vanishedReason(
     code: 'vanished',
     label: `${count} vanished`,
     text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${iso(newest.created)}.`,
-    next: lossAdvice(name),
+    ...nextStep(lossAdvice(name)),
   };
 }
 
@@ -216,22 +216,26 @@ function missingReason(
     id: newest.id,
     label: 'backup file missing',
     text: `The file of ${backupName(newest)} is missing.${others}`,
-    next: lossAdvice(name),
+    ...nextStep(lossAdvice(name)),
   };
 }
 
-function lossAdvice(cluster: string): string {
-  return `Find out who deleted the files. To get them back from their copies, run "cluster-backup repair ${cluster} --refill". To accept the loss, run "cluster-backup repair ${cluster} --acknowledge".`;
+function lossAdvice(cluster: string): Advice {
+  return advise`Find out who deleted the files. To get them back from their copies, run ${refillPart(cluster)}. To accept the loss, run ${commandPart('repair', `repair ${cluster} --acknowledge`)}.`;
 }
 
-function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+function refillPart(cluster: string) {
+  return commandPart('refill', `repair ${cluster} --refill`);
+}
+
+function damageReason(backup: PolicyBackup, next: Advice): VerdictReason | undefined {
   if (backup.check !== 'damaged' || backup.missing) return undefined;
   const text = backup.hosted
     ? `The platform reports that ${backupName(backup)} can't be restored.`
     : backup.incremental
       ? `Data of ${backupName(backup)} is damaged or missing. To see what, run "cluster-backup show ${backup.id}".`
       : `The file of ${backupName(backup)} is damaged.`;
-  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, next };
+  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, ...nextStep(next) };
 }
 
 function unverifiedReason(backup: PolicyBackup): VerdictReason {
@@ -240,16 +244,18 @@ function unverifiedReason(backup: PolicyBackup): VerdictReason {
     id: backup.id,
     label: 'backup not verified',
     text: `It is not known whether ${backupName(backup)} is intact.`,
-    next: backup.hosted
-      ? 'Wait until the platform has finished.'
-      : `Run "cluster-backup verify ${backup.id}".`,
+    ...nextStep(
+      backup.hosted
+        ? 'Wait until the platform has finished.'
+        : advise`Run ${commandPart('repair', `verify ${backup.id}`)}.`,
+    ),
   };
 }
 
 function onlyCopyReason(
   backup: PolicyBackup,
   { name }: JudgedCluster,
-  backUp: string,
+  backUp: Advice,
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
@@ -258,8 +264,8 @@ function onlyCopyReason(
       ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
       : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
   const isLost = copyOnly === undefined ? backup.missing : copyOnly !== 'deleted';
-  const next = isLost ? `To get it back, run "cluster-backup repair ${name} --refill".` : backUp;
-  return { code: 'onlyCopy', label: 'only a copy', text, next };
+  const next = isLost ? advise`To get it back, run ${refillPart(name)}.` : backUp;
+  return { code: 'onlyCopy', label: 'only a copy', text, ...nextStep(next) };
 }
 
 function rehearsalReason(
@@ -272,7 +278,7 @@ function rehearsalReason(
     label: 'rehearsal failed',
     text: `The restore rehearsal of ${backupName(backup)} failed.`,
     ...nextStep(
-      advise`To see the reason, run "cluster-backup show ${backup.id}". Then ${backUpAgain(name, policy?.mode)}, and rehearse again${cliOnly(` with "cluster-backup verify ${name} --restore"`)}.`,
+      advise`To see the reason, run ${commandPart('open', `show ${backup.id}`)}. Then ${backUpAgain(name, policy?.mode)}, and rehearse again${cliOnly(` with "cluster-backup verify ${name} --restore"`)}.`,
     ),
   };
 }
@@ -282,11 +288,11 @@ function ageReason(
   backup: PolicyBackup,
   { policy = {}, key }: JudgedCluster,
   now: Date,
-  next: string,
+  next: Advice,
 ): VerdictReason | undefined {
   if (!isDatedBy(backup, now.getTime())) {
     const text = `The age of backup ${backup.id} is not known${backup.undated ? '' : ', because its date is in the future'}.`;
-    return { code: 'undated', label: 'age not known', text, next };
+    return { code: 'undated', label: 'age not known', text, ...nextStep(next) };
   }
   const before = new Date(now.getTime() - MIN_RUN_MS);
   const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], before);
@@ -298,7 +304,7 @@ function ageReason(
     code: 'overdue',
     label: 'backup overdue',
     text: `A backup was due at ${iso(due.missedSince.getTime())} (${due.schedule}).`,
-    next: `${next} Then make sure that an agent is running, and check its log.`,
+    ...nextStep(advise`${next} Then make sure that an agent is running, and check its log.`),
   };
 }
 
@@ -308,18 +314,18 @@ function copyReasons(
   now: Date,
 ): VerdictReason[] {
   const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
-  const next = `Run "cluster-backup manage copy ${name}", and fix the problem it reports.`;
+  const next = advise`Run ${commandPart('copy', `manage copy ${name}`)}, and fix the problem it reports.`;
   const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
     const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
     if (backup === undefined) return [];
     const text = `The copy of ${backupName(backup)} at ${locationText(to)} is damaged.`;
-    return [{ code: 'copyDamaged', label: 'copy damaged', text, next }];
+    return [{ code: 'copyDamaged', label: 'copy damaged', text, ...nextStep(next) }];
   });
   const missing = overdueCopies(policy?.copies, inFolder, now).map(({ text }): VerdictReason => ({
     code: 'notCopied',
     label: 'copy missing',
     text,
-    next,
+    ...nextStep(next),
   }));
   return [...damaged, ...missing];
 }

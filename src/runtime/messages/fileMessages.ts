@@ -48,6 +48,8 @@ export interface RowsQuery {
 export interface ContentsRow extends ContentsEntry {
   /** Which part matched the search. */
   by?: 'path' | 'value';
+  /** It can be restored alone. */
+  canRestore?: true;
 }
 
 export interface ContentsRows {

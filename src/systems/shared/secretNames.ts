@@ -9,4 +9,4 @@ export function isSecretName(name: string): boolean {
 
 /** The value of a key is masked if its path matches. docs/consul.md lists these words. */
 export const SECRET_PATH =
-  /passw(or)?d|passphrase|secret|credential|token(?!i[sz])|(?<![a-z])(pass|pwd)(?![a-z])|(api|access|private)[-_.]?key|\.key$/i;
+  /passw(or)?d|passphrase|secret|credential|token(?!i[sz])|(?<![a-z])(pass|pwd)(?![a-z])|(api|access|private|sign(ing)?|(en|de)crypt(ion)?|master|auth|hmac|jwt|ssh|tls|ssl|gossip|unseal|licen[sc]e)[-_.]?key|\.key$/i;

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { FileReply, FileRequest } from '../../runtime/messages/fileMessages';
+import type { FileReply, FileRequest, RowsQuery } from '../../runtime/messages/fileMessages';
 import { toErrorInfo } from '../../core/errors';
 import { parseSelector } from '../../core/model';
 import { commands } from '../../ids';
@@ -89,13 +89,23 @@ export function connectPanel(
     objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
     folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
   };
+  const loadRows = async (query: RowsQuery) => {
+    const rows = await document.loadRows(query);
+    const { restores } = document.owner?.entry.definition.capabilities.inside ?? {};
+    const entries = rows.entries.map((row) =>
+      restores?.(row.path) === true && parseSelector(row.path) !== undefined
+        ? { ...row, canRestore: true as const }
+        : row,
+    );
+    return { ...rows, entries };
+  };
   const receive = async (request: FileRequest): Promise<void> => {
     try {
       // Otherwise the tab that an object opens in would replace the page, if that is a preview.
       if ('on' in request && panel.active)
         await vscode.commands.executeCommand('workbench.action.keepEditor');
       if (request.type !== 'rows') await handlers[request.type]('on' in request ? request.on : '');
-      else post({ type: 'rows', id: request.id, rows: await document.loadRows(request.query) });
+      else post({ type: 'rows', id: request.id, rows: await loadRows(request.query) });
     } catch (error) {
       const info = toErrorInfo(error);
       const { code, message, next } = info;

@@ -1,8 +1,13 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { fromErrorInfo } from '../../core/errors';
 import { incrementalSettingsIn } from '../../core/incremental/settings';
-import { refillBytes, refillWarnings, repairsText } from '../../core/operations/refill/refillPlan';
-import { bytesText, counted } from '../../text/figures';
+import {
+  intactCopiesOf,
+  refillBytes,
+  refillWarnings,
+  repairsText,
+} from '../../core/operations/refill/refillPlan';
+import { bytesText, counted, listText } from '../../text/figures';
 import { copyTargets } from '../store/copyLocations';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
@@ -42,16 +47,19 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     notify(ui.info, gaps[0] ?? `No lost backup of ${name} has a copy.`, show);
     return;
   }
-  const dialog = fitDialog(
-    `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
-    [
-      notMounted
-        ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
-        : (repairsText(plan) ?? 'Nothing in the backup folder is replaced.'),
-      gaps.length > 0 && 'Some backups may stay lost: see Details.',
-    ],
-    [`Backup folder: ${backupFolder}`, ...gaps, ...refillWarnings(plan)],
-  );
+  const question = `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`;
+  const locations = wanted.flatMap((one) => intactCopiesOf(one)[0]?.location ?? []);
+  const from = `From ${listText([...new Set(locations.map(locationText))])}.`;
+  const mustRead = [
+    notMounted
+      ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
+      : (repairsText(plan) ?? 'Nothing in the backup folder is replaced.'),
+    gaps.length > 0 && 'Some backups may stay lost: see Details.',
+  ];
+  const more = [`Backup folder: ${backupFolder}`, ...gaps, ...refillWarnings(plan)];
+  const whole = fitDialog(question, [...mustRead, from], more);
+  const dialog =
+    whole.unabridged === undefined ? whole : fitDialog(question, mustRead, [from, ...more]);
   if (!(await ui.confirm({ ...dialog, accept: 'Download' }))) return;
   const decryption = await configuredDecryption(services, entry);
   const { refilled, failed } = await store.refreshAfter(

@@ -106,7 +106,9 @@ export class SearchResults {
         words: [counted(matches.size, 'object')],
       };
       const children = () =>
-        limitedRows(key, matches.values(), matches.size, (match) => this.#matchRow(cluster, match));
+        limitedRows(key, rawLast(matches.values()), matches.size, (match) =>
+          this.#matchRow(cluster, match),
+        );
       return [{ id: key, sheet, children, isExpanded: true }];
     });
     if (this.notSearched.length === 0) return rows;
@@ -145,7 +147,9 @@ export class SearchResults {
     const changesRow = changes &&
       isFinal && { id: `${id} changes`, sheet: changesSheet(changes), history };
     const isNewestUnknown = match.inNewest === null;
-    const { name, folder } = splitPath(path);
+    const { name, folder } = isRawPath(path)
+      ? { name: 'Internal record', folder: path }
+      : splitPath(path);
     return {
       id,
       sheet: {
@@ -168,6 +172,10 @@ export class SearchResults {
       ...(action !== undefined && { action }),
     };
   }
+}
+
+function rawLast(matches: Iterable<ShownMatch>): ShownMatch[] {
+  return [...matches].sort((a, b) => Number(isRawPath(a.path)) - Number(isRawPath(b.path)));
 }
 
 /** `Changed before 3 May 10:00`, or `Unchanged since 1 May 10:00`. */

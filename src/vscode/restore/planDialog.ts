@@ -1,4 +1,5 @@
 // The last question before a restore or an undo. The details are on the plan's page.
+import type { ItemSelector } from '../../core/model';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import { countActions, destructiveChanges, destructiveLines } from '../../core/restoreChoices';
@@ -16,7 +17,8 @@ import { fitDialog } from '../ui/messages/dialog';
 
 const MAX_NAMES = 2;
 
-export function restoreDialog(plan: AnyPlan, backup: string) {
+/** @param only what the user has selected, if that is not the whole backup */
+export function restoreDialog(plan: AnyPlan, backup: string, only: readonly ItemSelector[] = []) {
   const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => id);
   const message = isHostedPlan(plan)
     ? `Restore "${plan.cluster}" from ${backup}?`
@@ -26,13 +28,16 @@ export function restoreDialog(plan: AnyPlan, backup: string) {
   const losses = lossLines(plan.items, overwritten, wordsOf(plan).overwritten);
   if (isUndoPlan(plan))
     return {
-      ...dialog(message, restoreEffectText(plan), losses, plan),
+      ...dialog(message, [restoreEffectText(plan)], losses, plan),
       accept: `Undo in ${plan.cluster}`,
     };
   const { conflict, cannot } = countActions(plan.changes ?? []);
   if (conflict + cannot > 0)
     losses.push(`${counted(conflict + cannot, 'object is', 'objects are')} not restored.`);
-  return { ...dialog(message, effect, losses, plan), accept: `Restore ${plan.cluster}` };
+  const paths = only.map(({ kind, name }) => `${kind}/${name}`);
+  const selected = paths.length > 0 && `Selected: ${truncatedListText(paths, MAX_NAMES)}.`;
+  const summary = applicableEntries([selected, effect !== '' && effect]);
+  return { ...dialog(message, summary, losses, plan), accept: `Restore ${plan.cluster}` };
 }
 
 function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {
@@ -42,12 +47,18 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-/** The effect is left to the details if there is no room for it. */
-function dialog(message: string, effect: string, losses: string[], plan: AnyPlan) {
+/** The lines of the summary are left to the details if there is no room for them, the last one first. */
+function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan) {
   const all = plan.items.filter(({ severity }) => severity === 'warning');
   const areAllShown = all.every(({ destructive }) => destructive);
   const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
   const mustRead = [...losses, safetyBackupText(plan) + warnings];
-  const whole = fitDialog(message, [effect !== '' && effect, ...mustRead]);
-  return whole.unabridged === undefined ? whole : fitDialog(message, mustRead, [effect]);
+  for (let shown = summary.length; ; shown--) {
+    const text = fitDialog(
+      message,
+      [...summary.slice(0, shown), ...mustRead],
+      summary.slice(shown),
+    );
+    if (shown === 0 || text.unabridged === undefined) return text;
+  }
 }

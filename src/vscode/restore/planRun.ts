@@ -36,7 +36,8 @@ export async function runWhenStarted<Plan extends AnyPlan>(
 
 /** Asks the last question. The page then shows the plan as running, or can be edited again. */
 export async function confirmPlan({ ui }: Services, page: AnySession): Promise<boolean> {
-  const isConfirmed = await ui.confirm(restoreDialog(page.shown.plan, page.shown.backupName));
+  const { plan, backupName, choices } = page.shown;
+  const isConfirmed = await ui.confirm(restoreDialog(plan, backupName, choices.only));
   page.setOutcome(isConfirmed ? { kind: 'running' } : undefined);
   return isConfirmed;
 }

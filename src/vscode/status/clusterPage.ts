@@ -1,6 +1,7 @@
 import { adviceOf, adviceText, type NextStep } from '../../core/advice';
 import { canAcknowledge } from '../../core/protection/protection';
 import { applicableEntries, type Action, type Sheet } from '../../core/sheet';
+import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import type { VerdictReason } from '../../core/verdict/verdict';
 import { protectionSheet } from '../../sheets/protection';
 import { editorAdvice } from '../ui/messages/errorMessage';
@@ -29,8 +30,9 @@ export function clusterPage(context: FixContext, now: Date) {
   const reasons = verdict.reasons.map((reason) => ({ ...reason, next: stepOnPage(reason) }));
   const plain = protectionSheet(name, { ...verdict, reasons }, now);
   // The first notices are the reasons.
+  const shown = reasonsByCause(verdict);
   const notices = applicableEntries(plain.notices).map((notice, at) => {
-    const reason = verdict.reasons[at];
+    const reason = shown[at];
     return reason === undefined ? notice : { ...notice, actions: actionsOf(reason) };
   });
   const sheet: Sheet = { ...plain, notices };

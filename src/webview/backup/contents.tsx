@@ -247,9 +247,16 @@ function Cells({
             <code>{name}</code>
             {objectCount !== undefined && <small>{counted(objectCount, 'entry', 'entries')}</small>}
             {node.secret && <Icon name="lock" class="muted" />}
-            {hasHistory && !isFolder && !isRawPath(path) && (
+            {node.canRestore && (
               <IconButton
                 icon="history"
+                title={`Restore Only ${name}…`}
+                onClick={() => send({ type: 'restoreOnly', on: path })}
+              />
+            )}
+            {hasHistory && !isFolder && !isRawPath(path) && (
+              <IconButton
+                icon="versions"
                 title={`Show History of ${name}`}
                 onClick={() => send({ type: 'history', on: path })}
               />

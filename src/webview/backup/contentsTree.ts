@@ -39,6 +39,8 @@ export type ContentsLine =
   | { kind: 'node'; node: ContentsNode }
   | { kind: 'more' | 'reading' | 'files' | 'empty' | 'left' | 'error'; node: ContentsNode };
 
+/** Namespaces are what people look for first. */
+const OPEN_AT_FIRST = new Set(['namespace/']);
 const NO_SKIPPED_FILES: SkippedFiles = { binary: 0, large: 0 };
 
 /** What a search has left out so far. Empty if nothing. */
@@ -60,7 +62,7 @@ export class ContentsTree {
   /** @param opened the paths of folders to expand as soon as they are loaded */
   constructor(
     readonly view: ContentsView,
-    private readonly opened: ReadonlySet<string> = new Set(),
+    private readonly opened: ReadonlySet<string> = OPEN_AT_FIRST,
   ) {
     const path = view.folder;
     this.root = {

@@ -84,6 +84,9 @@ function isChoice({ severity, questions = [] }: PlanLine): boolean {
   return severity === 'info' || questions.every((one) => one.options && one.value && !one.action);
 }
 
+/** Notes on what a dry run could not check. The result of the restore replaces them. */
+const NOT_CHECKED = /^kubernetes\.(unchecked|newNamespace)$/;
+
 /** Sorts the lines of a plan by what the user has to do with them. */
 export function planSections(state: PlanState, isOver: boolean) {
   const { shown, choices, isEditable } = state;
@@ -108,8 +111,10 @@ export function planSections(state: PlanState, isOver: boolean) {
   const needsAttention = ({ severity, asks, afterwards }: PlanLine) =>
     afterwards !== undefined || (!isOver && (severity !== 'info' || asks !== undefined));
   const others = lines.filter((line) => !needsAttention(line));
-  const notes = others.filter((line) => !isEditable || !isChoice(line));
   const isDone = shown.outcome?.kind === 'done';
+  const notes = others
+    .filter((line) => !isEditable || !isChoice(line))
+    .filter(({ code }) => !isDone || !NOT_CHECKED.test(code));
   const { asksForSecret: asks, noSafetyBackup } = plan;
   return {
     replaced: {

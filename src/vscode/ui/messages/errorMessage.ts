@@ -33,6 +33,7 @@ const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   planRestore: ['Show Restore Plan (Dry Run)…', commands.planRestore],
   recover: ['Recover Quorum or Unseal…', commands.recoverCluster],
   refill: ['Refill Backup Folder from Copies…', commands.refillFolder],
+  repair: ['Repair…', commands.repair],
   resume: ['Show Unfinished Restore', commands.resolveRestore],
   search: ['Search All Backups…', commands.searchBackups],
 };

@@ -35,6 +35,21 @@ describe('the rows of a search in all backups', () => {
     assert.equal(new Set(ids).size, ids.length);
   });
 
+  it('have raw records last, and say what they are', () => {
+    const [cluster] = resultsOf(
+      'done',
+      { path: 'raw/Tombstone/1' },
+      { path: 'service/web' },
+    ).rows();
+    assert.deepEqual(
+      cluster?.children?.().map(({ sheet }) => [sheet.title, sheet.words]),
+      [
+        ['web', ['service']],
+        ['Internal record', ['raw/Tombstone/1']],
+      ],
+    );
+  });
+
   it('say "only" about a backup only if all others were searched', () => {
     assert.match(titlesOf(resultsOf('done', {})).join(), /Only \d Mar.*,Newest backup: unknown$/);
     const cancelled = resultsOf('cancelled', {});

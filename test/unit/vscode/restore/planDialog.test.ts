@@ -19,6 +19,19 @@ describe('the dialog before a restore', () => {
     assert.equal(more, undefined);
   });
 
+  it('names what is selected, and prefers that to the counts', () => {
+    const only = [{ kind: 'kv', name: 'app/' }];
+    const created = restoreDialog(itemisedPlan([change('kv/app/a')]), 'nightly', only);
+    assert.match(created.detail ?? '', /^Selected: kv\/app\/\.\nFrom nightly: create 1 object/);
+    const { detail = '', more = '' } = restoreDialog(
+      itemisedPlan([replaced('kv/app/a')]),
+      'nightly',
+      only,
+    );
+    assert.match(detail, /^Selected: kv\/app\/\.\nExisting data is lost/);
+    assert.match(more, /^From nightly/);
+  });
+
   it('says how many of the chosen objects are not restored', () => {
     const skipped = [change('kv/a', { action: 'conflict' }), change('kv/b', { action: 'cannot' })];
     const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new'), ...skipped]), 'nightly');

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../../src/core/sheet';
-import type { VerdictReason } from '../../../../src/core/verdict/verdict';
+import { verdictOf, type VerdictReason } from '../../../../src/core/verdict/verdict';
 import { commands } from '../../../../src/ids';
 import { clusterSheet } from '../../../../src/sheets/cluster';
 import { clusterState } from '../../../../src/sheets/clusterState';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
 import { clusterPage } from '../../../../src/vscode/status/clusterPage';
 import { nextSetupStep } from '../../../../src/vscode/commands/setupStep';
+import { editorAdvice } from '../../../../src/vscode/ui/messages/errorMessage';
 import { sampleEntry } from '../../../support/editor/entries';
 import { sampleVerdict } from '../../../support/editor/verdicts';
 
@@ -57,6 +58,35 @@ const FIXES: Record<VerdictReason['code'], keyof typeof commands> = {
   imageNotSaved: 'showProtection',
   unusedExclusion: 'showProtection',
 };
+
+describe('The reasons of a verdict in the editor', () => {
+  it('name the editor’s command', () => {
+    const list = { backups: [], vanished: [], unknown: [] };
+    const { reasons } = verdictOf(list, { name: 'prod', key: '' }, now);
+    assert.deepEqual(reasons.map(editorAdvice), ['Make a backup: run “Back Up Now…”.']);
+  });
+
+  it('are one for each cause, and keep their own buttons', () => {
+    const entry = sampleEntry('swarm');
+    const sample = sampleVerdict('atRisk', now.getTime());
+    assert.ok(sample.backup);
+    const backup = { ...sample.backup, missing: true, intactCopy: '/copies' };
+    const reasons = (['missing', 'onlyCopy', 'notCopied'] as const).map((code) => ({
+      code,
+      label: code,
+      text: code,
+      next: 'Do it.',
+    }));
+    const state = clusterState(entry, { verdict: { ...sample, backup, reasons } });
+    assert.deepEqual(
+      state.lines.map(({ code }) => code),
+      ['missing', 'notCopied'],
+    );
+    const { sheet } = clusterPage({ entry, state }, now);
+    const [, notCopied] = applicableEntries(sheet.notices);
+    assert.equal(applicableEntries(notCopied?.actions)[0]?.title, 'Copy');
+  });
+});
 
 describe('Each reason of a verdict', () => {
   const error = { code: 'vault.notMounted', message: 'No.', next: '', category: 'failed' } as const;

@@ -38,6 +38,12 @@ describe('The contents on the page of a backup', () => {
     assert.equal(shown(tree)[3], '(error kv/)');
   });
 
+  it('show the namespaces at once', () => {
+    const tree = new ContentsTree({ folder: '', text: '', sort });
+    tree.add(tree.root, { entries: [folder('cluster/'), folder('namespace/')] });
+    assert.deepEqual(shown(tree), ['1:cluster/', '1:namespace/', '(reading namespace/)']);
+  });
+
   it('say what all pages of a search have left out', () => {
     const tree = new ContentsTree({ folder: '', text: 'needle', sort });
     tree.add(tree.root, { entries: [], next: 'there', secretsLeft: 2 });

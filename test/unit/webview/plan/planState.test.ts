@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PlannedChange } from '../../../../src/core/plan';
 import type { PlanRequest, ShownPlan } from '../../../../src/runtime/messages/planMessages';
+import { planSections } from '../../../../src/webview/plan/planSheet';
 import { PlanState } from '../../../../src/webview/plan/planState';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 
@@ -32,6 +33,16 @@ function page(first = shown()) {
 const [A = change('service/a')] = CHANGES;
 
 describe('The page of a plan', () => {
+  it('drops the note on what could not be checked once the restore is done', () => {
+    const items = ['kubernetes.newNamespace', 'x.other'].map(
+      (code) => ({ severity: 'info', code, title: code }) as const,
+    );
+    const plan = itemisedPlan(CHANGES, { items });
+    const notesAfter = (kind: 'done' | 'failed') =>
+      planSections(page(shown({ plan, outcome: { kind } })).state, true).notes.title;
+    assert.deepEqual([notesAfter('failed'), notesAfter('done')], ['2 notes', '1 note']);
+  });
+
   it('offers to restore only the plan that it currently shows', () => {
     const { state, sent } = page();
     assert.deepEqual([state.disabledReason], [undefined]);
