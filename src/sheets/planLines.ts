@@ -3,6 +3,7 @@ import type { PlanLine, PlanQuestion } from '../core/plan';
 import type { BackupPlan } from '../core/ports';
 import type { Notice, Question, Sheet } from '../core/sheet';
 import { shellWord } from '../text/escape';
+import { defined } from '../core/util/defined';
 
 const SEVERITIES = {
   blocker: { tone: 'bad', badge: 'Blocked' },
@@ -50,10 +51,21 @@ function answerQuestion(question: PlanQuestion, currentAnswer: string | undefine
   };
 }
 
-export function secretQuestion(id: string, asks: { title: string; given: boolean }): Question {
+export function secretQuestion(
+  id: string,
+  asks: { title: string; given: boolean; stored?: boolean },
+): Question {
   const name = id.replace(/^secret\//, '');
   const flag = asks.given ? 'given' : `--secret ${name}=FILE or --secret-env ${name}=VARIABLE`;
-  return { key: `secret:${id}`, title: asks.title, value: asks.given, secret: true, flag };
+  const effect = asks.stored ? 'from the backup' : undefined;
+  return {
+    key: `secret:${id}`,
+    title: asks.title,
+    value: asks.given,
+    secret: true,
+    flag,
+    ...defined({ effect }),
+  };
 }
 
 export function acceptQuestion(code: string, { accept = [] }: RestoreChoices): Question {

@@ -88,7 +88,11 @@ export class LocationWizard {
       const step = { title: this.inputs.title, step: at + 1, canGoBack: at > 0 };
       if (at === 0 || this.#kind === undefined) {
         const chosen = this.#kind?.label;
-        const kind = await this.ui.pickStep({ ...step, chosen }, KINDS, 'Select where to copy to');
+        const kind = await this.ui.pickStep(
+          { ...step, chosen },
+          KINDS,
+          'Select the type of the location',
+        );
         if (kind === undefined || kind === BACK) return undefined;
         [this.#kind, at] = [kind, 1];
         continue;

@@ -236,7 +236,7 @@ function QuestionField({ question }: { question: Question }) {
   if (question.secret) {
     return (
       <div class="question" role="group" aria-label={title}>
-        <span>{`${title}: ${value ? 'given' : 'not given'}`}</span>
+        <span>{`${title}: ${question.effect ?? (value ? 'given' : 'not given')}`}</span>
         {button('Choose File…', 'file')}
         {button('Enter…', 'text')}
         {value && button('Clear', 'forget')}

@@ -41,7 +41,7 @@ interface Props {
 /** A platform has only the first group. */
 const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = [
   ['How many backups to keep', ['manualCount', 'maxBackups']],
-  ['When to make backups', ['timeZone', 'at', 'jitter', 'mode', 'retries']],
+  ['When to make backups', ['timeZone', 'jitter', 'mode', 'retries']],
   [
     'Verification',
     ['every', 'rate'],
@@ -88,7 +88,9 @@ export function PolicyFields(props: Props) {
   }
   const rows = effectiveRows(draft, subject);
   const invalid = Object.keys(problems);
-  const setCount = Object.values(draft.lines).filter(Boolean).length;
+  const setCount = Object.entries(draft.lines).filter(
+    ([line, value]) => line !== 'at' && value,
+  ).length;
   return (
     <>
       {lockedText}
@@ -106,6 +108,12 @@ export function PolicyFields(props: Props) {
             {schedules}
           </Expander>
         </>
+      )}
+      {rows.length > 0 && (
+        <fieldset>
+          <PolicyFieldInput {...props} line="at" />
+          {effectAt('at')}
+        </fieldset>
       )}
       <Expander
         id="settings"

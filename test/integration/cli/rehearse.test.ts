@@ -195,7 +195,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         everyMs: 10,
         giveUp: () => (killed.ended() ? killed.output() : undefined),
       });
-      const container = await engine.docker('ps', '--quiet');
+      const container = (await engine.docker('ps', '--quiet')).trim();
       assert.doesNotMatch(await engine.docker('inspect', container), /second-line/);
       process.kill(pid, 'SIGKILL');
       const isGone = async () =>

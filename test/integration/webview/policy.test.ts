@@ -135,6 +135,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     const long = screen.page.getByRole('combobox', { name: 'Keep backups for' });
     await often.selectOption('every day');
     assert.equal(await long.inputValue(), 'year');
+    await screen.page.getByLabel('Time of day').waitFor();
     await screen.page.getByText('every day × 7, every week × 4, every month × 12.').waitFor();
     await screen.page.getByText('Edit schedules').click();
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 3);

@@ -119,6 +119,8 @@ async function findCompletions(
   if (pendingOption !== undefined) {
     if (['--to', '--cluster'].includes(pendingOption.long ?? ''))
       return (await clusterNames(cli)).filter(hasPrefix);
+    // It also takes PATH=POLICY, so it declares no choices.
+    if (pendingOption.long === '--conflict') return ['skip', 'replace'].filter(hasPrefix);
     return (pendingOption.argChoices ?? []).filter(hasPrefix);
   }
   if (prefix.startsWith('-')) {

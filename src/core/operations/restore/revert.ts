@@ -45,7 +45,7 @@ export function revertOf(
     return { by: 'undo', safetyBackup, stays, paths: written.filter(canUndo).map(writtenId) };
   }
   if (updated.length === 0)
-    return "This restore can't be reverted: it only created objects, which you must delete yourself.";
+    return 'This restore only created objects, so there is no earlier state to go back to.';
   const ids = updated.map(writtenId);
   // The safety backup can have the data under other names, such as the volumes that a dump was loaded into.
   const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;

@@ -23,7 +23,7 @@ export function loadLine(names: readonly string[], choices: RestoreChoices): Pla
   const question = {
     answer: LENIENT_ANSWER,
     title: 'Continue after errors in a dump',
-    value: 'yes',
+    options: [{ value: 'yes', label: 'Ignore errors' }],
     action: 'Ignore Errors',
   };
   return info(
