@@ -85,7 +85,7 @@ function isChoice({ severity, questions = [] }: PlanLine): boolean {
 }
 
 /** Notes on what a dry run could not check. The result of the restore replaces them. */
-const NOT_CHECKED = /^kubernetes\.(unchecked|newNamespace)$/;
+const NOT_CHECKED = /\.(unchecked|newNamespace)$/;
 
 /** Sorts the lines of a plan by what the user has to do with them. */
 export function planSections(state: PlanState, isOver: boolean) {
