@@ -55,7 +55,7 @@ describe('What is protected on a machine with Compose', () => {
   /** Runs the `acknowledge` of the first reason, as it is printed. */
   async function acknowledge(): Promise<void> {
     const next = (await status()).verdict.reasons[0]?.next ?? '';
-    const [, command = ''] = /"cluster-backup (acknowledge [^"]*)"/.exec(next) ?? [];
+    const [, command = ''] = /"cluster-backup (repair \S+ --acknowledge [^"]*)"/.exec(next) ?? [];
     const { code, err } = await at.run([...command.split(' '), '--yes']);
     assert.equal(code, 0, err);
   }

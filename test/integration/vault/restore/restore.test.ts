@@ -44,7 +44,7 @@ describe('Restoring Vault', function () {
   }
 
   function printedCommand(text: string): string[] {
-    const command = /"cluster-backup (recover [^"]+)"/.exec(text)?.[1];
+    const command = /"cluster-backup (repair [^"]+)"/.exec(text)?.[1];
     assert.ok(command, text);
     return [...command.replaceAll("'", '').split(' '), '--yes', ...WITH_KEYS];
   }
