@@ -130,6 +130,11 @@ describe('A person with a Consul cluster @repeatable', function () {
     await policy.selectOption('skip');
     await frame.getByRole('row', { name: /item-0.*Conflict/s }).waitFor();
     await frame.getByRole('button', { name: 'Close' }).click();
+    await frame.getByRole('row', { name: /^kv\/app\/config\/item-0/ }).hover();
+    await workbench.screenshot('consul-row-buttons');
+    await frame.getByRole('button', { name: `Restore Only kv/${CHANGED_KEY}…` }).click();
+    await frame.getByRole('row', { name: /item-0.*Update/s }).waitFor();
+    await frame.getByRole('button', { name: 'Close' }).click();
     await chooseAction('Compare with Current Cluster');
     await workbench.page.getByRole('tab', { name: /item-0: .* ↔ prod now/ }).waitFor();
     await restoreThis().waitFor();
