@@ -127,7 +127,7 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     }
     const update = change('kv/edited', { action: 'update', destructive: true });
     await page.show({ plan: itemisedPlan([update]) });
-    assert.match(await page.page.locator('.banner').innerText(), /lose existing data: kv\/edited/);
+    assert.match(await page.page.locator('.banner').innerText(), /Replaces\s+kv\/edited/);
   });
 
   it('offers to group by stack only if an object is in a stack', async () => {

@@ -93,6 +93,7 @@ export class MemoryProcess {
       source: id,
       content: { leftOut: stored.manifest as RestorePlan['content']['leftOut'] },
       choices,
+      items: planned.items,
       changes: planned.changes,
       possible: isPossible(planned),
     } as RestorePlan;

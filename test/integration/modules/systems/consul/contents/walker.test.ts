@@ -43,7 +43,7 @@ describe('the tree of a Consul snapshot', () => {
       'acl/token/00000000-0000-0000-0000-000000000002',
       'acl/token/926ae7a2-feef-1c49-289a-fe34f0667c94',
       'check/n1/serfHealth',
-      'config/proxy-defaults/',
+      'config/proxy-defaults/proxy-defaults',
       'kv/a',
       'kv/app/config/one',
       'kv/app/config/two',
