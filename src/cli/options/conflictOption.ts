@@ -14,7 +14,8 @@ export function conflictOption(
   flag = '--conflict',
 ): Option {
   const option = new Option(`${flag} <[path=]policy>`, help);
-  return option.argParser((text, previous: Conflicts = {}): Conflicts => {
+  return option.argParser((text, earlier: Conflicts | undefined): Conflicts => {
+    const previous = earlier ?? {};
     // Only the path may contain "=".
     const at = text.lastIndexOf('=');
     const policy = policies.find((one) => one === text.slice(at + 1));

@@ -9,10 +9,12 @@ import { CliWorkspace } from './cliWorkspace';
 
 /**
  * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
+ * A plain "repair CLUSTER" exits with 4 if it lists a problem, which the next commands solve.
  */
 const PROGRAM = `cluster-backup() {
   case "$*" in restore*|init*--from*|*--step*) set -- "$@" --yes;; esac
-  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
+  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@" ||
+    { code=$?; [ "$code $1 $#" = "4 repair 2" ] || return "$code"; }
 }`;
 
 /** Returns the section of a page in docs/ from a heading to the next one. */
