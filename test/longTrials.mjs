@@ -103,6 +103,8 @@ const longTrials = [
     'kubernetes/data/releasedVolume',
     'dcos/faults',
     'upsun/faults',
+    'cli/copies/initFrom',
+    'cli/copies/reencrypt',
   ]),
 ];
 
