@@ -57,10 +57,13 @@ function commandHelp(command: Command, help: Help): string {
     return Help.prototype.formatHelp.call(help, command, help) + note;
   const options = command.options.filter(({ hidden }) => !hidden);
   const rare = options.filter((option) => isRare(name, option));
+  const common = options.filter((option) => !rare.includes(option));
+  // Without any, the help would lack its section "Options", which programs read.
+  const shown = common.length > 0 ? common : help.visibleOptions(command).slice(-1);
   const short = Object.assign(Object.create(help) as Help, {
     showGlobalOptions: false,
     visibleGlobalOptions: () => [],
-    visibleOptions: () => options.filter((option) => !rare.includes(option)),
+    visibleOptions: () => shown,
   });
   const flags = [...rare.map(({ long }) => long), '--config', '--json', '--quiet'];
   const more = `More options (explained by --help --verbose): ${flags.join(', ')}`;
