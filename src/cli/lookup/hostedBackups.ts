@@ -156,9 +156,7 @@ export function hostedRefOf({ id, group }: HostedBackup): HostedRef {
   return group === undefined ? { id } : { id, group };
 }
 
-function alternativeCommandHint(
-  { restore, download }: HostedCluster['capabilities'],
-): string {
+function alternativeCommandHint({ restore, download }: HostedCluster['capabilities']): string {
   if (restore !== undefined) return `To restore a backup, run "cluster-backup restore ID".`;
   if (download !== undefined)
     return `To download a backup to the backup folder, run "cluster-backup manage download ID".`;
