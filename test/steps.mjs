@@ -143,7 +143,7 @@ const onNewest = ['cli', 'compose', 'databases', 'incremental', 'swarm', 'ucp'];
 const newest = { CLUSTER_BACKUP_TEST_ENGINE: 'newest' };
 
 /** These folders download with npm, which may need the machine's certificates. */
-const withNpm = ['install', 'sandbox', 'windows'];
+const withNpm = ['databases', 'install', 'sandbox', 'windows'];
 /** Parsing a machine's extra certificates triples the time that Node.js needs to start. */
 const noCertificates = { NODE_EXTRA_CA_CERTS: undefined };
 
