@@ -2,10 +2,13 @@ import type { FileSetting, ShownPolicy } from '../runtime/messages/policyMessage
 import type { ClusterConfig } from '../core/config/parse';
 import type { Hook } from '../core/config/hooks';
 import type { WrittenPolicy } from '../core/config/editPolicy';
-import { errorNotice } from '../core/sheet';
+import { applicableEntries, errorNotice } from '../core/sheet';
 import type { Notice, Sheet, Table } from '../core/sheet';
+import { formatIntervalText } from '../core/time/interval';
 import { pageText } from '../text/escape';
 import { counted } from '../text/figures';
+
+export const TURN_ON_REHEARSALS = 'Turn On Rehearsals';
 
 /** Builds everything around the form fields of a cluster's policy or a platform's retention. */
 export function policyFormSheet(shown: ShownPolicy): Sheet {
@@ -23,6 +26,12 @@ export function policyFormSheet(shown: ShownPolicy): Sheet {
         icon: 'edit',
         title: 'Not saved yet',
         text: 'The changes that you made before closing this page are still here.',
+      },
+      shown.rehearsalsOff !== undefined && {
+        tone: 'warning',
+        title: 'Rehearsals are off since the recovery',
+        text: `The lost machine rehearsed a restore ${formatIntervalText(shown.rehearsalsOff).toLowerCase()}.`,
+        actions: [{ id: 'rehearse', title: TURN_ON_REHEARSALS }],
       },
       typeof settings?.editable === 'string' && {
         tone: 'warning',
@@ -87,21 +96,24 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   if (saved === undefined) return undefined;
   const kind = settings?.kinds.find(({ id }) => id === saved)?.title ?? saved;
   const title = file ? 'Saved' : `Changed: ${kind}`;
-  if (!needsRunner(shown)) {
-    return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
+  const { runs, platform, own, inherited, nextStep } = shown;
+  // A platform with settings runs its own schedules.
+  const hasSchedules =
+    !platform?.settings && (own?.schedules ?? inherited?.schedules ?? []).length > 0;
+  const needsRunner = hasSchedules && runs?.here === false;
+  const next = nextStep !== undefined && { id: 'next', title: nextStep, primary: !needsRunner };
+  if (!needsRunner) {
+    const runner = hasSchedules ? ' This editor runs the schedules while it is open.' : '';
+    const text = `The new policy is in effect from now on.${runner}`;
+    return { tone: 'good', title, text, actions: [next] };
   }
+  const run = { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play', primary: true };
   return {
     tone: 'info',
     title,
     text: 'Backups are made only while an agent or this editor runs the schedules.',
-    actions: [{ id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' }],
+    actions: applicableEntries([run, next]),
   };
-}
-
-/** Whether the policy has schedules that neither this editor nor the platform runs. */
-function needsRunner({ runs, platform, own, inherited }: ShownPolicy): boolean {
-  const schedules = own?.schedules ?? inherited?.schedules ?? [];
-  return runs?.here === false && !platform?.settings && schedules.length > 0;
 }
 
 const SOURCE_LABELS = {

@@ -43,7 +43,9 @@ function forecastStorage(
   const { backups: all, size } = forecastBackupFolder(policy, backups, range.from, range.until, {
     key,
   });
-  const { now, highest } = storageDuringPeriod(all, range);
+  const { highest } = storageDuringPeriod(all, range);
+  // The forecast starts with the backup that is due, which does not exist yet.
+  const now = all.reduce((sum, { existing, bytes }) => (existing ? sum + bytes : sum), 0);
   const peak =
     highest.bytes <= now
       ? `no increase within the ${range.name}`
@@ -55,7 +57,7 @@ function forecastStorage(
   );
   const facts: Fact[] = [
     size.of === 'none'
-      ? ['Storage', 'Storage can’t be estimated before the first backup.']
+      ? ['Storage', 'Can’t be estimated before the first backup.']
       : ['Storage', `Now ${bytesText(now)}; ${peak}.`, { detail }],
     ...locations.map((text): Fact => ['Copies', text]),
   ];
@@ -74,7 +76,7 @@ export function forecastSection(
   const stopped = pruned.ids.size > 0 && pruned.stopped;
   const [title, button] = shown.runs?.here
     ? ['This editor runs the schedules while it is open.', 'Open Setting']
-    : ['An agent or this editor must run the schedules.', 'Run Schedules in This Editor…'];
+    : ['An agent or this editor must run the schedules.', 'Run Schedules in This Editor'];
   return {
     id: 'now',
     title: changed ? 'With the change, from now on' : 'From now on',

@@ -35,6 +35,10 @@ export interface ShownPolicy {
   overtaken?: true;
   /** The kind whose change was just saved. */
   saved?: string;
+  /** The title of the button for the next step to encrypted backups with a copy. */
+  nextStep?: string;
+  /** The interval of the rehearsals that a recovery has left off. */
+  rehearsalsOff?: string;
   /** Unsaved input from before the page was closed. */
   draft?: string;
 
@@ -61,7 +65,17 @@ export interface ShownPolicy {
 /** From the page to the editor. */
 export const policyRequestSchema = z.discriminatedUnion('type', [
   z.strictObject({
-    type: z.enum(['ready', 'refresh', 'cancel', 'diff', 'back', 'platform', 'setting']),
+    type: z.enum([
+      'ready',
+      'refresh',
+      'cancel',
+      'diff',
+      'back',
+      'platform',
+      'setting',
+      'next',
+      'rehearse',
+    ]),
   }),
   /** The input has changed. The draft is empty if nothing is unsaved. */
   z.strictObject({ type: z.literal('keep'), draft: z.string().max(100_000) }),

@@ -47,6 +47,7 @@ export abstract class FormPanel {
       onClose: () => {
         // A confirmed change continues; its notification can cancel it.
         if (this.shown.busy !== 'saving') this.abort.abort();
+        void this.#closeDiff();
         onClose();
       },
     });
@@ -92,6 +93,7 @@ export abstract class FormPanel {
     if (request.type === 'back') {
       this.page.clear('review', 'problem');
       this.page.post();
+      await this.#closeDiff();
     }
   }
 
@@ -131,6 +133,18 @@ export abstract class FormPanel {
     });
   }
 
+  async #closeDiff(): Promise<void> {
+    const { tabGroups } = vscode.window;
+    const after = this.#change?.diff.after.toString();
+    // Closing a tab with unsaved edits of the configuration would ask about them.
+    const isOwn = ({ input, isDirty }: vscode.Tab) =>
+      input instanceof vscode.TabInputTextDiff && input.modified.toString() === after && !isDirty;
+    await tabGroups.close(
+      tabGroups.all.flatMap(({ tabs }) => tabs.filter(isOwn)),
+      true,
+    );
+  }
+
   async #save(number: number): Promise<void> {
     const { review } = this.shown;
     const change = this.#change;
@@ -148,6 +162,7 @@ export abstract class FormPanel {
       this.page.update({ saved: review.kind });
     });
     const { problem } = this.shown;
+    await this.#closeDiff();
     if (this.page.isClosed || problem === undefined) return;
     const overtaken = (await this.refresh()) && problem.code === 'core.planChanged';
     this.page.update({ problem, ...(overtaken && { overtaken }) });

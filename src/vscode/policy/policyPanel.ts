@@ -5,6 +5,7 @@ import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clus
 import type { NamedBackup, PolicyRequest } from '../../runtime/messages/policyMessages';
 import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
 import type { EditedPolicy } from '../../core/config/editPolicy';
+import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { defined } from '../../core/util/defined';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
@@ -17,12 +18,12 @@ import { changeConfigText, readConfigText } from '../configText';
 import { definitionUri } from '../documents/definitionUris';
 import { prunesOnPlatform } from '../store/pruning';
 import type { Services } from '../services';
-import { areSchedulesEnabled } from '../settings';
+import { areSchedulesEnabled, enableSchedules } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from '../pages/clusterPanels';
 import { FormPanel } from '../pages/formPanel';
 import type { PlannedChange } from '../pages/formPanel';
-import { notify } from '../ui/messages/notify';
+import { turnOnRehearsals } from './turnOnRehearsals';
 import { nextSetupStep } from '../commands/setupStep';
 
 const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
@@ -65,8 +66,14 @@ export class PolicyPanel extends FormPanel {
     } else if (request.type === 'setting' && this.shown.runs?.here) {
       await vscode.commands.executeCommand('workbench.action.openSettings', settings.runSchedules);
     } else if (request.type === 'setting') {
-      await vscode.commands.executeCommand(commands.startSchedules);
-      if (this.isIdle) await this.refresh();
+      await enableSchedules();
+      // A refresh would remove "Saved", and with it the next step.
+      if (this.isIdle) await this.read();
+    } else if (request.type === 'next') {
+      const [, command, argument] = this.#nextStep() ?? [];
+      if (command !== undefined) await vscode.commands.executeCommand(command, argument);
+    } else if (request.type === 'rehearse') {
+      await turnOnRehearsals(services, entry);
     } else if (request.type === 'open') {
       const { file, name } = entry.config;
       const text = await readConfigText(file);
@@ -87,10 +94,11 @@ export class PolicyPanel extends FormPanel {
     const [backups, last] = await Promise.all([this.#loadBackups(), this.#loadLastRun()]);
     // "Saved" is no longer true if the change was undone in the file.
     if (!isDeepStrictEqual(own, this.shown.own)) this.page.clear('saved');
-    this.page.clear('own', 'inherited', 'backups');
+    this.page.clear('own', 'inherited', 'backups', 'nextStep', 'rehearsalsOff');
     this.page.update({
       at: new Date().toISOString(),
       ...defined({ own, inherited, backups }),
+      ...defined({ nextStep: this.#nextStep()?.[0], rehearsalsOff: rehearsalsOff(config)?.every }),
       fileSettings: fileSettingsOf(config, written),
       runs: { here: areSchedulesEnabled(), ...defined({ last }) },
       // Backups that stay on a platform are not copied.
@@ -122,20 +130,15 @@ export class PolicyPanel extends FormPanel {
             message: `${file} has changed since you reviewed the change.`,
           });
         });
-        const hadSchedule = hasSchedule(this.entry);
         await this.services.store.reload();
         await this.read();
-        if (!hadSchedule) this.#offerNextStep();
       },
     };
   }
 
-  /** The page itself offers to run the schedules. */
-  #offerNextStep(): void {
-    const { store, ui } = this.services;
-    const entry = store.entries.find(({ key }) => key === this.entry.key);
-    const step = entry && hasSchedule(entry) && nextSetupStep(entry);
-    if (step) notify(ui.info, `Saved the schedule of ${entry.config.name}.`, step);
+  /** The page itself is the step to a schedule. */
+  #nextStep() {
+    return hasSchedule(this.entry) ? nextSetupStep(this.entry) : undefined;
   }
 
   /** Reloads after another window, the agent or the user changed the file or the backup folder. */

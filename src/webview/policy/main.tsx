@@ -162,14 +162,14 @@ function Form(props: {
     announceToScreenReader('Your changes were undone.');
   };
   const locked = settings?.editable === true ? undefined : settings?.editable;
-  const status = input ? statusText(Object.keys(problems).length) : 'Nothing has been changed.';
+  const status = input ? statusText(Object.keys(problems).length) : 'No unsaved changes.';
   const canReview = !!input && !!edited && !busy;
   const question = shown.platform?.settings ? 'Policy' : 'How often, and for how long?';
   const title = subject.title ? `Policy of ${subject.title}` : question;
   return (
     <>
       {review?.kind === subject.id ? (
-        <Review {...review} title={subject.title} busy={!!busy} />
+        <Review {...review} title={subject.title} busy={busy} />
       ) : (
         <Region id="policy" title={title} subtitle={settings && ['Read ', <Age time={at} />]}>
           <PolicyFields
@@ -263,7 +263,7 @@ function buildPreview(
 
 type ReviewProps = NonNullable<ShownPolicy['review']> & {
   title: string | undefined;
-  busy: boolean;
+  busy: ShownPolicy['busy'];
 };
 
 function Review({ title, items, request, asks, number, busy }: ReviewProps) {
@@ -277,17 +277,21 @@ function Review({ title, items, request, asks, number, busy }: ReviewProps) {
       icon: request ? 'cloud-upload' : 'save',
       hint: asks ? 'Asks you to confirm first' : 'Writes the file',
       primary: !isBlocked,
-      disabled: isBlocked || busy,
+      disabled: isBlocked || !!busy,
     },
-    { id: 'back', title: 'Back', icon: 'arrow-left', disabled: busy },
-    { id: 'diff', title: 'Show Difference', icon: 'diff', disabled: busy },
+    { id: 'back', title: 'Back', icon: 'arrow-left', disabled: !!busy },
+    { id: 'diff', title: 'Show Difference', icon: 'diff', disabled: !!busy },
   ];
   return (
     <section>
       <SectionView
         id="review"
         title={title ? `Review: ${title}` : 'Review the change'}
-        text="Nothing has been changed yet. The editor next to this page shows the difference."
+        text={
+          busy === 'saving'
+            ? 'Saving…'
+            : 'Nothing has been changed yet. The editor next to this page shows the difference.'
+        }
         notices={items.length > 0 ? planNotices(items) : [{ tone: 'good', title: noWarnings }]}
       />
       {request && (

@@ -127,7 +127,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     await show(bare);
     await screen.page.getByText('No automatic backups yet.').waitFor();
     await screen.page
-      .getByText(/can’t be estimated before the first backup/)
+      .getByText(/Can’t be estimated before the first backup/)
       .first()
       .waitFor();
     assert.equal(await screen.page.getByRole('textbox').count(), 0);
@@ -183,13 +183,16 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     assert.deepEqual(await last(), { type: 'save', on: '4' });
     await button('Back').click();
     assert.deepEqual(await last(), { type: 'back' });
+    const review = { kind: 'cluster', items: [item], asks: true, number: 4 };
+    await show(shownPolicy({ review, busy: 'saving' }));
+    assert.equal(await screen.page.getByText('Nothing has been changed yet').count(), 0);
   });
 
   it('opens the configuration at a setting that can only be edited there', async () => {
     await show();
     await button('Open encryption in the configuration').click();
     assert.deepEqual(await last(), { type: 'open', on: 'encryption' });
-    await button('Run Schedules in This Editor…').click();
+    await button('Run Schedules in This Editor').click();
     assert.deepEqual(await last(), { type: 'setting' });
   });
 

@@ -108,7 +108,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     await show();
     const review = button('Review the Change…');
     assert.ok(await review.isDisabled());
-    await screen.page.getByText('Nothing has been changed.').waitFor();
+    await screen.page.getByText('No unsaved changes.').waitFor();
     await kept(1).fill('0');
     const problem = screen.page.locator('#schedule-0 .problem').last();
     assert.match(await problem.innerText(), /whole number, at least 1/);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { applicableEntries } from '../../../src/core/sheet';
 import { policyFormSheet } from '../../../src/sheets/policy';
 import { forecastPolicy, prunedTable } from '../../../src/sheets/policyForecast';
 import {
@@ -115,8 +116,17 @@ describe('the forecast of a cluster’s policy', () => {
     assert.ok(figures.highest > 10_000_000 && figures.highest < 10_200_000);
     assert.ok(figures.now < figures.highest);
     assert.match(JSON.stringify(figures.facts), /the last 2 scheduled backups/);
+    // A backup is due, but takes no space yet.
+    const manual = backups.map((one) => ({ ...one, scheduled: false, bytes: 1000 }));
+    assert.equal(
+      forecastPolicy({ ...shown, backups: manual }, policy, from, stretch).storage?.now,
+      2000,
+    );
     const none = forecastPolicy({ ...shown, backups: [] }, policy, from, stretch).storage;
-    assert.match(JSON.stringify(none?.facts), /can’t be estimated before the first backup/);
+    assert.match(
+      JSON.stringify(none?.facts),
+      /"Storage","Can’t be estimated before the first backup/,
+    );
   });
 
   it('shows the expected copies at each location', () => {
@@ -155,7 +165,7 @@ describe('the forecast of a cluster’s policy', () => {
     const { verdict } = policyFormSheet(saved);
     assert.match(verdict?.text ?? '', /only while .*agent or this editor/);
     assert.deepEqual(verdict?.actions, [
-      { id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' },
+      { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play', primary: true },
     ]);
     for (const change of [
       { runs: { here: true } },
@@ -164,5 +174,24 @@ describe('the forecast of a cluster’s policy', () => {
     ]) {
       assert.match(policyFormSheet({ ...saved, ...change }).verdict?.text ?? '', /is in effect/);
     }
+  });
+
+  it('offers the next step of the setup after saving, first as the second button', () => {
+    const own = { schedules: [{ interval: '1d', count: 7 }] };
+    const buttons = (here: boolean) => {
+      const saved = { ...shown, own, saved: 'cluster', runs: { here }, nextStep: 'Add Location…' };
+      const actions = applicableEntries(policyFormSheet(saved).verdict?.actions);
+      return actions.map(({ id, primary }) => [id, primary]);
+    };
+    assert.deepEqual(buttons(true), [['next', true]]);
+    assert.deepEqual(buttons(false), [
+      ['setting', true],
+      ['next', false],
+    ]);
+  });
+
+  it('offers to turn on the rehearsals that a recovery has left off', () => {
+    const [notice] = applicableEntries(policyFormSheet({ ...shown, rehearsalsOff: '1w' }).notices);
+    assert.equal(applicableEntries(notice?.actions)[0]?.title, 'Turn On Rehearsals');
   });
 });

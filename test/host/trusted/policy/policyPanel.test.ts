@@ -101,6 +101,8 @@ describe('The policy panel @repeatable', () => {
     assert.equal(panel.shown.saved, 'cluster');
     assert.equal(panel.shown.own?.manualCount, 3);
     assert.equal(panel.shown.review, undefined);
+    assert.ok(!tabs().some(({ input }) => input instanceof vscode.TabInputTextDiff));
+    assert.equal(panel.shown.nextStep, 'Add Location for Copies…');
     const [entry] = services.store.entries;
     assert.equal(entry?.config.policy?.schedules?.[0]?.count, 12);
   });
