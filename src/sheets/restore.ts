@@ -33,7 +33,8 @@ import { answerFacts, effectsOf, overwrittenName } from './planAnswer';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
 
-export function restoreFacts(plan: AnyPlan): Fact[] {
+/** @param backupName the name that the editor has shown for the backup. Default: that of its file. */
+export function restoreFacts(plan: AnyPlan, backupName?: string): Fact[] {
   if (isUndoPlan(plan)) return undoFacts(plan);
   if (isHostedPlan(plan))
     return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
@@ -41,7 +42,7 @@ export function restoreFacts(plan: AnyPlan): Fact[] {
   const records = stats.reduce((sum, { count }) => sum + count, 0);
   const size = bytesText(totalSize);
   return [
-    ['Backup', plan.source],
+    ['Backup', backupName ?? plan.source],
     ['ID', plan.backupId, { as: 'code' }],
     plan.contentTime ? ['Made', plan.contentTime, { as: 'time' }] : ['Made', 'unknown'],
     ['Size', bytesText(contentBytes || totalSize)],

@@ -31,7 +31,11 @@ describe('A user on a new machine @repeatable', function () {
         address: consul.address,
         encryption: { passphrase: { env: 'PASSPHRASE' } },
         copies: [join(folder.path, 'copies')],
-        policy: { schedules: [{ interval: '1d', count: 7 }], before: [{ command: ['sync'] }] },
+        policy: {
+          schedules: [{ interval: '1d', count: 7 }],
+          before: [{ command: ['sync'] }],
+          rehearse: { every: '1w' },
+        },
       },
     });
     await lost.json(['create', 'prod']);
@@ -47,7 +51,6 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.welcome().getByText('Recover from a Location…').click();
     await workbench.pick('Folder');
     await workbench.answer(join(folder.path, 'copies'), { expect: 'path of the folder' });
-    await workbench.pick(/prod.*1 backup/s);
     await workbench.pick('workspace');
     await workbench.answer('a wrong passphrase', { expect: 'Enter the passphrase of prod' });
     await workbench.answer(PASSPHRASE, { expect: 'That is not the passphrase' });
@@ -55,19 +58,44 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.answer(consul.address, { expect: 'Address' });
     await workbench.pick('No token');
     await workbench.answer('', { expect: 'folder for new backups' });
-    assert.match(await workbench.dialogDetails(), /"count":7[^]*policy\.before[^]*1 backup at/);
+    assert.match(
+      await workbench.dialogText(),
+      /1 backup[^]*every day × 7[^]*(hooks|rehearsals) and /,
+    );
+    await workbench.dialog().getByRole('button', { name: 'Add Cluster' }).waitFor();
+    await workbench.screenshotsInThemes('new-machine-question');
+    assert.match(await workbench.dialogDetails(), /^[^{]*1 backup at[^{]*$/);
+    await workbench.screenshot('new-machine-details');
     await workbench.answerDialog('Add Cluster');
-    await workbench.notification('Added prod');
+    await workbench.row(VIEW, /^prod/);
     assert.match(await readFile(file(), 'utf8'), /\/\/ "before"/);
   });
 
   it('restores from the copy with the stored passphrase', async () => {
-    await workbench.answerNotification('Added prod', 'Restore…');
-    await workbench.pick(/\d\d:\d\d/);
-    await workbench
-      .customEditorFrame()
-      .getByRole('heading', { name: 'Ready to restore' })
+    const page = workbench.customEditorFrame();
+    await page.getByRole('heading', { name: 'Ready to restore' }).waitFor();
+    await workbench.screenshotsInThemes('new-machine-plan');
+    await page.getByRole('button', { name: 'Restore…' }).click();
+    await workbench.answerDialog('Restore prod');
+    await workbench.notification('Restored "prod"');
+    assert.equal((await consul.request('GET', '/v1/kv/a')).status, 200);
+    await page
+      .locator('summary', { hasText: /^Details$/ })
+      .last()
+      .click();
+    await page
+      .getByRole('definition')
+      .filter({ hasText: /^\d+ \w+ \d\d:\d\d$/ })
       .waitFor();
+  });
+
+  it('turns the rehearsals on again, and keeps the hook off', async () => {
+    await workbench.answerNotification('off since the recovery', 'Turn On Rehearsals');
+    await workbench.notification('rehearsed every week');
+    const text = await readFile(file(), 'utf8');
+    assert.match(text, /^\s*"rehearse"/m);
+    assert.match(text, /\/\/ "before"/);
+    await workbench.hideNotifications();
   });
 
   it('keeps the backups of a cluster that is renamed by hand', async () => {

@@ -1,41 +1,36 @@
+import { existsSync } from 'node:fs';
 import * as vscode from 'vscode';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
+import { isRemote } from '../../core/copies/copyAddress';
 import { resolveConfigPath } from '../../core/config/parse';
-import type { ClusterConfig } from '../../core/config/parse';
-import { settingName } from '../../core/config/offSettings';
+import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { secretNeeds } from '../../core/config/secretNeeds';
+import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import type { ClusterAtLocation } from '../../runtime/newMachine/findClusters';
 import { proposeCluster, withRecoveredCluster } from '../../runtime/newMachine/recoveredCluster';
 import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
-import {
-  offLines,
-  offText,
-  remarkOf,
-  rivalsWarning,
-  settingLines,
-  sizeText,
-} from '../../sheets/recoveredCluster';
+import { TURN_ON_REHEARSALS } from '../../sheets/policy';
+import { offText } from '../../sheets/recoveredCluster';
 import { systemById } from '../../systems/registry';
-import { counted, truncatedListText } from '../../text/figures';
+import { counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
-import type { ClusterArgument } from '../commands/choose';
-import { runCommand, withCurrentEntry } from '../commands/runCommand';
+import { runCommand } from '../commands/runCommand';
 import { changeConfigText, readConfigText } from '../configText';
 import { askUntilItWorks, loadRemotes } from '../copies/addLocation';
 import { LocationWizard } from '../copies/locationSteps';
+import { turnOnRehearsals } from '../policy/turnOnRehearsals';
 import type { Services } from '../services';
-import { fitDialog } from '../ui/messages/dialog';
+import type { ClusterEntry } from '../store/clusterStore';
 import { notify } from '../ui/messages/notify';
+import { withProgress } from '../ui/progress';
 import { createOptionLoader, createProbe } from './addCluster';
-import { ClusterWizard, targetFiles } from './clusterWizard';
+import { currentEntry } from './chooseFolders';
+import { ClusterWizard, SELECT_FILE, targetFiles } from './clusterWizard';
 import { openAtLocation, RECOVER_TITLE as title } from './openAtLocation';
 import type { TypedSecrets } from './openAtLocation';
+import { fieldLines, offWords, recoveryDialog } from './recoveryDialog';
 
-const RESTORE = 'Restore…';
-const MAX_LISTED_BACKUPS = 10;
-
-/** *Recover from a Location…*: finds the clusters at a location, shows what is stored about one, and adds it. */
+/** *Recover from a Location…*: finds the clusters at a location, adds one, and opens its restore plan. */
 export async function recoverFromLocation(services: Services): Promise<void> {
   const { client, store, ui } = services;
   const listing = await askLocation(services);
@@ -53,7 +48,8 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   const addTo = (text: string) =>
     withRecoveredCluster(text, proposed, answers, store.folders.backupFolder);
   const { config } = addTo(await readConfigText(file));
-  if (!(await confirm(services, { ...proposed, connection: connection.fields }, config))) return;
+  const storedConnection = connection.fields === proposed.connection ? connection.fields : {};
+  if (!(await ui.confirm(recoveryDialog(proposed, config, storedConnection)))) return;
   const ids = found.backups.map(({ id }) => id);
   const { publicKey } = proposed;
   await client.call('prepareRecoveredCluster', { config, ids, renames: found.renames, publicKey });
@@ -67,21 +63,43 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   await changeConfigText(file, (text) => addTo(text).text);
   await store.reload();
   const entry = store.entries.find((one) => one.config.name === found.name);
-  const text = `Added ${found.name}: you can restore it now.`;
-  void ui
-    .info({ text, next: offText(proposed.off) }, RESTORE, 'Open Configuration')
-    .then((answer) =>
-      answer === undefined
-        ? undefined
-        : runCommand(services, commands.recoverFromLocation, async () => {
-            // The locations may not be listed yet, and the file's watcher has replaced the entry.
-            const current = () => withCurrentEntry(services, { entry }) as ClusterArgument;
-            if (answer === RESTORE) await store.refreshCopies(current().entry);
-            const command = answer === RESTORE ? commands.restoreBackup : commands.openConfig;
-            await vscode.commands.executeCommand(command, current());
-          }),
-    );
-  if (entry !== undefined) await services.reveal(entry);
+  if (entry === undefined) return;
+  await services.reveal(entry);
+  await showPlan(services, entry, found);
+  offerSettingsThatAreOff(services, currentEntry(services, entry));
+}
+
+/** Resolves when the restore is over, or its page is closed. The user picks the backup only if none is the obvious one. */
+async function showPlan(
+  services: Services,
+  added: ClusterEntry,
+  { restorable }: ClusterAtLocation,
+) {
+  await withProgress(`Listing the backups of ${added.config.name}`, () =>
+    services.store.refreshCopies(added),
+  );
+  // The file's watcher may have replaced the entry.
+  const entry = currentEntry(services, added);
+  const backup = entry.backups.find(({ id }) => id === restorable);
+  await vscode.commands.executeCommand(commands.restoreBackup, { entry, backup });
+}
+
+function offerSettingsThatAreOff(services: Services, entry: ClusterEntry): void {
+  const { name, off = [] } = entry.config;
+  if (off.length === 0) return;
+  const text = `Some settings of ${name} are off since the recovery: ${offWords(off)}.`;
+  const buttons = applicableEntries([
+    rehearsalsOff(entry.config) && TURN_ON_REHEARSALS,
+    'Open Configuration',
+  ]);
+  void services.ui.warn({ text, next: offText(off) }, ...buttons).then((answer) =>
+    runCommand(services, commands.recoverFromLocation, async () => {
+      if (answer === TURN_ON_REHEARSALS)
+        await turnOnRehearsals(services, currentEntry(services, entry));
+      else if (answer !== undefined)
+        await vscode.commands.executeCommand(commands.openConfig, { entry });
+    }),
+  );
 }
 
 function askLocation(services: Services) {
@@ -106,7 +124,10 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
       found,
     };
   });
-  const picked = await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
+  const picked =
+    items.length === 1
+      ? items[0]
+      : await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
   if (picked === undefined || !isTaken(picked.label)) return picked?.found;
   const entry = store.entries.find(({ config }) => config.name === picked.label);
   notify(ui.info, `${picked.label} is already configured, and is kept as it is.`, [
@@ -118,9 +139,9 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
 }
 
 async function pickFile({ store, ui }: Services): Promise<string | undefined> {
-  const items = targetFiles(store.configFiles()).map((one) => ({ ...one, detail: one.file }));
-  const placeHolder = 'Select the configuration file to add it to';
-  return (items.length === 1 ? items[0] : await ui.pick(items, { title, placeHolder }))?.file;
+  const items = targetFiles(store.configFiles());
+  return (items.length === 1 ? items[0] : await ui.pick(items, { title, placeHolder: SELECT_FILE }))
+    ?.file;
 }
 
 async function askConnection(
@@ -129,12 +150,16 @@ async function askConnection(
   file: string,
 ): Promise<{ fields: Record<string, unknown>; secrets: TypedSecrets } | undefined> {
   if (stored !== undefined) {
-    const detail = settingLines(connection).join(', ') || 'The default of this machine';
+    const detail = fieldLines(connection).join(' · ') || 'The default of this machine';
     const items = [
       { icon: 'edit', label: 'Enter the New Address…', isSame: false },
       { icon: 'history', label: 'Connect as Before', detail, isSame: true },
     ];
-    const picked = await services.ui.pick(items, { title, placeHolder: `Select where ${name} is` });
+    if (isOnThisMachine(connection)) items.reverse();
+    const picked = await services.ui.pick(items, {
+      title,
+      placeHolder: `Select where to restore ${name}`,
+    });
     if (picked === undefined) return undefined;
     if (picked.isSame) return { fields: connection, secrets: {} };
   }
@@ -153,6 +178,13 @@ async function askConnection(
   return { fields, secrets };
 }
 
+/** Whether a connection is this machine's default, or a socket that exists here too. */
+function isOnThisMachine({ host, ...others }: ProposedCluster['connection']): boolean {
+  if (Object.keys(others).length > 0) return false;
+  if (typeof host !== 'string') return true;
+  return host.startsWith('unix://') && existsSync(host.slice('unix://'.length));
+}
+
 /** Asks only if the lost machine had a folder of its own choice. */
 async function askBackupFolder({ ui }: Services, { at, found, previousFolder }: ProposedCluster) {
   if (!found.isBackupFolder && previousFolder === undefined) return { backupFolder: undefined };
@@ -163,36 +195,4 @@ async function askBackupFolder({ ui }: Services, { at, found, previousFolder }: 
     placeHolder: previousFolder === undefined ? '' : `It was ${previousFolder}`,
   });
   return answer === undefined ? undefined : { backupFolder: answer.trim() || undefined };
-}
-
-/** All that is used has to be read before the user can continue. */
-function confirm({ ui }: Services, proposed: ProposedCluster, config: ClusterConfig) {
-  const { at, found, stored, settings, connection, ownLocation, off } = proposed;
-  const backups = found.backups.slice(0, MAX_LISTED_BACKUPS).map((one) => {
-    const facts = [timeText(one.created), sizeText(one), remarkOf(one, found.restorable)];
-    return facts.filter(Boolean).join(', ');
-  });
-  const offNames = truncatedListText([...new Set(off.map(settingName))]);
-  return ui.confirm({
-    ...fitDialog(
-      `Add cluster "${found.name}" with these settings?`,
-      [
-        rivalsWarning(found.rivals),
-        config.encryption === 'none' && 'Its backups are not encrypted.',
-        stored === undefined && 'No stored configuration could be read.',
-        ...settingLines({ ...connection, ...settings, ...ownLocation }),
-        off.length > 0 && `Off until you turn them on: ${offNames}`,
-      ],
-      [
-        off.length > 0 && offLines(off).join('\n'),
-        stored !== undefined && `The configuration is from ${timeText(stored.written)}.`,
-        `Backup folder: ${config.backupFolder}`,
-        [`${counted(found.backups.length, 'backup')} at ${locationText(at)}:`, ...backups].join(
-          '\n',
-        ),
-        !!config.policy?.schedules?.length && 'The schedules wait until the cluster is restored.',
-      ],
-    ),
-    accept: 'Add Cluster',
-  });
 }

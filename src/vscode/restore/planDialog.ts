@@ -13,7 +13,7 @@ import {
 } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';
 import { withLocalTimes } from '../../text/localTime';
-import { fitDialog } from '../ui/messages/dialog';
+import { fitSummaryDialog } from '../ui/messages/dialog';
 
 const MAX_NAMES = 2;
 
@@ -47,18 +47,9 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-/** The lines of the summary are left to the details if there is no room for them, the last one first. */
 function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan) {
   const all = plan.items.filter(({ severity }) => severity === 'warning');
   const areAllShown = all.every(({ destructive }) => destructive);
   const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
-  const mustRead = [...losses, safetyBackupText(plan) + warnings];
-  for (let shown = summary.length; ; shown--) {
-    const text = fitDialog(
-      message,
-      [...summary.slice(0, shown), ...mustRead],
-      summary.slice(shown),
-    );
-    if (shown === 0 || text.unabridged === undefined) return text;
-  }
+  return fitSummaryDialog(message, summary, [...losses, safetyBackupText(plan) + warnings]);
 }

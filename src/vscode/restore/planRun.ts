@@ -80,10 +80,8 @@ export async function notify<Plan extends AnyPlan>(
 ): Promise<void> {
   const canRevert = typeof revert === 'object';
   const revertTitle = wordsOf(page.shown.plan).revert;
-  const buttons = [
-    ...(level === 'info' && canRevert ? [] : [SHOW_RESULT]),
-    ...(canRevert ? [revertTitle] : []),
-  ];
+  // The first button is highlighted, and would look like the next step.
+  const buttons = canRevert ? [SHOW_RESULT, revertTitle] : [SHOW_RESULT];
   const answer = await ui[level](text, ...buttons);
   if (answer === revertTitle && canRevert) planRevert(revert);
   if (answer === SHOW_RESULT && !revealPlan(page)) log.show(true);

@@ -145,7 +145,7 @@ export function planSections(state: PlanState, isOver: boolean) {
     },
     choices: choicesSection(state, plan.items.filter(isChoice)),
     facts: [
-      ...restore.restoreFacts(plan),
+      ...restore.restoreFacts(plan, shown.backupName),
       ['Into cluster', plan.cluster, { detail: shown.system }],
       ['No safety backup', noSafetyBackup],
       ['Safety backup', shown.outcome?.safetyBackup, { as: 'code' }],

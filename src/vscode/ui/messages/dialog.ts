@@ -66,3 +66,20 @@ export function fitDialog(
   );
   return { ...dialog, detail: [...fitting, READ_ON].join('\n'), unabridged: whole };
 }
+
+/** Like `fitDialog`, with a summary at the top. Its lines move to the details if there is no room, the last one first. */
+export function fitSummaryDialog(
+  message: string,
+  summary: readonly string[],
+  mustRead: List<string>,
+  more?: List<string>,
+): DialogText {
+  for (let shown = summary.length; ; shown--) {
+    const text = fitDialog(
+      message,
+      [...summary.slice(0, shown), ...applicableEntries(mustRead)],
+      [...summary.slice(shown), ...applicableEntries(more)],
+    );
+    if (shown === 0 || text.unabridged === undefined) return text;
+  }
+}

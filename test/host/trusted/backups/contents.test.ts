@@ -321,7 +321,10 @@ describe('Browsing a backup @repeatable', function () {
     await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
     handlePlanRequest('prod', { type: 'restore', edit: 0 });
     await done;
-    assert.match(ui.told.join(), /Restored "prod" from before\. \[Revert Restore…\]/);
+    assert.match(
+      ui.told.join(),
+      /Restored "prod" from before\. \[Show Result\] \[Revert Restore…\]/,
+    );
     await put('app/unrelated', 'two');
     const revert = shownPlanOf('prod')?.outcome?.revert;
     assert.ok(typeof revert === 'object' && revert.by === 'undo');

@@ -424,7 +424,9 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);
       assert.equal(page()?.outcome?.kind, 'done');
-      assert.ok(ui.told.join().includes(`Restored "shop" from ${name}. [Revert Restore…]`));
+      assert.ok(
+        ui.told.join().includes(`Restored "shop" from ${name}. [Show Result] [Revert Restore…]`),
+      );
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
 

@@ -1,0 +1,89 @@
+import { settingName, settingText } from '../../core/config/offSettings';
+import type { OffSetting } from '../../core/config/offSettings';
+import type { ClusterConfig } from '../../core/config/parse';
+import { locationText } from '../../core/copies/copyAddress';
+import { applicableEntries } from '../../core/sheet';
+import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
+import { remarkOf, rivalsWarning, sizeText } from '../../sheets/recoveredCluster';
+import { capitalized, retentionPolicyText } from '../../sheets/retention';
+import { counted, listText } from '../../text/figures';
+import { timeText } from '../../text/localTime';
+import { fitSummaryDialog } from '../ui/messages/dialog';
+import type { Confirmation } from '../ui/messages/dialog';
+
+const MAX_LISTED_BACKUPS = 10;
+
+const OFF_WORDS = new Map([
+  ['policy.rehearse', 'rehearsals'],
+  ['drill', 'rehearsals'],
+  ['policy.before', 'hooks'],
+  ['policy.after', 'hooks'],
+  ['policy.notices', 'notifications'],
+  ['copies', 'other locations'],
+  ['dumps', 'dump commands'],
+  ['encryption.publicKeys', 'other recipients'],
+]);
+
+/** Names the settings that are off: "hooks and rehearsals". */
+export function offWords(off: readonly OffSetting[]): string {
+  return listText([...new Set(off.map(settingName).map((name) => OFF_WORDS.get(name) ?? name))]);
+}
+
+/** Returns a line for each field, without the syntax of JSON: "Exclude volumes: cache, tmp". */
+export function fieldLines(fields: object): string[] {
+  return Object.entries(fields).map(([field, value]) => {
+    const name = field.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+    return `${capitalized(valueText(name))}: ${valueText(value)}`;
+  });
+}
+
+function valueText(value: unknown): string {
+  if (typeof value === 'boolean') return value ? 'on' : 'off';
+  // The text is from the location, so characters that could hide a part of it are escaped.
+  if (typeof value === 'string') return settingText(value).slice(1, -1);
+  if (Array.isArray(value)) return value.map(valueText).join(', ') || 'none';
+  if (typeof value !== 'object' || value === null) return String(value);
+  const members = Object.entries(value).map((member) => member.map(valueText).join(' '));
+  return members.join('; ') || 'default';
+}
+
+/**
+ * The question before a cluster from a location is added.
+ *
+ * @param storedConnection the fields of the connection that the user has not typed. They decide who gets this machine's
+ * secrets, so they must be read.
+ */
+export function recoveryDialog(
+  { at, found, stored, settings, ownLocation, off }: ProposedCluster,
+  config: Pick<ClusterConfig, 'encryption' | 'policy' | 'backupFolder'>,
+  storedConnection: object,
+): Confirmation {
+  const { schedules = [] } = config.policy ?? {};
+  const count = counted(found.backups.length, 'backup');
+  const backups = found.backups.slice(0, MAX_LISTED_BACKUPS).map((one) => {
+    const facts = [timeText(one.created), sizeText(one), remarkOf(one, found.restorable)];
+    return facts.filter(Boolean).join(', ');
+  });
+  const { policy, ...others } = settings;
+  const { schedules: _, ...rules } = { schedules, ...(policy as object | undefined) };
+  const summary = applicableEntries([
+    'The restore plan opens next. Nothing is restored yet.',
+    schedules.length > 0 && `Schedule: ${retentionPolicyText({ schedules }).toLowerCase()}`,
+    off.length > 0 && `Off until you turn them on: ${offWords(off)}.`,
+  ]);
+  const mustRead = [
+    rivalsWarning(found.rivals),
+    config.encryption === 'none' && 'Its backups are not encrypted.',
+    stored === undefined && 'No stored configuration could be read.',
+    ...fieldLines(storedConnection),
+    ...fieldLines(ownLocation).map((line) => `Copies: ${line}`),
+  ];
+  const more = [
+    [...fieldLines({ ...others, ...rules }), `Backup folder: ${config.backupFolder}`].join('\n'),
+    stored !== undefined && `The configuration is from ${timeText(stored.written)}.`,
+    schedules.length > 0 && 'The schedules wait until the cluster is restored.',
+    [`${count} at ${locationText(at)}:`, ...backups].join('\n'),
+  ];
+  const question = `Add cluster "${found.name}" with ${count}?`;
+  return { ...fitSummaryDialog(question, summary, mustRead, more), accept: 'Add Cluster' };
+}
