@@ -272,16 +272,52 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.quickPickItem('No token').waitFor();
     assert.match((await workbench.quickPickItems())[0] ?? '', /Enter a token/);
     await workbench.pick('Enter a token');
-    const finishWith = async (token: string) => {
+    const finishWith = async (token: string, encrypt: () => Promise<void>) => {
       await workbench.answer(token, { expect: 'The token is stored' });
-      await workbench.pick('None');
+      await encrypt();
       await workbench.answer('guarded', { expect: 'name for the cluster' });
       await workbench.pick('workspace');
     };
-    await finishWith(reader);
+    await finishWith(reader, () => workbench.pick('None'));
     assert.match(await workbench.dialogDetails(), /would refuse a backup.*acl = "write"/);
     await workbench.answerDialog('Change Settings');
-    await finishWith(MASTER_TOKEN);
+    await finishWith(MASTER_TOKEN, async () => {
+      await workbench.pick('Passphrase');
+      // Typed without a click, so each box must have the focus.
+      for (const prompt of ['Enter a passphrase', 'passphrase again']) {
+        await workbench.question(prompt).locator('input:focus').waitFor();
+        await workbench.page.keyboard.type('correct horse battery\n');
+      }
+    });
     await workbench.notification('Added guarded');
+  });
+
+  it('follows the first button of each step to scheduled backups with a copy', async () => {
+    const follow = async (text: string, title: string) => {
+      const first = (await workbench.notification(text)).locator('.monaco-button').first();
+      assert.equal(await first.innerText(), title);
+      await first.click();
+    };
+    await follow('Added guarded', 'Back Up Now');
+    await follow('Backed up guarded', 'Schedule Backups…');
+    const page = workbench.customEditorFrame();
+    await page.getByRole('combobox', { name: 'Back up' }).selectOption('every day');
+    await page.getByRole('button', { name: 'Review the Change…' }).click();
+    const diff = workbench.page.locator('.tab', { hasText: 'Policy of guarded: now' });
+    await diff.waitFor();
+    await page.getByRole('button', { name: 'Save', exact: true }).click();
+    const saved = page.getByRole('region', { name: 'Saved' });
+    await saved.waitFor();
+    await diff.waitFor({ state: 'hidden' });
+    await workbench.screenshotsInThemes('first-policy-saved');
+    await saved.getByRole('button', { name: 'Run Schedules in This Editor' }).click();
+    await saved.getByText('This editor runs the schedules').waitFor();
+    await saved.getByRole('button', { name: 'Add Location for Copies…' }).click();
+    await workbench.pick('Folder');
+    await workbench.answer('./nas', { expect: 'path of the folder' });
+    await saved.getByRole('button').waitFor({ state: 'hidden' });
+    const copies = join(workbench.workspace, 'nas', 'guarded');
+    const hasCopy = async () => (await readdir(copies)).find((name) => name.endsWith('.gpg'));
+    await waitFor('the copy', hasCopy, { timeoutMs: 60_000 });
   });
 });

@@ -20,12 +20,19 @@ import { writeClusterEntry } from '../clusters/draftCluster';
 import { runBackup } from './runBackup';
 import type { BackupRun } from './runBackup';
 
-/** *Back Up Now…* of a cluster. */
-export async function createBackup(services: Services, argument?: ClusterArgument): Promise<void> {
+/** *Back Up Now…* of a cluster. With `quick`, it starts with the default settings. */
+export async function createBackup(
+  services: Services,
+  argument?: ClusterArgument & { quick?: boolean },
+): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
   if (entry === undefined) return;
   const { modes } = entry.definition.capabilities;
-  await askAndRunBackup(services, { entry, subject: entry.config.name, modes });
+  await askAndRunBackup(
+    services,
+    { entry, subject: entry.config.name, modes },
+    { quick: argument?.quick === true },
+  );
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */

@@ -109,10 +109,15 @@ function notifyBackupDone(
   const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
   const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
   const [level, message] = resultMessage(sheet);
-  const first = undecidedFoldersOf(backup.manifest).length > 0 ? CHOOSE_FOLDERS.title : OPEN;
+  const isUndecided = undecidedFoldersOf(backup.manifest).length > 0;
   const isFirst = entry.backups.every(({ id }) => id === backup.manifest.id);
   const step = isFirst ? nextSetupStep(entry) : undefined;
-  const buttons = applicableEntries([first, ...offered, step?.[0]]);
+  const buttons = applicableEntries([
+    isUndecided && CHOOSE_FOLDERS.title,
+    step?.[0],
+    !isUndecided && OPEN,
+    ...offered,
+  ]);
   void services.ui[level](message, ...buttons).then(async (answer) => {
     if (step && answer === step[0]) {
       await vscode.commands.executeCommand(step[1], step[2]);

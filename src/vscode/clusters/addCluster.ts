@@ -77,10 +77,11 @@ export async function addCluster(services: Services): Promise<void> {
     decided && isReached
       ? await nameDatabases(services, await proposeIncremental(services, decided))
       : added;
-  const backUp = 'Back Up Now…';
+  const backUp = 'Back Up Now';
   const open = 'Open Configuration';
   void ui.info(`Added ${name}: ${summary}.`, backUp, open).then((answer) => {
-    if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
+    if (answer === backUp)
+      void vscode.commands.executeCommand(commands.createBackup, { entry, quick: true });
     if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
   });
   if (entry !== undefined) await services.reveal(entry);
@@ -149,7 +150,7 @@ export function createProbe({ client }: Services): Probe {
   };
 }
 
-/** Confirms the passphrase: it must open the backup folder's backups of that name, or be entered twice. */
+/** Asks again if the backup folder has backups of that name, and the passphrase does not open them. */
 async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
   const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
   if (typed === undefined) return true;

@@ -4,6 +4,7 @@ import { systems } from '../../systems/registry';
 import { clusterNameProblem } from '../../core/model';
 import { isInside } from '../../core/util/paths';
 import type { FoundCluster, SetupQuestion, SystemDefinition } from '../../core/ports';
+import type { PickItem } from '../ui/quickPickItems';
 import { BACK } from '../ui/ui';
 import type { Ui } from '../ui/ui';
 import { probeAddress } from './probeAddress';
@@ -42,6 +43,7 @@ export interface WizardInputs {
 }
 
 export const WIZARD_TITLE = 'Add Cluster';
+export const SELECT_FILE = 'Select where to save the settings of the cluster';
 
 /**
  * Asks the questions about a new cluster one by one. Each step has a Back button, and earlier answers are filled in
@@ -58,7 +60,8 @@ export class ClusterWizard {
     private readonly inputs: WizardInputs,
     known: WizardDraft = { answers: {}, secrets: [] },
   ) {
-    this.#history = [known];
+    const [only, other] = inputs.files;
+    this.#history = [only && !other ? { file: only.file, ...known } : known];
   }
 
   /** Asks the remaining questions. Returns undefined if the user cancels. */
@@ -202,7 +205,6 @@ export class ClusterWizard {
   }
 
   async #askFile(draft: WizardDraft): Promise<StepOutcome> {
-    const items = this.inputs.files.map((one) => ({ ...one, detail: one.file }));
     const picked = await this.ui.pickStep(
       {
         title: `${WIZARD_TITLE}: Configuration File`,
@@ -210,8 +212,8 @@ export class ClusterWizard {
         canGoBack: true,
         chosen: this.#previousAnswers.get('file'),
       },
-      items,
-      'Select the configuration file to add it to',
+      this.inputs.files,
+      SELECT_FILE,
     );
     if (picked === undefined || picked === BACK) return picked;
     this.#previousAnswers.set('file', picked.label);
@@ -273,9 +275,7 @@ function toNewCluster(draft: WizardDraft): NewCluster | undefined {
 }
 
 /** A configuration file, as a quick pick shows it. */
-interface TargetFile {
-  icon: string;
-  label: string;
+interface TargetFile extends PickItem {
   file: string;
 }
 
@@ -286,8 +286,9 @@ export function targetFiles(configFiles: readonly string[]): TargetFile[] {
     const folder = folders.find((f) => isInside(f.uri.fsPath, file));
     return {
       ...(folder === undefined
-        ? { icon: 'account', label: 'User configuration' }
-        : { icon: 'folder', label: folder.name }),
+        ? { icon: 'account', label: 'User configuration', description: 'for every window' }
+        : { icon: 'folder', label: folder.name, description: 'only while this folder is open' }),
+      detail: file,
       file,
     };
   });

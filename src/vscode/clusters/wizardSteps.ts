@@ -164,12 +164,12 @@ export async function askEncryption(
     return uri === undefined ? BACK : withAnswer({ publicKeys: [uri.fsPath] });
   }
   const field = 'encryption.passphrase';
-  const passphrase = await ui.inputStep(
+  const passphrase = await askTwice(
+    ui,
     { ...titledStep, canGoBack: true },
     {
       prompt:
-        `Passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them. ${draft.system?.passphraseRule?.advice ?? ''}`.trim(),
-      password: true,
+        `Enter a passphrase for the ${storedNoun}. Keep a copy in a safe place: without it, nobody can open them. ${draft.system?.passphraseRule?.advice ?? ''}`.trim(),
       value: previousAnswers.get(field) ?? '',
       problem: (value) => newPassphraseProblem(value, draft.system?.passphraseRule),
     },
@@ -177,6 +177,21 @@ export async function askEncryption(
   if (passphrase === undefined || passphrase === BACK) return passphrase;
   previousAnswers.set(field, passphrase);
   return withSecret(withAnswer({ passphrase: SECRET_PLACEHOLDER }), field, passphrase);
+}
+
+/** Asks for a passphrase, and again unless it is `first.value`, which was repeated before. */
+async function askTwice(ui: Ui, step: Step, first: Parameters<Ui['inputStep']>[1]) {
+  for (;;) {
+    const typed = await ui.inputStep(step, { ...first, password: true });
+    if (typeof typed !== 'string' || typed === first.value) return typed;
+    const repeated = await ui.inputStep(step, {
+      prompt: 'Enter the passphrase again.',
+      password: true,
+      problem: (value) =>
+        value === typed ? undefined : 'The passphrases do not match yet. To start again, go back.',
+    });
+    if (repeated !== BACK) return repeated;
+  }
 }
 
 function withSecret(draft: WizardDraft, field: string, value: string): WizardDraft {

@@ -31,7 +31,7 @@ const TRY_AGAIN = 'Try Again';
 
 const ON_PLATFORM = { text: "The platform stores all backups, so they can't be copied." };
 
-/** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and offers to copy. */
+/** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and copies. */
 export async function addLocation(services: Services, argument?: ClusterArgument): Promise<void> {
   const { ui, store } = services;
   const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);
@@ -56,13 +56,20 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   await changeConfigText(file, (text) => addCopyLocation(text, name, address));
   await store.reload();
   const added = withCurrentEntry(services, { entry }) as { entry: ClusterEntry };
+  const hasBackups = backupsInFolder(entry).length > 0;
+  const step = nextSetupStep(added.entry);
+  // With a step left, such as the encryption, the user decides what comes first.
+  if (hasBackups && step === undefined) {
+    await vscode.commands.executeCommand(commands.copyBackups, added);
+    return;
+  }
   notify(
     ui.info,
     `New backups of ${name} will be copied to ${locationText(address)}.`,
-    backupsInFolder(entry).length > 0
+    hasBackups
       ? ['Copy Backups Now', commands.copyBackups, added]
       : ['Back Up Now…', commands.createBackup, added],
-    nextSetupStep(added.entry),
+    step,
   );
 }
 

@@ -20,7 +20,7 @@ const MISMATCH_NOTE = 'The passphrases did not match. Try again. ';
  * Asks for the passphrase that encrypts backups. It must open the newest backup or be typed twice, because a typo would
  * make backups unreadable. Only a passphrase that opens the newest backup is exempt from the rule for new ones.
  *
- * @param first a passphrase that was already typed
+ * @param first a passphrase that was already typed twice
  * @returns undefined if the user cancels
  */
 export async function askPassphrase(
@@ -56,6 +56,7 @@ export async function askPassphrase(
       note = '';
       if (answer !== USE_AS_NEW) continue;
     }
+    if (typed === first) return typed;
     const confirmed = await askConfirmation(ui, typed);
     if (confirmed !== MISMATCH) return confirmed;
     note = MISMATCH_NOTE;

@@ -120,7 +120,7 @@ describe('Clusters in the editor @repeatable', function () {
     services.ui = ui;
     await vscode.commands.executeCommand(commands.addCluster);
     assert.deepEqual(prefilled, ['http://127.0.0.1:8500', 'unix:///nobody/consul.sock', 'dc1']);
-    assert.match(ui.told.join(), /Added tried: .*\[Back Up Now…\]/);
+    assert.match(ui.told.join(), /Added tried: .*\[Back Up Now\]/);
   });
 
   it('show an error row with the reason when they are not reachable', async () => {
