@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { throwIfCancelled, type ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import { defined } from '../../core/util/defined';
+import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { withStopped } from '../../core/verdict/stopped';
 import { verdictReport, type VerdictReport } from '../../core/verdict/verdictReport';
 import { HEALTH_DISPLAY } from '../../sheets/cluster';
@@ -12,7 +13,7 @@ import type { Cli } from '../cli';
 import { backupDocument, type BackupDocument } from '../lookup/backupOutput';
 import { queryClusterStatuses, type StatusResult } from '../lookup/clusterStatuses';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
-import { lookForCopies, withGoneCopies, type SeenCopy } from './lookForCopies';
+import { lookForCopies, type SeenCopy } from './lookForCopies';
 
 /** A cluster in the `--json` output. Fields may be added, never changed. */
 export interface ClusterDocument {
@@ -76,7 +77,11 @@ export async function reportClusters(
     const seenCopies = withCopies
       ? await lookForCopies(cli, config, verdict.backup, timeout)
       : undefined;
-    const current = withGoneCopies(verdict, seenCopies ?? [], config.name);
+    const goneAt = (location: string) =>
+      seenCopies?.some(({ at, state }) => at === location && state === 'gone')
+        ? [verdict.backup?.id ?? '']
+        : [];
+    const current = withGoneCopies(verdict, goneAt, config.name);
     const judged = { list, verdict: withStopped(current, result?.status?.stopped, config.name) };
     const definition = systems.find(({ id }) => id === config.system);
     return {

@@ -1,9 +1,8 @@
 import { filesInFolder, isStored, isUsableFile, type Backup } from '../../core/backups/backup';
 import type { ClusterConfig } from '../../core/config/parse';
-import { locationsOf, locationText } from '../../core/copies/copyAddress';
+import { locationsOf } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { untilCancelled } from '../../core/util/untilCancelled';
-import type { Verdict, VerdictReason } from '../../core/verdict/verdict';
 import type { Cli } from '../cli';
 
 /** What a location has just answered about a recorded copy. */
@@ -24,6 +23,7 @@ export async function lookForCopies(
   const recorded = locationsOf(config).filter((at) => backup.copies?.includes(at));
   if (file === undefined || recorded.length === 0) return [];
   const { copyStatusAt } = await import('../../runtime/storage/openFolderOrCopies');
+  const { isCopyGone } = await import('../../core/operations/copy/copyStatus');
   const timeout = AbortSignal.timeout(Math.min(timeoutSeconds * 1000, 2 ** 31 - 1));
   const signal = AbortSignal.any([context.signal, timeout]);
   return Promise.all(
@@ -31,7 +31,7 @@ export async function lookForCopies(
       try {
         const status = await untilCancelled(copyStatusAt(at, config.name, file, signal), signal);
         if (typeof status === 'string')
-          return { at, state: status === 'present' ? 'present' : 'gone' };
+          return { at, state: isCopyGone(status) ? 'gone' : 'present' };
         // A key that may only write and list has seen the file, with the right size.
         if (status.code === 'copies.denied') return { at, state: 'present' };
         return { at, state: 'notKnown', reason: status.message };
@@ -44,21 +44,4 @@ export async function lookForCopies(
       }
     }),
   );
-}
-
-export function withGoneCopies(
-  verdict: Verdict<Backup>,
-  seen: readonly SeenCopy[],
-  cluster: string,
-): Verdict<Backup> {
-  const gone = seen
-    .filter(({ state }) => state === 'gone')
-    .map(({ at }): VerdictReason => ({
-      code: 'notCopied',
-      label: 'copy missing',
-      text: `The copy of backup ${verdict.backup?.id} is no longer at ${locationText(at)}.`,
-      next: `To copy it again, run "cluster-backup manage copy ${cluster}".`,
-    }));
-  if (gone.length === 0) return verdict;
-  return { ...verdict, state: 'atRisk', reasons: [...verdict.reasons, ...gone] };
 }

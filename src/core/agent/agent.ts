@@ -131,6 +131,7 @@ class AgentLoop implements Agent {
         await this.sleep(signal);
       }
       await this.drain(hard);
+      await this.deps.work.stopped?.();
     } finally {
       stopWatching?.();
       signal.removeEventListener('abort', onStop);

@@ -170,13 +170,13 @@ export class ClusterNotifier {
     this.verdictSent(state);
   }
 
-  private hasReported({ code }: VerdictReason): boolean {
+  private hasReported({ code, id }: VerdictReason): boolean {
     const open = this.problems.all.map(([key]) => key);
     if (code === 'overdue') return open.includes('backup') || open.includes('missed');
     if (code === 'notOpened') return open.includes('backup') || open.includes('verification');
     if (code === 'dataUnread') return open.includes('verification');
-    // The copy run that the damage starts reports it.
-    if (code === 'copyDamaged') return true;
+    // The copy run that the damage or the loss starts reports it.
+    if (code === 'copyDamaged' || (code === 'notCopied' && id !== undefined)) return true;
     if (code === 'notCopied') return open.some((key) => key.startsWith('copy '));
     return code === 'unreadable' && open.includes('blocked');
   }

@@ -104,6 +104,12 @@ export interface AgentWork {
     reportProgress?: () => void,
     onReport?: (report: CopyReport) => void,
   ): Promise<boolean>;
+  /**
+   * Asks a location whether the recorded copy of a backup is gone.
+   *
+   * @throws if that is not known
+   */
+  isCopyGone?(cluster: AgentCluster, to: string, id: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the defects that runs by hand have found, each once. Never throws. */
   takeCopyDefects?(cluster: AgentCluster): Promise<Pick<CopyReport, 'to' | 'defects'>[]>;
   /** Verifies the copies that are due at a location. If none is, the location is not contacted. */
@@ -127,6 +133,8 @@ export interface AgentWork {
   ): Promise<boolean>;
   /** Cleans up what crashed or interrupted runs left in the backup folders and in the clusters. */
   cleanUp(signal: AbortSignal): Promise<void>;
+  /** Called when the agent has stopped. Never throws. */
+  stopped?(): Promise<void>;
 }
 
 /** An event for hooks and notifications. It contains no secrets. */

@@ -1,5 +1,7 @@
 import { dependsOnCopies } from '../backups/backupList';
 import type { BackupList } from '../backups/backupList';
+import type { CopyReport } from '../operations/copy/copyTypes';
+import { withGoneCopies } from '../verdict/goneCopies';
 import { verdictOf } from '../verdict/verdict';
 import type { Verdict } from '../verdict/verdict';
 import { verdictReport, verdictText } from '../verdict/verdictReport';
@@ -34,6 +36,8 @@ export class VerdictTracker {
   private listing: AbortController | undefined;
   private isOutdated = false;
   private waiting: (() => void)[] = [];
+  /** By location: the IDs of the backups whose copy was seen to be gone. */
+  private readonly goneCopies = new Map<string, readonly string[]>();
 
   /** @param track makes the agent wait for work before it exits; the signal is aborted when the agent stops */
   constructor(
@@ -47,7 +51,9 @@ export class VerdictTracker {
     const list = unreachable ? this.unreadable(unreachable) : this.list;
     if (list === undefined) return { state: 'unknown', reasons: [] };
     const judged = { name, key, policy: schedulesMake === 'exports' ? undefined : policy };
-    return verdictOf(list, { ...judged, selection }, this.deps.clock.now());
+    const verdict = verdictOf(list, { ...judged, selection }, this.deps.clock.now());
+    const isWanted = (at: string) => policy.copies?.some(({ to }) => to === at);
+    return withGoneCopies(verdict, (at) => (isWanted(at) ? this.goneCopies.get(at) : []), name);
   }
 
   get report(): VerdictReport {
@@ -67,6 +73,19 @@ export class VerdictTracker {
 
   listingFailed(error: Failure): void {
     this.settle(this.unreadable(error));
+  }
+
+  copiesSeen(to: string, gone: readonly string[]): void {
+    this.goneCopies.set(to, gone);
+  }
+
+  copiesCompared({ to, defects = [], copied, error }: CopyReport): void {
+    // A run that has failed may not have seen every copy.
+    const before = error === undefined ? [] : (this.goneCopies.get(to) ?? []);
+    const found = defects.filter(({ cause, repaired }) => cause !== 'damaged' && !repaired);
+    const gone = new Set([...before, ...found.map(({ id }) => id)]);
+    for (const id of copied) gone.delete(id);
+    this.copiesSeen(to, [...gone]);
   }
 
   /** Called after work that may have changed the backups. */

@@ -17,6 +17,8 @@ export interface StoredBackup extends PolicyBackup {
   ids: string[];
   /** Those in the backup folder first, then the copies. Within each, intact files come first. */
   files: [BackupFile, ...BackupFile[]];
+  /** Another backup of the cluster is from the same minute. Only set in the editor, which names backups by their time. */
+  sharesMinute?: true;
 }
 
 /** A state that the cluster's platform stores. */

@@ -125,7 +125,7 @@ export function createCopyOperations({ record }: Runtime) {
 
     /** Lists a cluster's copies at one location. It is meant for the background, so it waits for a slow location. */
     async listLocation(
-      { backupFolder, cluster, at }: BackupFolderLocation & { at: string },
+      { backupFolder, cluster, at, only }: BackupFolderLocation & { at: string; only?: string },
       { log, signal }: Pick<RunContext, 'log' | 'signal'>,
     ) {
       // The copies matter most when the backup folder can't be read, which the caller reports.
@@ -134,12 +134,12 @@ export function createCopyOperations({ record }: Runtime) {
         .list(cluster)
         .then(async (inFolder) => ({ inFolder, renames: await knownRenames(folder, cluster) }))
         .catch(() => ({ inFolder: [] }));
-      const listed = await listLocation(at, { cluster, ...known, isNeeded: true }, signal);
+      const listed = await listLocation(at, { cluster, ...known, isNeeded: true, only }, signal);
       const problems = listed.problems.map(({ path, error }) => ({
         path,
         error: toErrorInfo(error),
       }));
-      return { files: listed.files, problems };
+      return { ...listed, problems };
     },
   };
 }

@@ -29,6 +29,8 @@ export interface ClusterEntry extends BackupList<StoredBackup> {
   health: Health;
   /** The result of the last test of its passphrase or key. */
   unopened?: UnopenedBackup | undefined;
+  /** By location: the IDs of the backups whose recorded copy it lacked when it was last listed. */
+  goneCopies?: ReadonlyMap<string, readonly string[]> | undefined;
   /** The backup folder was read, or has failed. Before that, an empty list says nothing. */
   listed: boolean;
   /** The newest restorable backup may be at a location that has not responded yet. */
@@ -72,6 +74,7 @@ export function createClusterEntry(
     dependsOnPlatform: dependsOnPlatform(config),
     health: same ? old.health : { state: 'unknown' },
     unopened: same ? old.unopened : undefined,
+    goneCopies: same ? old.goneCopies : undefined,
     ...listingOf(old?.config.backupFolder === config.backupFolder ? old : undefined),
     warnings: definition.warnings(config.connection),
   };

@@ -10,6 +10,7 @@ import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddre
 import { copyFolders, copyName } from '../../core/copies/copyNames';
 import { throwIfCancelled } from '../../core/errors';
 import type { BackupFile, Manifest } from '../../core/model';
+import { copyStatusIn, isCopyGone } from '../../core/operations/copy/copyStatus';
 import { toPolicyBackup, isVerified } from '../../core/backups/policyBackup';
 import type { BackupFolderProblem, CopyStore } from '../../core/ports';
 import type { ClusterRename } from '../../core/ports/backupFolder';
@@ -22,7 +23,11 @@ import { openCopyLocation } from './openFolderOrCopies';
 const NEEDED_TIMEOUT_SECONDS = 10;
 const OPTIONAL_TIMEOUT_SECONDS = 2;
 
-/** Lists a cluster's copies at one location, as `BackupSources.listLocation` requires. */
+/**
+ * Lists a cluster's copies at one location, as `BackupSources.listLocation` requires.
+ *
+ * @returns in `gone`, the IDs of the files in `inFolder` whose recorded copy the location no longer has
+ */
 export async function listLocation(
   address: string,
   request: {
@@ -30,18 +35,24 @@ export async function listLocation(
     inFolder: readonly BackupFile[];
     isNeeded: boolean;
     renames?: readonly ClusterRename[];
+    /** Lists only the copy of the file with this ID. */
+    only?: string | undefined;
   },
   signal: AbortSignal,
-): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[] }> {
-  const { cluster, inFolder, isNeeded, renames = [] } = request;
+): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[]; gone: string[] }> {
+  const { cluster, inFolder, isNeeded, renames = [], only } = request;
   const seconds = isNeeded ? NEEDED_TIMEOUT_SECONDS : OPTIONAL_TIMEOUT_SECONDS;
   const folders = [
     ...new Set([...copyFolders(cluster, inFolder), ...previousNamesOf(renames, cluster)]),
   ];
   const known = knownManifests(address, inFolder);
-  const { copies, unreadable } = await withImpatientStore(address, seconds, signal, (store, stop) =>
-    listCopies(store, { address, folders, known, signal: stop }),
+  const asked = inFolder.map(({ manifest }) => manifest).filter(({ id }) => id === (only ?? id));
+  const file = only === undefined ? '' : (asked[0]?.file ?? '');
+  const listing = await withImpatientStore(address, seconds, signal, (store, stop) =>
+    listCopies(store, { address, folders, known, file, signal: stop }),
   );
+  const { copies, unreadable } = listing;
+  const statusOf = copyStatusIn(listing);
   // Another cluster may now have a previous name of this one.
   const ids = new Set(inFolder.flatMap(idsOf));
   const isOwn = (name: string) => name.startsWith(`${cluster}/`);
@@ -56,6 +67,9 @@ export async function listLocation(
     problems: unreadable
       .filter(({ name }) => isOwn(name))
       .map(({ name, error }) => ({ path: joinAddress(address, name), error })),
+    gone: asked
+      .filter((one) => one.copies?.some(({ at }) => at === address) && isCopyGone(statusOf(one)))
+      .map(({ id }) => id),
   };
 }
 

@@ -1,8 +1,7 @@
 import type { LockSetting } from '../../core/copies/copyLock';
 import { copyFolders } from '../../core/copies/copyNames';
-import type { ErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
-import { isIntactCopy, isVisibleCopy } from '../../core/operations/copy/copyFiles';
+import { copyStatusIn, type CopyStatus } from '../../core/operations/copy/copyStatus';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
 import type { CopyStore, Log, BackupFolder } from '../../core/ports';
 import { openCopiesAsBackupFolder } from '../../backupFolder/copies/copiesAsBackupFolder';
@@ -37,22 +36,17 @@ export async function copyStatusAt(
   cluster: string,
   backup: BackupFile | undefined,
   signal: AbortSignal,
-): Promise<'present' | 'hidden' | 'missing' | ErrorInfo> {
+): Promise<CopyStatus> {
   const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));
   try {
     if (backup === undefined) {
       await store.list(cluster, signal);
       return 'missing';
     }
-    const { id, file } = backup.manifest;
+    const { file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
-    const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    const intact = copies.filter((one) => one.backup.manifest.id === id && isIntactCopy(one));
-    if (intact.length > 0) return intact.some(isVisibleCopy) ? 'present' : 'hidden';
-    const [copy] = unreadable;
-    const isIncomplete =
-      copy?.error.code === 'copies.denied' && copy.bytes !== backup.manifest.bytes;
-    return copy === undefined || isIncomplete ? 'missing' : copy.error;
+    const listing = await listCopies(store, { address: to, folders, file, signal });
+    return copyStatusIn(listing)(backup.manifest);
   } finally {
     store.close();
   }

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { systemById } from '../../systems/registry';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentWork } from '../../core/agent/ports';
@@ -23,7 +22,7 @@ import type { AgentConfiguration } from '../setup/agentConfiguration';
 import { ListingGuard } from '../storage/listingGuard';
 import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
 import type { RunnerKind } from '../../backupFolder/runners';
-import { recordRunner } from '../../backupFolder/runners';
+import { createRunnerRecorder } from './runnerRecorder';
 import { secretsToFreeSpace } from '../storage/unusedData';
 
 /** Reading the ID of a cluster's keys can take a snapshot. */
@@ -42,7 +41,8 @@ export type AgentOperations = Pick<
   | 'verdictBackups'
   | 'status'
   | 'resume'
->;
+> &
+  Partial<Pick<Operations, 'listLocation'>>;
 
 export interface AgentWorkOptions {
   configuration: AgentConfiguration;
@@ -75,7 +75,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   let imports = Promise.resolve();
   /** Aborted when the agent stops. */
   let stopSignal = new AbortController().signal;
-  const recordRunnerIfDue = options.runner && createRunnerRecorder(options.runner, clock);
+  const recorder = options.runner && createRunnerRecorder(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
     signal,
     clock,
@@ -107,7 +107,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         const unreachable = config && listings.problemAt(locationNameOf(config));
         // During a long backup, nothing lists the backups.
         if (config && unreachable === undefined && clustersWithBackups.has(cluster.key))
-          recordRunnerIfDue?.(config);
+          recorder?.recordIfDue(config);
         const schedulesMake = config && scheduleResultOf(config);
         const selection = config && selectionOf(config);
         const more = { unreachable, schedulesMake, selection, file: config?.file };
@@ -148,7 +148,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         ),
       );
       if (cluster.unread || list.unknown.some(({ what }) => what === 'backupFolder')) return list;
-      recordRunnerIfDue?.(config);
+      recorder?.recordIfDue(config);
       importWaitingFiles(cluster, list);
       if (!isHosted(config) && list.backups.length > 0) clustersWithBackups.add(cluster.key);
       return list;
@@ -178,10 +178,10 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         context(signal, reportProgress),
       );
       // The record needs the cluster's folder, which the first backup creates.
-      const timer = setInterval(() => recordRunnerIfDue?.(config), RUNNER_RETRY_MS);
+      const timer = setInterval(() => recorder?.recordIfDue(config), RUNNER_RETRY_MS);
       return making.finally(() => {
         clearInterval(timer);
-        recordRunnerIfDue?.(config);
+        recorder?.recordIfDue(config);
       });
     },
 
@@ -231,6 +231,14 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       return true;
     },
 
+    async isCopyGone(cluster, at, only, signal) {
+      const { backupFolder, name } = configOf(cluster);
+      listings.assertResponsive(backupFolder);
+      const request = { backupFolder, cluster: name, at, only };
+      const listed = await operations.listLocation?.(request, context(signal));
+      return listed?.gone.includes(only) === true;
+    },
+
     async takeCopyDefects({ key, unread }) {
       const config = configuration.find(key);
       if (config === undefined || unread) return [];
@@ -274,6 +282,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       imports = cleaning.catch(() => undefined);
       await Promise.all([cleaning, resumeAll(signal)]);
     },
+
+    stopped: async () => recorder?.recordEnd(),
   };
 
   /** Imports in the background, for the next listing. Files that can't be imported are tried once. */
@@ -374,25 +384,4 @@ function scheduleResultOf(config: ClusterConfig): AgentCluster['schedulesMake'] 
   return schedulesExports(config) ? 'exports' : undefined;
 }
 
-const RUNNER_RENEW_MS = 50_000;
 const RUNNER_RETRY_MS = 500;
-
-/** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
-function createRunnerRecorder(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
-  const recordedAt = new Map<string, number>();
-  // One write at a time for each backup folder, so that an unresponsive share blocks only one thread.
-  const queues = new Map<string, Promise<unknown>>();
-  return ({ backupFolder, name, policy }) => {
-    const folder = join(backupFolder, name);
-    const age = performance.now() - (recordedAt.get(folder) ?? -Infinity);
-    if (policy?.schedules === undefined || age < RUNNER_RENEW_MS) return;
-    recordedAt.set(folder, Infinity);
-    const written = Promise.resolve(queues.get(backupFolder))
-      .then(() => recordRunner(folder, kind, clock.now()))
-      .then(
-        () => recordedAt.set(folder, performance.now()),
-        () => recordedAt.delete(folder),
-      );
-    queues.set(backupFolder, written);
-  };
-}

@@ -9,6 +9,7 @@ import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
+import { markSharedMinutes } from '../../sheets/rows/backupTime';
 import type { SecretStore } from '../secrets/secretStore';
 import {
   backupFolderErrorOf,
@@ -65,7 +66,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   readonly #locations: LocationListings;
   readonly #queue = new ListingQueue((key) => this.#list(key));
   readonly probes = new FolderProbes(() => void this.refreshBackups());
-  /** The entries whose newest restorable backup may be a copy. */
+  /** The entries whose newest restorable backup may be a copy, or whose copies another process may make again. */
   readonly #needCopies = new WeakSet<ClusterEntry>();
 
   /** The watchers of the configuration files, created on the first load. */
@@ -233,9 +234,11 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
         return this.#locations.last(config, at);
       },
     });
-    const backups = list.backups.filter(isStored);
-    Object.assign(entry, list, { backups, listed: true, awaitsCopies: copies.areAwaited });
-    if (copies.areNeeded) this.#needCopies.add(entry);
+    const backups = markSharedMinutes(list.backups.filter(isStored));
+    const goneCopies = this.#locations.goneCopies(config);
+    const awaitsCopies = copies.areAwaited;
+    Object.assign(entry, list, { backups, goneCopies, listed: true, awaitsCopies });
+    if (copies.areNeeded || goneCopies.size > 0) this.#needCopies.add(entry);
     else this.#needCopies.delete(entry);
     // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
     if (this.#entries.includes(entry)) this.changed.fire(entry);

@@ -3,6 +3,7 @@ import { factsOfBackup, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
+import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { Verdict } from '../../core/verdict/verdict';
 import type { ErrorInfo } from '../../core/errors';
@@ -31,7 +32,8 @@ export function currentVerdict(
   if (list === undefined) return undefined;
   const { unopened } = entry;
   const observed = { ...entry.observed, unopened, ...(hasRunner && { runners: undefined }) };
-  const verdict = verdictOf<Backup>({ ...list, observed }, entry.judged, now);
+  const recorded = verdictOf<Backup>({ ...list, observed }, entry.judged, now);
+  const verdict = withGoneCopies(recorded, (at) => entry.goneCopies?.get(at), entry.config.name);
   if (verdict.state === 'notRestorable' && entry.awaitsCopies) return undefined;
   return verdict.backup ? { ...verdict, backup: factsOfBackup(verdict.backup) } : verdict;
 }

@@ -10,7 +10,7 @@ type Copies = Awaited<ReturnType<BackupSources['listLocation']>>;
 
 interface Listing {
   /** Undefined until the location has responded once. */
-  last?: { copies: Copies } | { error: ErrorInfo };
+  last?: { copies: Copies & { gone?: string[] } } | { error: ErrorInfo };
   /** When the last request ended, in milliseconds since 1970. */
   ended?: number;
   /** The cluster's verdict depends on the location. */
@@ -38,6 +38,17 @@ export class LocationListings {
     return 'error' in last
       ? Promise.reject(fromErrorInfo(last.error))
       : Promise.resolve(last.copies);
+  }
+
+  /** See `ClusterEntry.goneCopies`. */
+  goneCopies(cluster: Cluster): Map<string, string[]> {
+    return new Map(
+      locationsOf(cluster).flatMap((at) => {
+        const { last } = this.#listingOf(cluster, at);
+        const gone = last && 'copies' in last ? (last.copies.gone ?? []) : [];
+        return gone.length === 0 ? [] : [[at, gone]];
+      }),
+    );
   }
 
   /** Whether a verdict has to wait for a location. A response from before the verdict depended on it may lack copies. */

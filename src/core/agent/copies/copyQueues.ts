@@ -2,6 +2,7 @@ import { defined } from '../../util/defined';
 import { locationText } from '../../copies/copyAddress';
 import { BackgroundQueue } from '../backgroundQueue';
 import type { ClusterRunner } from '../clusterRunner';
+import { copyLookJob } from './copyLookJob';
 import { CopyVerificationJob } from './copyVerificationJob';
 import type { AgentCluster, AgentClusterState, AgentDependencies } from '../ports';
 
@@ -9,8 +10,11 @@ import type { AgentCluster, AgentClusterState, AgentDependencies } from '../port
 interface LocationQueues {
   copying: BackgroundQueue;
   verifying: BackgroundQueue;
+  looking: BackgroundQueue;
   verification: CopyVerificationJob;
 }
+
+const queuesOf = ({ copying, verifying, looking }: LocationQueues) => [copying, verifying, looking];
 
 /** Separate queues for each copy location, so that an unreachable location delays no other. */
 export class CopyQueues {
@@ -24,7 +28,7 @@ export class CopyQueues {
   ) {}
 
   get all(): BackgroundQueue[] {
-    return [...this.queues.values()].flatMap(({ copying, verifying }) => [copying, verifying]);
+    return [...this.queues.values()].flatMap(queuesOf);
   }
 
   /** Adds and removes queues to match the configuration. */
@@ -32,8 +36,8 @@ export class CopyQueues {
     const locations = new Set(
       clusters.flatMap(({ policy }) => policy.copies?.map(({ to }) => to) ?? []),
     );
-    for (const [to, { copying, verifying }] of this.queues) {
-      if (!locations.has(to) && (copying.current ?? verifying.current) === undefined)
+    for (const [to, queues] of this.queues) {
+      if (!locations.has(to) && queuesOf(queues).every(({ current }) => current === undefined))
         this.queues.delete(to);
     }
     for (const to of locations)
@@ -65,6 +69,7 @@ export class CopyQueues {
           return this.deps.work.copy(run.cluster, to, signal, reportProgress, (report) => {
             // The notification must not call a copy damaged that was just made again.
             run.verdict.markOutdated();
+            run.verdict.copiesCompared(report);
             run.copyLosses.compared(report);
           });
         },
@@ -80,13 +85,16 @@ export class CopyQueues {
       this.stallTimeoutMs,
     );
     // The copy run makes a lost copy again, and notifies it.
-    const verification = new CopyVerificationJob(this.deps, to, (run) => {
+    const found = (run: ClusterRunner) => {
       run.copies.request(to);
       copying.allowAgain(run);
-    });
+    };
+    const verification = new CopyVerificationJob(this.deps, to, found);
+    const look = copyLookJob(this.deps, to, found);
+    const looking = new BackgroundQueue(this.deps, look, this.stallTimeoutMs);
     const verifying = new BackgroundQueue(this.deps, verification, this.stallTimeoutMs);
     copying.isOnce = verifying.isOnce = this.isOnce;
-    return { copying, verifying, verification };
+    return { copying, verifying, looking, verification };
   }
 
   private now(): number {

@@ -24,6 +24,7 @@ export class NextCopy {
   private readonly visited = new Set<string>();
   /** The locations at which a lost copy was found after their last run began. */
   private readonly requested = new Set<string>();
+  private readonly lookedAt = new Map<string, number>();
   private readonly needsAtStart = new Map<string, string[]>();
 
   /** @param isOnce the process is started again and again, so its start is no reason for a run */
@@ -53,6 +54,20 @@ export class NextCopy {
     // What the last run could not put right waits for the next regular one.
     if (needs.some((need) => !last.needs.includes(need))) return now;
     return last.at + (this.isOnce ? HOUR : DAY);
+  }
+
+  /** Returns when to ask a location whether it still has the copy that the verdict counts on. */
+  lookDueAt(to: string, now: number): number {
+    const last = this.lastRun(to);
+    // Under cron, whole runs are that frequent. A failed run is repeated anyway.
+    if (this.isOnce || last === undefined || last.failures > 0) return Infinity;
+    if (this.facts().policy.copies?.some((copy) => copy.to === to) !== true) return Infinity;
+    const looked = this.lookedAt.get(to) ?? -Infinity;
+    return Math.max(last.at, looked > now ? -Infinity : looked) + HOUR;
+  }
+
+  looked(to: string, now: number): void {
+    this.lookedAt.set(to, now);
   }
 
   /** Whether a location lacks the newest backup, and no attempt to copy it has failed. */

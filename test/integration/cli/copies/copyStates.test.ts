@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { temporaryFolder } from '../../../programs/folders';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import { listLocation } from '../../../../src/runtime/storage/listLocation';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
 import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { CliWorkspace } from '../support/cliWorkspace';
@@ -27,7 +28,7 @@ describe('The state of copies on the command line', function () {
   before(async () => (folder = await temporaryFolder('copy-states')));
   after(() => folder.remove());
 
-  it('has a status that looks for the copy, and reports a lost file once', async () => {
+  it('has a status that looks for the copy, and reports a lost file once, until it is repaired', async () => {
     const home = join(folder.path, 'status');
     const there = join(home, 'there');
     await mkdir(home);
@@ -47,14 +48,34 @@ describe('The state of copies on the command line', function () {
     const copyFile = join(there, 'prod', file);
     await Promise.all([rm(copyFile), rm(`${copyFile}.manifest.json`)]);
     assert.match(await status(), /^prod +At risk .* 0 of 1 [^]*is no longer at .*\n.*manage copy/m);
+    const inFolder = await openBackupFolder({ folder: at.backupFolder, clock }).list('prod');
+    const request = { cluster: 'prod', inFolder, isNeeded: true, only: id };
+    const gone = async () =>
+      (await listLocation(there, request, new AbortController().signal)).gone;
+    assert.deepEqual(await gone(), [id]);
     assert.match(await status('--offline'), / 1, not asked /);
     await copy();
+    assert.deepEqual(await gone(), []);
     assert.match(await status(), /^prod +Restorable .* no +1 /m);
 
     await rm(join(at.backupFolder, 'prod', file));
     const lost = await status();
     assert.match(lost, /is missing\. Backup \w+ can be restored from its copy/);
     assert.equal(lost.match(/--refill/g)?.length, 1, lost);
+
+    const repair = async (step: string) => {
+      const { code, out } = await at.run(['repair', step, '--yes']);
+      assert.equal(code, 0, out);
+      return out;
+    };
+    await repair('--refill');
+    assert.deepEqual(await readFile(join(at.backupFolder, 'prod', file)), await readFile(copyFile));
+    assert.match(await status(), /^prod +Restorable /m);
+
+    await rm(join(at.backupFolder, 'prod', file));
+    assert.match(await repair('--acknowledge'), /Acknowledged 1 vanished backup/);
+    assert.doesNotMatch(await status(), /is missing|vanished/);
+    assert.ok((await readdir(join(there, 'prod'))).includes(file));
   });
 
   it('distinguishes unreadable copies from missing ones, and finds those of a renamed cluster', async () => {

@@ -49,6 +49,28 @@ describe('runs at a location that has the newest backup', () => {
     assert.equal(runs, 4);
   });
 
+  it('are made within an hour if that copy is gone, and the verdict is at risk until it is back', async () => {
+    let look = () => Promise.resolve(false);
+    world.work.isCopyGone = (_cluster, _to, id) => (id === NEW.id ? look() : assert.fail(id));
+    const state = () => [runs > 1, world.state().verdict.state, kinds()];
+    await world.start();
+    await world.clock.advance(2 * HOUR);
+    look = () => Promise.reject(failure('copies.unreachable'));
+    await world.clock.advance(2 * HOUR);
+    assert.deepEqual(state(), [false, 'restorable', []]);
+
+    look = () => Promise.resolve(true);
+    error = failure('copies.denied');
+    await world.clock.advance(HOUR + MINUTE);
+    assert.deepEqual(state(), [true, 'atRisk', ['copyFailed']]);
+    assert.match(world.notices[0]?.text ?? '', /is no longer at \/nas/);
+
+    look = () => Promise.resolve(false);
+    error = undefined;
+    await world.clock.advance(HOUR);
+    assert.deepEqual(state(), [true, 'restorable', ['copyFailed', 'recovered']]);
+  });
+
   it('are made once an hour under cron, and when the clock was set back', async () => {
     await cronEachMinute(121);
     assert.equal(runs, 3);

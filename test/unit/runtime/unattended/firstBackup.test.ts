@@ -27,11 +27,12 @@ describe('the agent, making the first backup', () => {
       const isRecorded = async () => (await readRunners(folder, new Date()))[0]?.isRunning;
       await waitFor('the record', isRecorded, { timeoutMs: 10_000 });
     };
+    let end: Date | undefined = undefined;
     const work = createAgentWork({
       configuration: { find: () => config },
       operations: { scheduledBackup },
       runner: 'agent',
-      clock: { now: () => new Date() },
+      clock: { now: () => end ?? new Date() },
       log: memoryLog(),
     } as unknown as AgentWorkOptions);
     const [cluster, due] = [{ key: 'prod' }, { since: new Date() }] as unknown as Parameters<
@@ -39,6 +40,9 @@ describe('the agent, making the first backup', () => {
     >;
     try {
       await assert.doesNotReject(work.backUp(cluster, due, new AbortController().signal));
+      end = new Date(Date.now() + 30_000);
+      await work.stopped?.();
+      assert.equal((await readRunners(folder, end))[0]?.at, end.getTime(), 'its end is recorded');
     } finally {
       await removeFolder(path);
     }

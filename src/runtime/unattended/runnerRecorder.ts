@@ -1,0 +1,44 @@
+import { join } from 'node:path';
+import { recordRunner, type RunnerKind } from '../../backupFolder/runners';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { Clock } from '../../core/ports';
+import { untilCancelled } from '../../core/util/untilCancelled';
+
+const RENEW_MS = 50_000;
+/** A record that is older belongs to a cluster that was removed, or to a backup folder that does not respond. */
+const CURRENT_MS = 3 * RENEW_MS;
+const END_TIMEOUT_MS = 1_000;
+
+/** Records, in the background, that this process runs the schedules of clusters. */
+export function createRunnerRecorder(kind: RunnerKind, clock: Clock) {
+  /** By the cluster's folder. Infinity while its record is being written. */
+  const recordedAt = new Map<string, number>();
+  // One write at a time for each backup folder, so that an unresponsive share blocks only one thread.
+  const queues = new Map<string, Promise<unknown>>();
+  return {
+    recordIfDue({ backupFolder, name, policy }: ClusterConfig): void {
+      const folder = join(backupFolder, name);
+      const age = performance.now() - (recordedAt.get(folder) ?? -Infinity);
+      if (policy?.schedules === undefined || age < RENEW_MS) return;
+      recordedAt.set(folder, Infinity);
+      const written = Promise.resolve(queues.get(backupFolder))
+        .then(() => recordRunner(folder, kind, clock.now()))
+        .then(
+          () => recordedAt.set(folder, performance.now()),
+          () => recordedAt.delete(folder),
+        );
+      queues.set(backupFolder, written);
+    },
+
+    /** Records until when the schedules were run. For cron, the start of a run counts. */
+    async recordEnd(): Promise<void> {
+      if (kind === 'once') return;
+      const write = async () => {
+        await Promise.all(queues.values());
+        for (const [folder, at] of recordedAt)
+          if (performance.now() - at < CURRENT_MS) await recordRunner(folder, kind, clock.now());
+      };
+      await untilCancelled(write(), AbortSignal.timeout(END_TIMEOUT_MS)).catch(() => undefined);
+    },
+  };
+}

@@ -1,0 +1,22 @@
+import type { StoredBackup } from '../../core/backups/backup';
+import { timeText } from '../../text/localTime';
+
+/** Sets `sharesMinute` in the backups of one cluster. */
+export function markSharedMinutes(backups: StoredBackup[]): StoredBackup[] {
+  const minuteOf = ({ created }: StoredBackup) => Math.floor(created / 60_000);
+  const counts = new Map<number, number>();
+  for (const minute of backups.map(minuteOf)) counts.set(minute, (counts.get(minute) ?? 0) + 1);
+  return backups.map((one) =>
+    counts.get(minuteOf(one)) === 1 ? one : { ...one, sharesMinute: true },
+  );
+}
+
+/** Formats a time of a backup: with seconds, if only they tell it from another backup. */
+export function backupTimeText(
+  { sharesMinute }: StoredBackup,
+  time: string | number,
+  now?: Date,
+): string {
+  const seconds = String(new Date(time).getSeconds()).padStart(2, '0');
+  return timeText(time, now) + (sharesMinute ? `:${seconds}` : '');
+}
