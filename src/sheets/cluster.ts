@@ -6,7 +6,7 @@ import type { Fact, List } from '../core/sheet';
 import { VERDICT_TITLES } from '../core/verdict/verdictReport';
 import { ageText, capitalised, counted, spanText, storageText } from '../text/figures';
 import { timeText } from '../text/localTime';
-import { nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
+import { SECRET_LABELS, nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
 import type { ClusterState } from './clusterState';
 import type { RowSheet } from './row';
 import { backupFolderLabels } from './backupFolder';
@@ -36,9 +36,11 @@ export function healthText({ health, definition }: ClusterEntry): string {
   if (health.state === 'known') return HEALTH_DISPLAY[health.status.health].word;
   if (health.state === 'unknown') return 'connecting…';
   const { code } = health.error;
-  if (code === 'config.secretMissing') return 'needs a secret';
   return (
-    definition.errorLabels?.[code] ?? FAILURE_LABELS[code.split('.')[1] ?? ''] ?? 'unreachable'
+    SECRET_LABELS[code] ??
+    definition.errorLabels?.[code] ??
+    FAILURE_LABELS[code.split('.')[1] ?? ''] ??
+    'unreachable'
   );
 }
 

@@ -92,7 +92,7 @@ export function clusterState(
     isReason: true,
   }));
   const error = health.state === 'unreachable' ? health.error : undefined;
-  const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
+  const label = SECRET_LABELS[error?.code ?? ''] ?? 'not reachable';
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
@@ -116,18 +116,33 @@ export function clusterState(
 
 const isNotRunning = ({ code }: ClusterProblem) => code === SCHEDULES_NOT_RUNNING;
 
-/** Returns how every view shows a cluster's verdict. */
+/** A secret that is not available keeps a cluster from being asked, so it is not known to be unreachable. */
+export const SECRET_LABELS: Readonly<Record<string, string>> = {
+  'config.secretMissing': 'needs a secret',
+  'config.badSecret': 'secret not valid',
+  'config.unreadable': 'key or secret not readable',
+};
+
+/** Whether a cluster is restorable, but has a problem, such as one that makes its next backup fail. */
+export function needsAttention({
+  verdict,
+  lines,
+}: Pick<ClusterState, 'verdict' | 'lines'>): boolean {
+  return verdict?.state === 'restorable' && lines.length > 0;
+}
+
+/** Returns how every view shows a cluster's verdict. It is green only if there is no problem. */
 export function verdictDisplay(
-  { verdict }: Pick<ClusterState, 'verdict'>,
+  state: Pick<ClusterState, 'verdict' | 'lines'>,
   now: Date,
 ): { label: string; tone: Tone; icon: string } {
+  const { verdict } = state;
   if (verdict === undefined)
     return { label: 'Not checked', tone: 'info', icon: VERDICT_ICONS.unchecked };
-  return {
-    label: verdictLabel(verdict, now),
-    tone: verdictTone(verdict),
-    icon: VERDICT_ICONS[verdict.state],
-  };
+  const label = verdictLabel(verdict, now);
+  return needsAttention(state)
+    ? { label, tone: 'warning', icon: VERDICT_ICONS.atRisk }
+    : { label, tone: verdictTone(verdict), icon: VERDICT_ICONS[verdict.state] };
 }
 
 /** Returns the labels of the problems that the verdict's label does not name. */

@@ -123,6 +123,32 @@ describe('A person who opens the overview @repeatable', function () {
       .waitFor();
   });
 
+  it('sees that a copy was deleted, makes it again, and finds what is left to set up', async () => {
+    await workbench.runCommand('View: Close Editor');
+    await lane('lab').getByRole('button', { name: 'Add Location for Copies…' }).waitFor();
+    await rm(join(folder.path, 'prod', backups.at(-1)?.file ?? ''));
+    await workbench.runCommand('Cluster Backup: Manage', 'Refresh');
+    await lane('prod').getByText('At risk · copy missing').waitFor();
+    await lane('prod').getByText('0 of 1 copy').waitFor();
+    await workbench.hideNotifications();
+    await workbench.screenshotsInThemes('copy-gone');
+    await lane('prod').getByRole('button', { name: 'Copy (prod)' }).click();
+    await lane('prod')
+      .getByText(/^Restorable/)
+      .waitFor();
+  });
+
+  it('sees that an unreachable cluster is restorable, but has a problem', async () => {
+    await workbench.openView('Cluster Backup');
+    await consul.stop();
+    await workbench.runCommand('Cluster Backup: Manage', 'Refresh');
+    await page().getByRole('main').getByText('2 restorable, but with a problem').waitFor();
+    await lane('lab').getByRole('button', { name: 'Review and Fix…' }).waitFor();
+    await status().getByText('Restorable · not reachable').waitFor();
+    await (await workbench.row('Clusters', /^lab/)).click();
+    await workbench.row('Clusters', /^No schedule/);
+  });
+
   it('compares two snapshot files that are selected in the Explorer', async () => {
     for (const [name, backup] of [
       ['a.snap', backups[0]],

@@ -1,4 +1,4 @@
-import { advise, commandPart, nextStep, pickNextStep, type NextStep } from '../advice';
+import { advise, cliOnly, commandPart, nextStep, pickNextStep, type NextStep } from '../advice';
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import { newestRestorable } from '../backups/restorable';
@@ -226,15 +226,13 @@ function rehearsalLines(
   const { last, isOverdue } = state;
   if (last?.rehearsed?.isGood === false) {
     const text = `The restore rehearsal of the backup made ${new Date(last.created).toISOString()} failed.`;
-    const next =
-      'To see the reason, run "cluster-backup show". Then make a new backup and rehearse again.';
-    return [{ severity: 'bad', code: 'rehearsalFailed', text, next, id: last.id }];
+    const next = advise`To see the reason, ${cliOnly('run "cluster-backup show"', 'open the backup')}. Then make a new backup and rehearse again.`;
+    return [{ severity: 'bad', code: 'rehearsalFailed', text, ...nextStep(next), id: last.id }];
   }
   if (!isOverdue) return [];
   const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
-  const next =
-    'Make sure that an agent is running, or run "cluster-backup verify CLUSTER --restore".';
-  return [{ severity: 'warning', code: 'rehearsalOverdue', text, next }];
+  const next = advise`Make sure that an agent is running, or run ${commandPart('repair', 'verify CLUSTER --restore')}.`;
+  return [{ severity: 'warning', code: 'rehearsalOverdue', text, ...nextStep(next) }];
 }
 
 /** Reports only the stop that no other line about the newest backup covers. */

@@ -12,7 +12,7 @@ export function undeliveredReasons(
     label: 'notification not delivered',
     text: `${counted(count, 'notification')} could not be delivered to ${fields.join(', ')}. The oldest is from ${since}.`,
     ...nextStep(
-      advise`As user ${user} on ${host}, run ${commandPart('notify', `manage notify ${cluster}`)}, and fix the problem it reports.`,
+      advise`As user ${user} on ${host}, run ${commandPart('repair', `manage notify ${cluster}`)}, and fix the problem it reports.`,
     ),
   }));
 }

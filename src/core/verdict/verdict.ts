@@ -62,7 +62,7 @@ export interface VerdictReason {
     | 'copyDamaged'
     | 'undelivered'
     | 'notCopied';
-  /** The backup whose file is damaged, missing or not verified. */
+  /** The backup whose file is damaged, missing or not verified, or whose copy is gone. */
   id?: string;
   /** A few words for a row. */
   label: string;
@@ -221,11 +221,8 @@ function missingReason(
 }
 
 function lossAdvice(cluster: string): Advice {
-  return advise`Find out who deleted the files. To get them back from their copies, run ${refillPart(cluster)}. To accept the loss, run ${commandPart('repair', `repair ${cluster} --acknowledge`)}.`;
-}
-
-function refillPart(cluster: string) {
-  return commandPart('refill', `repair ${cluster} --refill`);
+  const refill = advise`${cliOnly(', run ')}${cliCommand(`repair ${cluster} --refill`)}${cliOnly('. To', ', or to')}`;
+  return advise`Find out who deleted the files. To get them back from their copies${refill} accept the loss, run ${commandPart('repair', `repair ${cluster} --acknowledge`)}.`;
 }
 
 function damageReason(backup: PolicyBackup, next: Advice): VerdictReason | undefined {
@@ -233,9 +230,21 @@ function damageReason(backup: PolicyBackup, next: Advice): VerdictReason | undef
   const text = backup.hosted
     ? `The platform reports that ${backupName(backup)} can't be restored.`
     : backup.incremental
-      ? `Data of ${backupName(backup)} is damaged or missing. To see what, run "cluster-backup show ${backup.id}".`
+      ? `Data of ${backupName(backup)} is damaged or missing.`
       : `The file of ${backupName(backup)} is damaged.`;
-  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, ...nextStep(next) };
+  const step = backup.incremental
+    ? advise`${next} To see what is damaged, ${showPart(backup)}.`
+    : next;
+  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, ...nextStep(step) };
+}
+
+function showPart({ id }: PolicyBackup) {
+  return advise`${cliOnly('run ', 'open the backup')}${cliCommand(`show ${id}`)}`;
+}
+
+/** A command line that the editor leaves out. */
+function cliCommand(args: string) {
+  return { ...cliOnly(`cluster-backup ${args}`), isCommand: true };
 }
 
 function unverifiedReason(backup: PolicyBackup): VerdictReason {
@@ -264,7 +273,9 @@ function onlyCopyReason(
       ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
       : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
   const isLost = copyOnly === undefined ? backup.missing : copyOnly !== 'deleted';
-  const next = isLost ? advise`To get it back, run ${refillPart(name)}.` : backUp;
+  const next = isLost
+    ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`
+    : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, ...nextStep(next) };
 }
 
@@ -278,7 +289,7 @@ function rehearsalReason(
     label: 'rehearsal failed',
     text: `The restore rehearsal of ${backupName(backup)} failed.`,
     ...nextStep(
-      advise`To see the reason, run ${commandPart('open', `show ${backup.id}`)}. Then ${backUpAgain(name, policy?.mode)}, and rehearse again${cliOnly(` with "cluster-backup verify ${name} --restore"`)}.`,
+      advise`To see the reason, ${showPart(backup)}. Then ${backUpAgain(name, policy?.mode)}, and rehearse again${cliOnly(` with "cluster-backup verify ${name} --restore"`)}.`,
     ),
   };
 }
@@ -314,7 +325,7 @@ function copyReasons(
   now: Date,
 ): VerdictReason[] {
   const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
-  const next = advise`Run ${commandPart('copy', `manage copy ${name}`)}, and fix the problem it reports.`;
+  const next = advise`Run ${commandPart('repair', `manage copy ${name}`)}, and fix the problem it reports.`;
   const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
     const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
     if (backup === undefined) return [];

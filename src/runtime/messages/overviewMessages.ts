@@ -17,6 +17,8 @@ export interface ShownCluster {
   buttons: { id: string; title: string }[];
   /** A click on a fact with an `id` runs the command that changes it. */
   facts: { icon: string; text: string; hint?: string; id?: string }[];
+  /** What is left to set up. */
+  steps?: { id: string; title: string; hint: string }[];
   /** Its backups can be compared with each other, and with those of its type. */
   canCompare: boolean;
 }

@@ -2,11 +2,11 @@ import type { StoredBackup } from '../../core/backups/backup';
 import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
 import { applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';
-import { timeText } from '../../text/localTime';
 import { backupSheet, changesText } from '../backup';
 import type { BackupContext } from '../backup';
 import { rowFacts, rowTitle } from '../row';
 import type { RowSheet } from '../row';
+import { backupTimeText } from './backupTime';
 import { incrementalSizeText } from './sizeFacts';
 import { isVerified } from '../../core/backups/policyBackup';
 
@@ -30,13 +30,16 @@ const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal']);
 /** Returns the texts that the tree and quick picks share. */
 export function backupRow(backup: StoredBackup, now: Date, context: BackupContext = {}) {
   const [file] = backup.files;
-  const sheet = backupSheet(file, { ...context, time: (time) => timeText(time, now) });
+  const sheet = backupSheet(file, {
+    ...context,
+    time: (time) => backupTimeText(backup, time, now),
+  });
   const { title, verdict } = sheet;
   const isFaulty = verdict.tone === 'bad' || verdict.tone === 'warning';
   const problem = isFaulty
     ? verdict.title
     : context.policy?.checkOverdue === true && 'Verification overdue';
-  const time = timeText(backup.created, now);
+  const time = backupTimeText(backup, backup.created, now);
   const isSafety = file.manifest.origin.kind === 'safety';
   const exported = context.system?.capabilities.exports?.title;
   const name = isSafety ? SAFETY_BACKUP : applicableEntries([exported, title]).join(' ');

@@ -19,6 +19,7 @@ import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { fixesOf } from '../ui/fixes';
+import { setupSteps } from '../ui/setupSteps';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
 
@@ -85,6 +86,11 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
       ...fact,
       ...(action && { id: register(fact.icon, action) }),
     })),
+    steps: setupSteps(entry, state, isAutomated(findings)).map(({ title, why, command }) => ({
+      id: register(title, { command, argument: { entry } }),
+      title,
+      hint: why,
+    })),
     canCompare: definition.capabilities.inside !== undefined,
   };
   return { shown, actions };
@@ -124,7 +130,12 @@ function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
   };
 }
 
-function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fact | undefined {
+function isAutomated({ backups }: ClusterFindings): boolean {
+  return backups.some((one) => !isStored(one) && one.onPlatform.automated);
+}
+
+function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
+  const { entry, state } = findings;
   const fact = (text: string) => ({
     icon: 'calendar',
     text,
@@ -138,8 +149,7 @@ function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fa
   }
   // There is a schedule, but its next time depends on backups that are not known.
   if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
-  const isAutomated = backups.some((one) => !isStored(one) && one.onPlatform.automated);
-  return fact(isAutomated ? 'Scheduled by the platform' : 'No schedule');
+  return fact(isAutomated(findings) ? 'Scheduled by the platform' : 'No schedule');
 }
 
 /** Counts the copies of the backup that the verdict rests on. */
@@ -153,9 +163,9 @@ function copiesFact(findings: ClusterFindings): Fact {
     return { icon: 'cloud', text: 'No copy', hint: 'Add a location for copies', action };
   }
   const backup = restorableOf(findings)?.backup;
-  const { length } = locations.filter(
-    (to) => backup?.copies?.includes(to) || backup?.intactCopy === to,
-  );
+  const { length } = locations
+    .filter((to) => backup?.copies?.includes(to) || backup?.intactCopy === to)
+    .filter((to) => !entry.goneCopies?.get(to)?.includes(backup?.id ?? ''));
   const all = counted(locations.length, 'copy', 'copies');
   return {
     icon: 'cloud',

@@ -1,9 +1,10 @@
 import { adviceOf, adviceText, type NextStep } from '../../core/advice';
 import { canAcknowledge } from '../../core/protection/protection';
-import { applicableEntries, type Action, type Sheet } from '../../core/sheet';
+import { applicableEntries, type Action, type Notice, type Sheet } from '../../core/sheet';
 import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import type { VerdictReason } from '../../core/verdict/verdict';
 import { protectionSheet } from '../../sheets/protection';
+import { verdictDisplay, type ClusterState } from '../../sheets/clusterState';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { BACK_UP, REVIEW } from '../ui/remedies';
 import { fixesOf, type Fix, type FixContext } from '../ui/fixes';
@@ -11,19 +12,22 @@ import { fixesOf, type Fix, type FixContext } from '../ui/fixes';
 /** Runs a command, or acknowledges places. */
 type PageButton = Fix | { title: string; places: string[] };
 
-/** Returns the page of a cluster, with buttons for each reason of its verdict, and what the buttons do by their key. */
-export function clusterPage(context: FixContext, now: Date) {
-  const { verdict } = context.state;
+/** Returns the page of a cluster, with buttons for each of its problems, and what the buttons do by their key. */
+export function clusterPage(
+  context: FixContext & { state: Pick<ClusterState, 'lines'> },
+  now: Date,
+) {
+  const { verdict, lines } = context.state;
   const { name } = context.entry.config;
   const buttons = new Map<string, PageButton>();
   if (verdict === undefined) {
     const sheet: Sheet = { title: name, verdict: { tone: 'info', title: 'Listing the backups…' } };
     return { sheet, buttons };
   }
-  const actionsOf = (reason: VerdictReason) =>
-    buttonsOf(context, reason).map((button, at): Action => {
+  const actionsOf = ({ text }: { text: string }, all: PageButton[]) =>
+    all.map((button, at): Action => {
       // A click on a page that is out of date must not run the button of another reason.
-      const on = `${button.title} ${reason.text}`;
+      const on = `${button.title} ${text}`;
       buttons.set(on, button);
       return { id: 'fix', on, title: button.title, primary: at === 0 };
     });
@@ -33,9 +37,23 @@ export function clusterPage(context: FixContext, now: Date) {
   const shown = reasonsByCause(verdict);
   const notices = applicableEntries(plain.notices).map((notice, at) => {
     const reason = shown[at];
-    return reason === undefined ? notice : { ...notice, actions: actionsOf(reason) };
+    return reason === undefined
+      ? notice
+      : { ...notice, actions: actionsOf(reason, buttonsOf(context, reason)) };
   });
-  const sheet: Sheet = { ...plain, notices };
+  const others = lines
+    .filter(({ isReason }) => !isReason)
+    .map((line): Notice => {
+      const fixes = fixesOf(context, line).filter(({ command }) => command !== REVIEW.command);
+      const actions = actionsOf(line, fixes);
+      return { tone: line.severity, title: line.text, next: editorAdvice(line), actions };
+    });
+  const { tone } = verdictDisplay(context.state, now);
+  const sheet: Sheet = {
+    ...plain,
+    ...(plain.verdict && { verdict: { ...plain.verdict, tone } }),
+    notices: notices.toSpliced(shown.length, 0, ...others),
+  };
   return { sheet, buttons };
 }
 

@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import { defined } from '../../core/util/defined';
-import type { Verdict } from '../../core/verdict/verdict';
+import type { ClusterState } from '../../sheets/clusterState';
 import { acknowledgePlaces } from '../clusters/acknowledgePlaces';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { ClusterPanels } from '../pages/clusterPanels';
@@ -19,7 +18,7 @@ export async function showProtection(services: Services, argument?: ClusterArgum
   if (entry !== undefined) await panels.show(services, entry);
 }
 
-type State = PageStatus & { verdict?: Verdict | undefined };
+type State = PageStatus & { cluster?: ClusterState };
 
 class ProtectionPanel {
   readonly #page: StatefulPage<State>;
@@ -57,25 +56,25 @@ class ProtectionPanel {
   #update(): void {
     const { store, policyStatus } = this.services;
     this.entry = store.entries.find(({ key }) => key === this.entry.key) ?? this.entry;
-    this.#page.update({ verdict: policyStatus.of(this.entry).verdict });
+    this.#page.update({ cluster: policyStatus.of(this.entry) });
   }
 
-  #content(verdict: Verdict | undefined) {
+  #content(state: ClusterState = { lines: [] }) {
     const { entry, services } = this;
     const platformError = services.hosted.of(entry).error;
-    return clusterPage({ entry, state: defined({ verdict }), platformError }, new Date());
+    return clusterPage({ entry, state, platformError }, new Date());
   }
 
-  #sheet({ verdict, problem }: State): Sheet {
-    const { sheet } = this.#content(verdict);
+  #sheet({ cluster, problem }: State): Sheet {
+    const { sheet } = this.#content(cluster);
     return { ...sheet, notices: [problem && errorNotice(problem), ...(sheet.notices ?? [])] };
   }
 
   async #receive({ type, on = '' }: SheetRequest): Promise<void> {
     if (type === 'ready') this.#page.post();
-    const { busy, verdict } = this.#page.shown;
+    const { busy, cluster } = this.#page.shown;
     if (busy || (type !== 'acknowledge' && type !== 'fix')) return;
-    const button = type === 'fix' ? this.#content(verdict).buttons.get(on) : { places: [on] };
+    const button = type === 'fix' ? this.#content(cluster).buttons.get(on) : { places: [on] };
     if (button === undefined) return;
     if ('command' in button) await vscode.commands.executeCommand(button.command, button.argument);
     else

@@ -7,6 +7,12 @@ import type { Services } from '../services';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
+/** By the kind of a backup's encryption. */
+const PASSPHRASE_FIELDS: Readonly<Record<string, string>> = {
+  passphrase: 'encryption.passphrase',
+  openpgp: 'encryption.privateKeyPassphrase',
+};
+
 /** Keeps what the verdicts need current, although no listing reports its changes: the records of other processes, and the secrets. */
 export class Observer extends Observable {
   /** The tests of secrets run one after the other, so that they leave time for other queries. */
@@ -62,13 +68,17 @@ export class Observer extends Observable {
     if (backup === undefined || !isStored(backup)) return undefined;
     const { configuredDecryption } = await import('../secrets/decryption');
     const decryption = await configuredDecryption(this.services, entry);
-    if (decryption.passphrase !== undefined || decryption.privateKeys !== undefined)
-      return client.call('findUnopened', { backup, decryption });
-    const { secretNeeds } = await import('../../core/config/secretNeeds');
-    const need = secretNeeds(entry.config, entry.definition).find(({ opens }) => opens);
-    const hasPassphrase = backup.files[0].manifest.encryption.kind === 'passphrase';
-    const isLost = hasPassphrase && need !== undefined && (await secrets.isLost(need));
-    return isLost ? { id: backup.id, by: 'lost' } : undefined;
+    const { passphrase, keyPassphrase, privateKeys } = decryption;
+    if ((passphrase ?? keyPassphrase) === undefined) {
+      const { secretNeeds } = await import('../../core/config/secretNeeds');
+      const wanted = PASSPHRASE_FIELDS[backup.files[0].manifest.encryption.kind];
+      const need = secretNeeds(entry.config, entry.definition).find(
+        ({ field }) => field === wanted,
+      );
+      if (need !== undefined && (await secrets.isLost(need))) return { id: backup.id, by: 'lost' };
+    }
+    if ((passphrase ?? privateKeys) === undefined) return undefined;
+    return client.call('findUnopened', { backup, decryption });
   }
 
   #update(entry: ClusterEntry, found: Pick<ClusterEntry, 'observed' | 'unopened'>): void {

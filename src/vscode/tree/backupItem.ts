@@ -6,15 +6,15 @@ import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import { commands } from '../../ids';
 import { backupDisplayName } from '../../sheets/backup';
 import { backupTreeRow } from '../../sheets/rows/backupRow';
-import { timeText } from '../../text/localTime';
+import { backupTimeText } from '../../sheets/rows/backupTime';
 import { sheetTreeItem } from '../ui/renderSheet';
 import { backupMenu } from './menus';
 import type { BackupNode } from './nodes';
 
 export { hasFile } from './menus';
 
-export const backupName = ({ files }: StoredBackup): string =>
-  backupDisplayName(files[0].manifest, timeText);
+export const backupName = (backup: StoredBackup): string =>
+  backupDisplayName(backup.files[0].manifest, (time) => backupTimeText(backup, time));
 
 interface RowContext {
   /** The policy's decision, if there is a policy. */

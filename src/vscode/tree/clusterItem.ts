@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import type { Verdict } from '../../core/verdict/verdict';
 import { clusterSheet } from '../../sheets/cluster';
-import type { ClusterState } from '../../sheets/clusterState';
+import { needsAttention, type ClusterState } from '../../sheets/clusterState';
 import { sheetTreeItem } from '../ui/renderSheet';
 import { clusterMenu } from './menus';
 import type { ClusterNode } from './nodes';
@@ -21,7 +21,7 @@ export function clusterItem(
   now: Date,
   state: ClusterState,
 ): vscode.TreeItem {
-  const path = state.verdict?.state;
+  const path = needsAttention(state) ? 'atRisk' : state.verdict?.state;
   return sheetTreeItem(clusterSheet(entry, state, now), now, {
     id: `cluster:${entry.key}`,
     contextValue: clusterMenu(entry),

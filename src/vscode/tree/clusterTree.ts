@@ -14,10 +14,11 @@ import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
 import type { ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 import { clusterProblemNodes, configProblemNodes } from './problemNodes';
+import { setupNodes } from './setupNodes';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
-/** The clusters, and below each one its problems, its backups and its objects. */
+/** The clusters, and below each one its problems, its backups, its objects, and what is left to set up. */
 export class ClusterTree extends Observable<Node | undefined> {
   readonly onDidChangeTreeData = this.onDidChange;
   /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
@@ -79,12 +80,13 @@ export class ClusterTree extends Observable<Node | undefined> {
     if (node === undefined) return this.#roots();
     if (node.kind === 'cluster') {
       const { entry } = node;
-      const problems = clusterProblemNodes(
-        entry,
-        this.policyStatus.of(entry),
-        listsBackups(entry, this.hosted.of(entry)),
-      );
-      return [...problems, ...this.#createHeadings(entry)];
+      const state = this.policyStatus.of(entry);
+      const listing = this.hosted.of(entry);
+      return [
+        ...clusterProblemNodes(entry, state, listsBackups(entry, listing)),
+        ...this.#createHeadings(entry),
+        ...setupNodes(entry, state, listing),
+      ];
     }
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }

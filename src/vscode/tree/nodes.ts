@@ -28,7 +28,7 @@ export interface ProblemNode {
   problem: ConfigProblem & { file: string };
 }
 
-type NoteKind = 'warning' | 'loading' | 'empty' | 'info';
+type NoteKind = 'warning' | 'loading' | 'empty' | 'info' | 'setup';
 type HostedKind = 'hostedHeading' | 'hosted' | 'hostedPart';
 
 /** A row that is rendered from its own sheet. */

@@ -3,7 +3,7 @@ import type { UnknownPart } from '../../core/backups/backupList';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
+import { SCHEDULES_NOT_RUNNING, SECRET_LABELS } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { backupFolderErrorLabel } from '../../sheets/backupFolder';
 import { capitalised } from '../../text/figures';
@@ -80,8 +80,8 @@ function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPar
 }
 
 function connectionErrorTitle({ definition }: ClusterEntry, code: string): string {
-  if (code === 'config.secretMissing') return 'Needs a secret';
-  return isCredentialError(code, definition) ? 'Access denied' : 'Not reachable';
+  if (isCredentialError(code, definition)) return 'Access denied';
+  return capitalised(SECRET_LABELS[code] ?? 'not reachable');
 }
 
 /** Returns a row for each kind of problem that a command solves. */

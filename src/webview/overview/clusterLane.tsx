@@ -26,7 +26,7 @@ export function clusterLane(
 
 type Props = Omit<ShownCluster, 'key'> & { cluster: string };
 
-function Header({ cluster, name, type, verdict, state, problems, explanation, buttons }: Props) {
+function Header({ cluster, name, type, verdict, problems, explanation, buttons }: Props) {
   return (
     <>
       <h2 tabIndex={-1}>
@@ -53,7 +53,7 @@ function Header({ cluster, name, type, verdict, state, problems, explanation, bu
               key={id}
               title={title}
               label={`${title} (${name})`}
-              primary={index === 0 && state !== 'restorable'}
+              primary={index === 0}
               onClick={() => send({ type: 'run', cluster, id })}
             />
           ))}
@@ -63,7 +63,7 @@ function Header({ cluster, name, type, verdict, state, problems, explanation, bu
   );
 }
 
-function Facts({ cluster, name, facts }: Props) {
+function Facts({ cluster, name, facts, steps = [] }: Props) {
   return (
     <ul class="lane-facts" aria-label={`Facts of ${name}`}>
       {facts.map(({ id, icon, text, hint }, at) => {
@@ -84,6 +84,22 @@ function Facts({ cluster, name, facts }: Props) {
           </li>
         );
       })}
+      {steps.length > 0 && (
+        <li class="steps">
+          <span>Next:</span>
+          {steps.map(({ id, title, hint }) => (
+            <button
+              key={id}
+              type="button"
+              title={hint}
+              aria-label={`${title} (${name})`}
+              onClick={() => send({ type: 'run', cluster, id })}
+            >
+              {title}
+            </button>
+          ))}
+        </li>
+      )}
     </ul>
   );
 }

@@ -28,8 +28,9 @@ const send: (request: OverviewRequest) => void = post;
 const MAX_UNFILTERED = 8;
 const NO_MARKS: readonly Mark[] = [];
 
-const STATE_WORDS: Record<ShownCluster['state'], string> = {
+const STATE_WORDS: Record<ShownCluster['state'] | 'attention', string> = {
   restorable: 'restorable',
+  attention: 'restorable, but with a problem',
   atRisk: 'restorable, but at risk',
   notRestorable: 'not restorable',
   unknown: 'unknown',
@@ -80,9 +81,12 @@ function Page() {
   );
 }
 
+const groupOf = ({ state, verdict }: ShownCluster) =>
+  state === 'restorable' && verdict.tone !== 'good' ? 'attention' : state;
+
 function Headline({ clusters }: { clusters: readonly ShownCluster[] }) {
   const groups = Object.entries(STATE_WORDS).flatMap(([state, word]) => {
-    const ofState = clusters.filter((one) => one.state === state);
+    const ofState = clusters.filter((one) => groupOf(one) === state);
     return ofState[0] ? { ...ofState[0].verdict, text: `${ofState.length} ${word}` } : [];
   });
   const summary = groups.map(({ text }) => text).join(', ');

@@ -66,6 +66,20 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| .*newest restorable$/m);
   });
 
+  it('tells backups of one minute apart, and ends with what is left to set up', async () => {
+    const minute = Math.floor(Date.now() / 60_000) * 60_000 - HOUR;
+    for (const seconds of [-60, 5, 40]) {
+      const created = new Date(minute + seconds * 1000);
+      await writeSampleBackup(pathOf('vault'), 'prod', { created, check: 'ok' });
+    }
+    await configure(services, { clusters: { prod } });
+    assert.match(rows(), /\d\d:\d\d:40 \|.*\n.*\d\d:\d\d:05 \|.*\n[^:]* \d\d:\d\d \|/);
+    assert.match(
+      rows(),
+      /No schedule \| click to add\n(No copy .*\n)?No encryption \| click to turn on$/,
+    );
+  });
+
   it('adds an older backup that exists only as a copy', async () => {
     await write(0, 'new');
     const { id } = await write(30, 'old', 'second');

@@ -101,7 +101,9 @@ describe('A swarm in the editor @repeatable', function () {
   };
 
   it('shows its groups at once, and loads a group only when it is expanded @once', async () => {
-    const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'warning');
+    const shown = tree
+      .getChildren(cluster())
+      .filter((n) => n.kind !== 'warning' && n.kind !== 'setup');
     assert.deepEqual(
       shown.map((node) => tree.getTreeItem(node).label),
       ['Backups', 'Nodes', 'Stacks and Services', 'Volumes'],

@@ -52,6 +52,8 @@ function summaryOf(
   const { shown, actions } = clusterSummary({ entry, state, backups }, now);
   return {
     label: shown.verdict.label,
+    tone: shown.verdict.tone,
+    steps: shown.steps?.map(({ id }) => actions.get(id)?.command),
     facts: shown.facts.map(({ text }) => text),
     buttons: shown.buttons.map(({ id, title }) => [title, actions.get(id)?.command]),
   };
@@ -111,6 +113,32 @@ describe('a cluster in the overview', () => {
       '1 backup',
     ]);
     assert.deepEqual(buttons, []);
+  });
+
+  it('is restorable, but not green, while it can’t be backed up', () => {
+    const error = { message: 'No.', next: 'Fix it.', category: 'failed' } as const;
+    for (const [code, title] of [
+      ['http.refused', 'Review and Fix…'],
+      ['config.secretMissing', 'Enter Secrets…'],
+    ] as const) {
+      const health = { state: 'unreachable', error: { ...error, code }, at: now } as const;
+      const { label, tone, buttons } = summaryOf([backup()], {}, { health });
+      assert.deepEqual(
+        [label, tone, buttons[0]?.[0]],
+        ['Restorable · 2 hours old', 'warning', title],
+      );
+    }
+  });
+
+  it('offers what is left to set up, and stays green', () => {
+    const { tone, steps } = summaryOf([backup()]);
+    assert.equal(tone, 'good');
+    assert.deepEqual(steps, [commands.editPolicy, commands.addLocation, commands.encryptBackups]);
+    assert.deepEqual(summaryOf([backup()], { copies: [{ to: '/a' }] }).steps, [
+      commands.editPolicy,
+      commands.encryptBackups,
+    ]);
+    assert.deepEqual(summaryOf([], {}, { dependsOnPlatform: true }).steps, [commands.editPolicy]);
   });
 
   it('is only called encrypted if its older backups are too', () => {

@@ -66,6 +66,22 @@ describe('The reasons of a verdict in the editor', () => {
     assert.deepEqual(reasons.map(editorAdvice), ['Make a backup: run “Back Up Now…”.']);
   });
 
+  it('name no command line, and no command that the palette hides', () => {
+    const backup = sampleVerdict('restorable', now.getTime()).backup ?? assert.fail();
+    const texts = [
+      { missing: true, intactCopy: '/copies' },
+      { check: 'damaged', incremental: { size: 1, added: 1 } } as const,
+    ].flatMap((facts) => {
+      const list = { backups: [{ ...backup, ...facts }], vanished: [], unknown: [] };
+      const { reasons } = verdictOf(list, { name: 'prod', key: '' }, now);
+      return reasons.map((one) => `${one.text} ${editorAdvice(one)}`);
+    });
+    assert.equal(texts.length, 3);
+    assert.doesNotMatch(texts.join(), /cluster-backup|Refill/);
+    assert.match(texts[0] ?? '', /copies, or to accept the loss, run “Repair…”\.$/);
+    assert.match(texts[2] ?? '', /To see what is damaged, open the backup\.$/);
+  });
+
   it('are one for each cause, and keep their own buttons', () => {
     const entry = sampleEntry('swarm');
     const sample = sampleVerdict('atRisk', now.getTime());
@@ -111,6 +127,24 @@ describe('Each reason of a verdict', () => {
       );
     });
   }
+});
+
+describe('The page of a cluster', () => {
+  it('is not green while a secret is missing, and has its button', () => {
+    const entry = sampleEntry('consul');
+    const error = {
+      code: 'config.secretMissing',
+      message: 'No.',
+      next: '',
+      category: 'usage',
+    } as const;
+    entry.health = { state: 'unreachable', error, at: now };
+    const state = clusterState(entry, { verdict: sampleVerdict('restorable', now.getTime()) });
+    const { sheet } = clusterPage({ entry, state }, now);
+    assert.match(`${sheet.verdict?.tone} ${sheet.verdict?.title}`, /^warning Restorable/);
+    const [notice] = applicableEntries(sheet.notices);
+    assert.equal(applicableEntries(notice?.actions)[0]?.title, 'Enter Secrets…');
+  });
 });
 
 describe('The row of a cluster', () => {

@@ -1,0 +1,21 @@
+import type { ClusterState } from '../../sheets/clusterState';
+import type { ClusterEntry } from '../store/clusterStore';
+import type { HostedListingState } from '../store/onDemandStore';
+import { setupSteps } from '../ui/setupSteps';
+import type { SheetNode } from './nodes';
+
+/** Returns the last rows of a cluster: what is left to set up. */
+export function setupNodes(
+  entry: ClusterEntry,
+  state: ClusterState,
+  { backups = [] }: HostedListingState,
+): SheetNode[] {
+  const isAutomated = entry.dependsOnPlatform && backups.some(({ automated }) => automated);
+  return setupSteps(entry, state, isAutomated).map(({ lack, why, hint, icon, command }) => ({
+    kind: 'setup',
+    id: `setup:${entry.key}:${command}`,
+    entry,
+    command,
+    sheet: () => ({ title: lack, icon, words: [hint], verdict: { tone: 'info', title: why } }),
+  }));
+}
