@@ -50,27 +50,28 @@ export function parsePeriod(
 function parseTime(cli: Cli, text: string, zone: string, edge: 'time' | 'start'): number {
   const now = cli.services.clock.now();
   const parsed = parsePastTime(text, zone, now);
-  const ofJavaScript = edge === 'start' ? releasedMeaningOf(text) : undefined;
-  if ('problem' in parsed) {
-    if (ofJavaScript === undefined) throw cliErrors.usage(parsed.problem);
-    return ofJavaScript;
-  }
-  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
-  const time = parsed[edge];
   const local = parsePastTime(text, zone, now, machineZone());
+  const ofJavaScript = edge === 'start' ? releasedMeaningOf(text) : undefined;
+  if ('problem' in parsed && ofJavaScript !== undefined) return ofJavaScript;
+  const time = 'problem' in parsed ? undefined : parsed[edge];
   const released = ofJavaScript ?? ('problem' in local ? time : local[edge]);
-  if (released === time) return time;
-  if (!cli.interactive) {
-    const read = zonedTimeText(released, zone);
+  const other = released === time ? undefined : released;
+  if (other !== undefined && !cli.interactive) {
     cli.out.alert(
-      `In a script, "${text}" is ${read}, as in 0.4.0. Name its zone, such as "(${zone})".`,
+      `In a script, "${text}" is ${zonedTimeText(other, zone)}, as in 0.4.0. Name its zone, such as "(${zone})".`,
     );
-    return released;
+    return other;
   }
-  cli.out.alert(
-    `Times are read in the cluster's zone, so "${text}" is ${zonedTimeText(time, zone)}. If you mean ${zonedTimeText(released, machineZone())}, write that.`,
-  );
-  return time;
+  const hint = other && `If you mean ${zonedTimeText(other, machineZone())}, write that.`;
+  if ('problem' in parsed)
+    throw cliErrors.usage({ ...parsed.problem, ...(hint && { next: hint }) });
+  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
+  if (hint) {
+    cli.out.alert(
+      `Times are read in the cluster's zone, so "${text}" is ${zonedTimeText(parsed[edge], zone)}. ${hint}`,
+    );
+  }
+  return parsed[edge];
 }
 
 /** Released versions let `--since` read a date with its year: as JavaScript does, and also in the future. */

@@ -41,7 +41,7 @@ export interface PastTime {
  * This module loads a large library, so commands that can do without it use `await import()`.
  *
  * @param zone applies unless the text has `Z`, an offset or the name of a zone
- * @param zoneOfWords applies instead to a text that is not in ISO 8601
+ * @param zoneOfWords applies instead to a text that is not in ISO 8601; only for what released scripts mean
  */
 export function parsePastTime(
   typed: string,

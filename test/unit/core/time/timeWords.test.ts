@@ -65,7 +65,7 @@ describe('A time in words', () => {
     assert.equal(wallTimeText(read('yesterday').start, BERLIN), '2026-12-19 00:00:00');
   });
 
-  it('can be in another zone than a time in ISO 8601', () => {
+  it('can be in another zone than a time in ISO 8601, for released scripts', () => {
     const zoneOf = (text: string) => {
       const parsed = parsePastTime(text, 'UTC', new Date(NOW), BERLIN);
       return 'time' in parsed && [parsed.zone, new Date(parsed.time).getUTCHours()];
