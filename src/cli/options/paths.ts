@@ -43,6 +43,21 @@ export function idOfPath(text: string): string {
   return selector === undefined ? text : selectorPath(selector);
 }
 
+/** Returns a path with slashes, and without another word for its kind. */
+export function usualSpelling(text: string): string {
+  const selector = parsePath(text);
+  return selector === undefined ? text : pathOf(selector);
+}
+
+/** Returns the changes that a path selects in the plan of a restore or an undo: also a stack, namespace or release. */
+export function changesAt(text: string, changes: readonly PlannedChange[]): PlannedChange[] {
+  const selector = parsePath(text);
+  if (selector === undefined) return [];
+  const spellings = [selector, { ...selector, name: otherSpelling(selector.name) }];
+  const found = spellings.find((one) => selectsAny(one, changes));
+  return found ? changes.filter((one) => selectorMatches(found, one)) : [];
+}
+
 export function selectsAny(selector: ItemSelector, changes: readonly PlannedChange[]): boolean {
   return changes.some((change) => selectorMatches(selector, change));
 }
@@ -72,11 +87,8 @@ export function withIds(
 ): RestoreChoices {
   const known = new Set(changes.map(({ id }) => id));
   const idsAt = (text: string): string[] => {
-    const selector = parsePath(text);
-    if (known.has(text) || selector === undefined) return [text];
-    const spellings = [selector, { ...selector, name: otherSpelling(selector.name) }];
-    const found = spellings.find((one) => selectsAny(one, changes));
-    return found ? changes.flatMap((one) => (selectorMatches(found, one) ? one.id : [])) : [text];
+    const found = known.has(text) ? [] : changesAt(text, changes);
+    return found.length === 0 ? [text] : found.map(({ id }) => id);
   };
   const except = choices.except?.flatMap((text) =>
     isResolvedByType(text, changes) ? text : idsAt(text),

@@ -22,6 +22,8 @@ export interface Undoer {
   leaveReason?(versions: UndoWrite): string | undefined;
   /** Whether an interrupted run of this undo, or a slow deletion, explains the object's state. That is no conflict. */
   isUnfinished?(versions: UndoWrite): boolean;
+  /** Returns the stack or other group that selects an object besides its folders, as in a restore: `stack/web`. */
+  partOf?(versions: UndoWrite): string | undefined;
   /** Most backups are partial, so a plan only counts the objects that the earlier one does not cover. */
   countsUncovered?: boolean;
   /** Throws if a chosen path has a spelling that only other commands accept. */

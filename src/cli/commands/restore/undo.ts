@@ -23,7 +23,7 @@ import {
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import { conflictOption } from '../../options/conflictOption';
-import { toUndoChoices, undoDecisions, withKnownPaths } from './undoChoices';
+import { toUndoChoices, undoDecisions, withKnownPaths, withUsualSpellings } from './undoChoices';
 import type { UndoOptions } from './undoChoices';
 import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import type { Decisions } from '../../terminal/blockedPlan';
@@ -55,7 +55,11 @@ export function undoCommand(program: Command, withCli: WithCli): void {
       `the backup or file from after the change, or "${NOW}" for all changes since`,
     )
     .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
-    .option('--only <path>', 'undo only this path, as shown by "ls"; repeatable', collectValues)
+    .option(
+      '--only <path>',
+      'undo only this path, written as for "restore"; repeatable',
+      collectValues,
+    )
     .option('--except <path>', 'do not undo this object or folder; repeatable', collectValues)
     .addOption(
       conflictOption(
@@ -102,10 +106,11 @@ async function confirmAndUndo(
     const choices = toUndoChoices(paths, decisions);
     return operations.planUndo({ ...target, choices, safetyBackup }, context);
   };
-  let plan = await planWith(options, undoDecisions(options));
-  const known = await withKnownPaths(options, plan);
+  const typed = withUsualSpellings(options);
+  let plan = await planWith(typed, undoDecisions(typed));
+  const known = await withKnownPaths(typed, plan);
   const decided = undoDecisions(known);
-  if (!isDeepStrictEqual(toUndoChoices(known), toUndoChoices(options)))
+  if (!isDeepStrictEqual(toUndoChoices(known), toUndoChoices(typed)))
     plan = await planWith(known, decided);
   if (!dryRun && !yes)
     plan = await askPlanDecisions(cli, plan, decided, (all) => planWith(known, all));

@@ -41,8 +41,9 @@ export async function decideChanges(
   for (const difference of await allDifferences(from, to, signal)) {
     throwIfCancelled(signal);
     const { path } = difference;
-    const common = { ...difference, id: path, name: path, chosen: isChosen(path) };
     const versions = versionsOf(difference, comparison);
+    const group = defined({ partOf: undoer.partOf?.(versions) });
+    const common = { ...difference, ...group, id: path, name: path, chosen: isChosen(path) };
     const gap = coverageGap(versions, comparison);
     const needless = undoer.leaveReason?.(versions);
     if (gap !== undefined) {
