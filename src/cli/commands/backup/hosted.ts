@@ -2,7 +2,8 @@ import type { Command } from 'commander';
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
-import type { HostedBackup, HostedState } from '../../../core/model';
+import type { BackupFile, HostedBackup, HostedState } from '../../../core/model';
+import { isUsableFile } from '../../../core/backups/backup';
 import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
@@ -15,6 +16,8 @@ import {
 import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
 import { hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted';
 import { readSecretVariable } from '../../secrets';
+import { listStoredBackups } from '../../lookup/allBackups';
+import type { DecryptionOptions } from '../../lookup/source';
 import { printNewBackup } from '../../lookup/backupOutput';
 import { confirmAndDeleteBackup } from './delete';
 import { findOnNamedPlatform, GROUP_HELP, stateOption, withPlatformOptions } from './onPlatform';
@@ -199,13 +202,9 @@ async function downloadHostedBackup(
   }
   const givenPassphrase =
     variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
-  const { config, cluster, hosted } = await find();
-  const isMissing =
-    hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
-  const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;
-  const decryption = passphrase === undefined ? undefined : { passphrase };
-  const params = { cluster, id: hosted.id, ...defined({ label, decryption }) };
-  const backup = await (await cli.operations()).fetchHosted(params, cli.context);
+  const found = await find();
+  const { config, hosted } = found;
+  const backup = await download(cli, found, givenPassphrase, label);
   printNewBackup(
     cli,
     `Downloaded "${hosted.name}" to the backup folder`,
@@ -217,6 +216,41 @@ async function downloadHostedBackup(
       'Keep the passphrase of this backup: it differs from the one in the configuration.',
     );
   }
+}
+
+/** Returns the ID of a backup in the backup folder. An earlier download is used again, such as that of a dry run. */
+export async function downloadForRestore(
+  cli: Cli,
+  { config, hosted }: FoundHosted,
+  { passphraseEnv, privateKey }: DecryptionOptions,
+): Promise<string> {
+  const { backups } = await listStoredBackups(cli, config, { locations: 'never' });
+  const earlier = backups.find(({ files }) =>
+    files.some((file) => isUsableFile(file) && file.manifest.source?.['hostedId'] === hosted.id),
+  );
+  if (earlier !== undefined) return earlier.id;
+  const passphrase =
+    passphraseEnv === undefined || privateKey !== undefined
+      ? undefined
+      : readSecretVariable(cli, passphraseEnv, '--passphrase-env');
+  const cluster = await resolveHostedCluster(cli, config.name, {}, 'download');
+  const { id } = (await download(cli, { ...cluster, hosted }, passphrase)).manifest;
+  cli.out.announce(`Downloaded "${hosted.name}" to the backup folder: ${id}`);
+  return id;
+}
+
+async function download(
+  cli: Cli,
+  { cluster, hosted }: FoundHosted,
+  givenPassphrase: string | undefined,
+  label?: string,
+): Promise<BackupFile> {
+  const isMissing =
+    hosted.encrypted && (givenPassphrase ?? cluster.decryption.passphrase) === undefined;
+  const passphrase = isMissing ? await askPassphrase(cli, hosted.name) : givenPassphrase;
+  const decryption = passphrase === undefined ? undefined : { passphrase };
+  const params = { cluster, id: hosted.id, ...defined({ label, decryption }) };
+  return (await cli.operations()).fetchHosted(params, cli.context);
 }
 
 async function askPassphrase(cli: Cli, name: string): Promise<string> {

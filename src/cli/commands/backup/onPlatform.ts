@@ -8,6 +8,8 @@ import { cliErrors } from '../../cliErrors';
 import { findHostedBackup, findHostedInCluster } from '../../lookup/hostedBackups';
 import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
 import { resolveSource } from '../../lookup/source';
+import type { DecryptionOptions } from '../../lookup/source';
+import { assertCanConfirm } from '../../terminal/prompt';
 
 type AddCommand = (parent: Command, withCli: WithCli) => void;
 
@@ -16,6 +18,7 @@ export interface PlatformOptions extends GroupOptions {
 }
 
 export const GROUP_HELP = 'on a platform: only backups of this group, e.g. an environment';
+export const PLATFORM_HELP = "use a backup on the cluster's platform";
 
 /** Adds the options that say where on a platform a backup is. */
 export function withPlatformOptions(command: Command): Command {
@@ -46,8 +49,10 @@ export async function findOnNamedPlatform(
   });
 }
 
-interface Options extends GroupOptions {
+interface Options extends GroupOptions, DecryptionOptions {
   to?: string;
+  dryRun?: boolean;
+  yes?: boolean;
   platform?: boolean;
 }
 
@@ -60,28 +65,37 @@ function addAround(
     cli: Cli,
     args: string[],
     options: Options,
-    action: () => Promise<void>,
+    action: (otherArgs?: string[]) => Promise<void>,
   ) => Promise<void>,
 ): Command {
   const wrap = <P>(action: CommandAction<P>) =>
     withCli<Options & P>((cli, args, options) =>
-      around(cli, args, options, () => action(cli, args, options)),
+      around(cli, args, options, (otherArgs = args) => action(cli, otherArgs, options)),
     );
   add(parent, wrap);
   return parent.commands.at(-1) ?? parent;
 }
 
-/** Lets `restore` find a backup on a platform by its ID alone, or in a group. */
+/** Lets `restore` find a backup on a platform by its ID alone, or in a group. It downloads one that the platform can't restore. */
 export function restoringOnPlatforms(add: AddCommand): AddCommand {
   return (parent, withCli) => {
-    addAround(add, parent, withCli, async (cli, [text = ''], { to, group }, restore) => {
+    addAround(add, parent, withCli, async (cli, [text = ''], options, restore) => {
+      const { to, group, platform, dryRun, yes } = options;
+      const named = platform === true ? await findHostedBackup(cli, text) : undefined;
+      if (named?.capabilities.download !== undefined && named.capabilities.restore === undefined) {
+        if (!dryRun) assertCanConfirm(cli, yes, 'A restore');
+        const { downloadForRestore } = await import('./hosted');
+        return restore([await downloadForRestore(cli, named, options)]);
+      }
       const found =
         group !== undefined
           ? await findOnNamedPlatform(cli, text, { ...(to && { cluster: to }), group }, 'restore')
           : to === undefined && (await findIfOnlyOnPlatform(cli, text));
       if (found) cli.chosenBackups.set(text, { cluster: found.config.name, hosted: found.hosted });
       await restore();
-    }).option('--group <name>', GROUP_HELP);
+    })
+      .option('--platform', `${PLATFORM_HELP}, and download it if necessary`)
+      .option('--group <name>', GROUP_HELP);
   };
 }
 

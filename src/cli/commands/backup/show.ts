@@ -23,7 +23,7 @@ import type { Cli, WithCli } from '../../cli';
 import { inspect, withInspectOptions } from '../contents/inspect';
 import type { InspectOptions } from '../contents/inspect';
 import { printHostedBackup } from './hosted';
-import { findOnNamedPlatform, withPlatformOptions } from './onPlatform';
+import { findOnNamedPlatform, PLATFORM_HELP, withPlatformOptions } from './onPlatform';
 import type { PlatformOptions } from './onPlatform';
 
 const MAX_READ_BYTES = 500e6;
@@ -42,8 +42,10 @@ export function showCommand(program: Command, withCli: WithCli): void {
       new Option('--contents', 'read the backup, and summarize its contents').conflicts([
         'cluster',
         'group',
+        'platform',
       ]),
-    );
+    )
+    .option('--platform', PLATFORM_HELP);
   withPlatformOptions(withInspectOptions(command));
   for (const option of command.options)
     if (/^--(format|kv)/.test(option.flags)) option.implies({ contents: true });

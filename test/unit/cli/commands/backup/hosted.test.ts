@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import type { HostedBackup } from '../../../../../src/core/model';
-import { paramsOfCall, backup, cluster, run } from '../../mocks';
+import type { BackupFile, HostedBackup } from '../../../../../src/core/model';
+import { change, itemisedPlan } from '../../../../support/pages/samplePlans';
+import { ID, paramsOfCall, backup, cluster, run } from '../../mocks';
 import type { CliScenario } from '../../mocks';
 
 const ready: HostedBackup = {
@@ -122,5 +123,66 @@ describe('the hosted command', () => {
     assert.match(outcome.err, /cluster-backup manage download 11111111-aaaa/);
     assert.deepEqual(JSON.parse((await run([...argv, '--json'], world())).out), { hosted: ready });
     assert.equal((await run([...argv, '-q'], world())).out, '11111111-aaaa\n');
+  });
+});
+
+describe('a backup that has to be downloaded from its platform', () => {
+  const newer = { ...ready, encrypted: false };
+  const older = { ...newer, id: '00000000-aaaa', name: 'old.tar', created: '2026-11-18T12:00:00Z' };
+  const downloaded = backup({ source: { hostedId: older.id } });
+
+  async function call(line: string, backups: BackupFile[] = []) {
+    const scenario = world({ backups }, [newer, older, failed]);
+    const operations = {
+      ...scenario.operations,
+      fetchHosted: () => {
+        backups.push(downloaded);
+        return Promise.resolve(downloaded);
+      },
+      planRestore: () => Promise.resolve(itemisedPlan([change('service/a')])),
+    };
+    const outcome = await run(line.split(' '), { ...scenario, operations });
+    const fetched = paramsOfCall(outcome, 'fetchHosted') as { id: string } | undefined;
+    return { ...outcome, fetched: fetched?.id };
+  }
+
+  it('is chosen for "manage download" by ID, name, cluster or time', async () => {
+    for (const [words, id] of [
+      [older.id, older.id],
+      ['old.tar --cluster prod', older.id],
+      ['prod', newer.id],
+      ['prod --at 2026-11-19', older.id],
+      ['--at 2026-11-19', older.id],
+    ]) {
+      const { code, out, err, fetched } = await call(`manage download ${words}`);
+      assert.deepEqual([code, fetched], [0, id], err);
+      assert.match(out, new RegExp(`^Downloaded .* to the backup folder: ${ID}`));
+    }
+    assert.equal((await call('manage download prod --quiet')).out, `${ID}\n`);
+    const { out } = await call('manage download prod --json');
+    assert.equal((JSON.parse(out) as { backup: BackupFile }).backup.path, downloaded.path);
+  });
+
+  it('is shown with --platform', async () => {
+    const { out, err } = await call('show prod --platform --at 2026-11-19 --json');
+    assert.deepEqual((JSON.parse(out) as { hosted: unknown }).hosted, older, err);
+  });
+
+  it('is downloaded once for "restore --platform", which then plans with the file', async () => {
+    for (const words of ['prod --at 2026-11-19', 'old.tar']) {
+      const backups: BackupFile[] = [];
+      for (const fetched of [older.id, undefined]) {
+        const outcome = await call(`restore ${words} --platform --dry-run --json`, backups);
+        assert.deepEqual([outcome.code, outcome.fetched], [0, fetched], outcome.err);
+        const { source } = JSON.parse(outcome.out) as { source: { backupId: string } };
+        assert.equal(source.backupId, ID);
+      }
+    }
+  });
+
+  it('is not downloaded for a restore that nobody can confirm', async () => {
+    const { err, fetched } = await call('restore prod --platform');
+    assert.match(err, /cli\.confirmationNeeded/);
+    assert.equal(fetched, undefined);
   });
 });
