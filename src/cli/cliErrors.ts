@@ -54,7 +54,7 @@ export const cliErrors = errorTable('cli', {
   },
 });
 
-/** The exit codes. Part of the documented interface (docs/cli.md). */
+/** The exit codes. They are part of the interface. */
 export const EXIT = {
   done: 0,
   failed: 1,
@@ -62,7 +62,25 @@ export const EXIT = {
   refused: 3,
   incomplete: 4,
   cancelled: 130,
+  /** What a shell reports for SIGKILL. */
+  killed: 137,
 } as const;
+
+/** For the reference. */
+export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
+  done: 'Done.',
+  failed:
+    'Failed. The message says what was changed. `diff`: there are differences. `status --deep`: there is a problem. `find --all`: a backup could not be searched.',
+  usage:
+    'Wrong usage or configuration. Nothing was started, except that a command for all clusters first handles those without a mistake.',
+  refused:
+    'Refused because of a damaged backup, a blocker, a lock or a missing secret. Nothing was changed. With `--dry-run`: the plan is blocked, or a chosen object can’t be written.',
+  incomplete:
+    'Done, but the message names something that is missing, inconsistent or does not work. `status`: a cluster is at risk, not restorable or unknown. `repair`: a problem is left.',
+  cancelled: 'Cancelled by a signal, or not confirmed. A running agent stops with 0.',
+  killed:
+    'A file operation did not respond, such as on a disconnected share, so the process killed itself. The message has the code that it would have had.',
+};
 
 /**
  * Returns the exit code for the error that ended a command. Commander also throws for --help and --version, which are

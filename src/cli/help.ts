@@ -1,21 +1,20 @@
 import { Help } from 'commander';
 import type { Command, HelpConfiguration, Option } from 'commander';
+import { EXIT } from './cliErrors';
 import { COMMAND_GROUPS, OLD_COMMANDS } from './commandGroups';
 import { fullName } from './commandNames';
 
-const PROGRAM_FOOTER = `To name a backup, write its ID (the last 6 characters are enough), ./FILE, or
-a cluster for its newest restorable backup. For more, run "COMMAND --help".
-Options: --config FILE, --json, --quiet, --verbose, --version
-Exit codes: 0 done, 1 failed, 2 usage, 3 refused, 4 incomplete, 130 cancelled`;
+const PROGRAM_FOOTER = `Name a backup by its ID, as ./FILE, or by its cluster for the newest restorable.
+Options: --config FILE, --json, --quiet, --verbose, --version, COMMAND --help`;
 
 /** Options that few need, or that a message names when they are needed. The short help has only their names. */
 const RARE_OPTIONS: Readonly<Record<string, string>> = {
   '': '--private-key --cluster --group --keys-file --keys-env --answer --accept --new-backup-folder',
   backup: '--part --no-part --on --new-passphrase --new-cluster',
-  restore: '--no-safety-backup --check-token-env --rename --patch --secret --secret-env',
+  restore: '--platform --no-safety-backup --check-token-env --rename --patch --secret --secret-env',
   verify: '--dry-run --yes --remove',
   list: '--state --wide',
-  show: '--format --kvdetails --kvdepth --kvfilter',
+  show: '--platform --format --kvdetails --kvdepth --kvfilter',
   repair:
     '--timeout --no-safety-backup --patch --secret --secret-env --passphrase-env --all --always --undo --answer-env',
   undo: '--no-safety-backup',
@@ -46,7 +45,11 @@ function programHelp(program: Command, help: Help): string {
     );
     return [`${task}:`, ...lines].join('\n');
   });
-  return `${[`Usage: ${program.name()} COMMAND [options]`, ...groups, PROGRAM_FOOTER].join('\n\n')}\n`;
+  // The line must not break between a code and its word.
+  const codes = Object.entries(EXIT).map(([word, code]) => `${code}_${word}`);
+  const exitCodes = help.boxWrap(`Exit codes: ${codes.join(', ')}`, 80).replaceAll('_', ' ');
+  const usage = `Usage: ${program.name()} COMMAND [options]`;
+  return `${[usage, ...groups, PROGRAM_FOOTER].join('\n\n')}\n${exitCodes}\n`;
 }
 
 function commandHelp(command: Command, help: Help): string {

@@ -12,7 +12,7 @@ import type { InspectedFile, SystemDefinition } from '../core/ports';
 import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
-import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
+import { contentsSummaryText, encryptionText, shortIdText, utcTimeText } from '../text/terminal';
 import { missingObjectsOf } from '../core/backups/halfRestored';
 import { startedText, tablesTable } from './databases';
 import { TO_BE_PRUNED } from './row';
@@ -288,7 +288,7 @@ export function backupsTable(
     ]);
     const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');
     const cells = applicableEntries([
-      { text: manifest.id, short: manifest.id.slice(-6).toLowerCase() },
+      { text: manifest.id, short: shortIdText(manifest.id) },
       manifest.cluster,
       undated ? 'not known' : utcTimeText(new Date(created).toISOString()),
       undated ? 'not known' : ageText(created, now),

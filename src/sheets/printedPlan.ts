@@ -1,7 +1,7 @@
 // Plans and results for a terminal, which can't fold anything. Each comes in three lengths.
 import type { ChangeResult, RestoreChoices } from '../core/model';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
-import type { AnyPlan, PlanLine } from '../core/plan';
+import type { AnyPlan, PlanLine, UndoSide } from '../core/plan';
 import type { RestoreCheck } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet, SheetForms } from '../core/sheet';
@@ -41,15 +41,19 @@ const MAX_ALIKE = 3;
 
 export function planForms(plan: AnyPlan): SheetForms {
   const { changes, choices = {}, items } = plan;
-  const facts = restoreFacts(plan);
   const isWhole = !isHostedPlan(plan) && !isUndoPlan(plan) && !changes;
   const mainFacts = [
-    ...facts.filter(([name]) => isHostedPlan(plan) || MAIN_FACTS.includes(name)),
+    ...restoreFacts(namedByIds(plan)).filter(
+      ([name]) => isHostedPlan(plan) || MAIN_FACTS.includes(name),
+    ),
     ...(isWhole ? comparisonFacts(plan) : []),
   ];
-  const noticesOf = (lines: readonly PlanLine[]) => [
+  const noticesOf = (lines: readonly PlanLine[], isComplete = false) => [
     plan.possible && safetyBackupNotice(plan),
-    ...planNotices(lines, (line) => restoreNotice(plan, line, choices)),
+    ...planNotices(lines, (line) => ({
+      ...restoreNotice(plan, line, choices),
+      ...(!isComplete && isMisleadingCode(line.code, plan) && { code: undefined }),
+    })),
   ];
   const head = {
     title: `${wordsOf(plan).title} plan: ${plan.cluster}`,
@@ -70,7 +74,12 @@ export function planForms(plan: AnyPlan): SheetForms {
   ]);
   const footnote = `Add --verbose to see ${rest.join(' and ')}.`;
   return {
-    complete: () => ({ ...head, facts, notices: noticesOf(items), ...listing(true) }),
+    complete: () => ({
+      ...head,
+      facts: restoreFacts(plan),
+      notices: noticesOf(items, true),
+      ...listing(true),
+    }),
     usual: () => ({
       ...head,
       facts: mainFacts,
@@ -86,6 +95,19 @@ export function planForms(plan: AnyPlan): SheetForms {
       footnote,
     }),
   };
+}
+
+/** Other output names a backup by its ID, so only the complete form has the name of its file. */
+function namedByIds(plan: AnyPlan): AnyPlan {
+  if (isHostedPlan(plan)) return plan;
+  if (!isUndoPlan(plan)) return { ...plan, source: plan.backupId ?? plan.source };
+  const named = (side: UndoSide) => ({ ...side, name: side.backupId ?? side.name });
+  return { ...plan, from: named(plan.from), to: named(plan.to) };
+}
+
+/** The released codes for an engine without a swarm start with `swarm.` too. */
+function isMisleadingCode(code: string, { system }: AnyPlan): boolean {
+  return system === 'docker' && code.startsWith('swarm.');
 }
 
 /** Keeps all that warns or asks. Of other notes, it keeps a few titles. */

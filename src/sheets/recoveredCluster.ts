@@ -5,6 +5,7 @@ import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
 import { MASK } from '../core/util/redact';
 import { bytesText, listText } from '../text/figures';
+import { shortIdText } from '../text/terminal';
 
 const MAX_ROWS = 5;
 
@@ -60,7 +61,7 @@ export function newestBackupsTable(
     columns: [{ title: 'ID' }, { title: 'Made' }, { title: 'Size' }, { title: 'Remarks' }],
     rows: shown.map((backup) => ({
       cells: [
-        backup.id.slice(-6).toLowerCase(),
+        { text: backup.id, short: shortIdText(backup.id) },
         { text: new Date(backup.created).toISOString(), as: 'time' },
         sizeText(backup),
         remarkOf(backup, restorable),

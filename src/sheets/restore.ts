@@ -350,7 +350,9 @@ export function followUpNotices(plan: AnyPlan): Notice[] {
 
 export function restoredNotice(plan: AnyPlan, { safetyBackup, changes }: RestoreResult): Notice {
   const attention = attentionText(changes);
-  const title = `Restored "${plan.cluster}" from ${plan.source}${attention}.`;
+  const id = 'backupId' in plan ? plan.backupId : undefined;
+  const source = id === undefined ? plan.source : `backup ${id}`;
+  const title = `Restored "${plan.cluster}" from ${source}${attention}.`;
   const locationText = isHostedPlan(plan) ? ' on the platform' : '';
   const previous =
     safetyBackup && `The previous state is in safety backup ${safetyBackup}${locationText}.`;

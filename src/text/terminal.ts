@@ -61,6 +61,11 @@ export function utcTimeText(time: string): string {
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
 
+/** The end of a backup's ID, for a table that has no room for all of it. Commands accept it. */
+export function shortIdText(id: string): string {
+  return `…${id.slice(-6)}`;
+}
+
 /** The type of encryption, in one word. */
 export function encryptionText({ kind }: { kind: 'none' | 'passphrase' | 'openpgp' }): string {
   return { none: 'no', passphrase: 'passphrase', openpgp: 'OpenPGP' }[kind];

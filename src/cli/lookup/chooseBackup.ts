@@ -13,12 +13,12 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import {
   chooseBackupAtTime,
+  createdText,
   secondsBefore,
   skippedText,
   skipReasonOf,
 } from '../../core/history/backupAtTime';
 import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
-import { zonedTimeText } from '../../core/time/zonedTime';
 import type { TimeProblem } from '../../core/time/zonedTime';
 import { isHostedByDefault, isHostedMode } from '../../core/backups/hostedPolicy';
 import type { SystemDefinition } from '../../core/ports';
@@ -59,7 +59,6 @@ interface Request {
   config: ClusterConfig;
   definition: SystemDefinition | undefined;
   time: number;
-  zone: string;
 }
 
 type Choice = BackupAtTime | TimeProblem;
@@ -85,7 +84,7 @@ export async function chooseBackup(
     at === undefined
       ? cli.services.clock.now().getTime()
       : (await import('../options/timeOptions')).parseAt(cli, at, zone);
-  const request = { config, definition, time, zone };
+  const request = { config, definition, time };
   const wanted = { cluster, time, zone, policy, definition, paths: pathsOf(definition) };
   const choose = (list: BackupList): Choice =>
     at !== undefined
@@ -96,6 +95,7 @@ export async function chooseBackup(
   const usesPlatform =
     isHostedCommand(command) ||
     taskOf(command) === 'download' ||
+    command.opts<{ platform?: boolean }>().platform === true ||
     (PLATFORM_COMMANDS.includes(taskOf(command)) && isHostedByDefault(definition));
   const stored = usesPlatform
     ? undefined
@@ -176,9 +176,8 @@ function chooseNewest({ backups }: BackupList, request: Request): Choice {
   return { problem: { message: `The backup folder has no backup of "${name}".`, next } };
 }
 
-function describeChoice(used: Backup, what: string, { config, time, zone }: Request): BackupAtTime {
-  const when = used.undated ? 'an unknown time' : zonedTimeText(used.created, zone);
-  const message = `Using backup ${used.id} from ${when}, the ${what} of "${config.name}".`;
+function describeChoice(used: Backup, what: string, { config, time }: Request): BackupAtTime {
+  const message = `Using backup ${used.id} from ${createdText(used)}, the ${what} of "${config.name}".`;
   const olderBySeconds = secondsBefore(used, time);
   return { used, olderBySeconds, skipped: [], message, warning: undefined };
 }
@@ -204,7 +203,7 @@ async function listStored(
   const isOnPlatform = definition && isHostedMode({ definition }, config.policy?.mode);
   if (isOnPlatform && definition.capabilities.hosted?.download !== undefined) {
     cli.out.alert(
-      `Not searched: the backups on the platform. To see them, run "cluster-backup list ${config.name} --platform".`,
+      `Not searched: the backups on the platform. To use them, add --platform to "list", "show" or "restore".`,
     );
   }
   return list;

@@ -156,7 +156,7 @@ export function selectBackup(
   lists: readonly ClusterBackups[],
   text: string,
 ): ListedBackup | undefined {
-  const id = text.toUpperCase();
+  const id = text.replace(/^…/, '').toUpperCase();
   // As `create` prints it.
   const path = /[/\\]/.test(text) ? absolutePath(terminal, text) : undefined;
   const isPartOf = (whole: string) =>

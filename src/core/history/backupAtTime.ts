@@ -1,11 +1,12 @@
 import { counted, spanText, truncatedListText } from '../../text/figures';
+import { utcTimeText } from '../../text/terminal';
 import { isStored, isUsableFile } from '../backups/backup';
 import type { Backup } from '../backups/backup';
 import { covers } from '../backups/covers';
 import { lacksParts } from '../backups/restorable';
 import type { Requirement } from '../backups/restorable';
 import type { SystemDefinition } from '../ports';
-import { wallTimeText, zonedTimeText } from '../time/zonedTime';
+import { zonedTimeText } from '../time/zonedTime';
 import type { TimeProblem } from '../time/zonedTime';
 
 /**
@@ -75,7 +76,7 @@ export function secondsBefore({ created }: Pick<Backup, 'created'>, time: number
  * Chooses the newest backup whose state is from a time or earlier, and that has what is wanted.
  *
  * @param backups in the order of a `BackupList`
- * @param request.zone for the times in texts
+ * @param request.zone in which the time was typed
  */
 export function chooseBackupAtTime<B extends Backup>(
   backups: readonly B[],
@@ -106,22 +107,24 @@ export function chooseBackupAtTime<B extends Backup>(
         next:
           next === undefined
             ? withoutLater
-            : `Use ${wallTimeText(next.created, zone)} or later: that is the time of the oldest ${what}.`,
+            : `Use ${createdText(next)} or later: that is the time of the oldest ${what}.`,
       },
     };
   }
   const olderBySeconds = secondsBefore(used, time);
-  const when =
-    olderBySeconds === 0
-      ? asked
-      : `${wallTimeText(used.created, zone)}, ${spanText(olderBySeconds)} before ${asked}`;
+  const gap = olderBySeconds === 0 ? '' : `, ${spanText(olderBySeconds)} before ${asked}`;
   // A backup that is scheduled for 14:00 starts a little later, and may be the one that the person wants.
   const hint =
     next !== undefined && -secondsBefore(next, time) < olderBySeconds
-      ? ` The next backup is from ${wallTimeText(next.created, zone)}.`
+      ? ` The next backup is from ${createdText(next)}.`
       : '';
-  const message = `Using backup ${used.id} of "${cluster}" from ${when}.${hint}`;
+  const message = `Using backup ${used.id} of "${cluster}" from ${createdText(used)}${gap}.${hint}`;
   return { used, olderBySeconds, skipped, message, warning };
+}
+
+/** The time of a backup, as lists and plans show it. */
+export function createdText({ created, undated }: Backup): string {
+  return undated ? 'an unknown time' : utcTimeText(new Date(created).toISOString());
 }
 
 /** Returns undefined if no backup was skipped. */

@@ -45,11 +45,7 @@ describe('Searching all backups from the command line', function () {
     });
     for (const [day, url] of ['db.old', 'db.old:1', 'db.new', 'db.old', 'db.new'].entries()) {
       const content = await keysContent({ 'app/url': url, 'db/password': PASSWORD });
-      ids.push(
-        (await writeBackupOfDay([at.backupFolder, 'prod'], day + 1, content)).id
-          .slice(-6)
-          .toLowerCase(),
-      );
+      ids.push((await writeBackupOfDay([at.backupFolder, 'prod'], day + 1, content)).id);
     }
     const sealed = await keysContent({ dsn: `me:${PASSWORD}@db.old` });
     await writeBackupOfDay([at.backupFolder, 'sealed'], 1, sealed, { passphrase: UNLOCKED.PASS });

@@ -124,7 +124,7 @@ describe('init, on a machine without an outside connection', function () {
       },
     });
     const listed = await run(['list'], {}, []);
-    assert.match(listed.text, /^\w{6} +docker /m);
+    assert.match(listed.text, /^(\w{26}|…\w{6}) +docker /m);
     assert.doesNotMatch(listed.text, /^.{81}/m);
   });
 

@@ -1,4 +1,5 @@
 import type { Command, Help } from 'commander';
+import { EXIT, EXIT_MEANINGS } from '../../../src/cli/cliErrors';
 import { MANAGE_GROUPS, OLD_COMMANDS } from '../../../src/cli/commandGroups';
 import { EXAMPLES, createProgram } from '../../../src/cli/program';
 import { contents, prose, sentence } from './markdown';
@@ -20,6 +21,9 @@ export async function commandsPage(): Promise<string> {
       ? `| \`hosted\` | \`${now}\`, \`show\`, \`restore\`, \`manage delete\`, \`manage download\` |`
       : `| \`${name}\` | \`${now}\` |`,
   );
+  const exitCodes = (Object.keys(EXIT) as (keyof typeof EXIT)[]).map(
+    (name) => `| ${EXIT[name]} | ${EXIT_MEANINGS[name]} |`,
+  );
   return `# Commands
 
 What \`cluster-backup COMMAND --help --verbose\` prints, on one page. For examples, see [the command line](../cli.md).
@@ -31,6 +35,12 @@ ${contents(names)}
 ${options(program, help)}
 
 ${sections(program, help, 'cluster-backup').join('\n\n')}
+
+## Exit codes
+
+| Code | Meaning |
+| --- | --- |
+${exitCodes.join('\n')}
 
 ## Old names
 

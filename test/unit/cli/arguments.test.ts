@@ -83,6 +83,10 @@ describe('The argument parser of the command line', () => {
       assert.match(help.out, new RegExp(`^ {2}${command} `, 'm'));
     }
     assert.match(help.out, /Exit codes: 0 done/);
+    assert.deepEqual(
+      help.out.split('Exit codes')[1]?.match(/\d+/g),
+      '0 1 2 3 4 130 137'.split(' '),
+    );
     assert.equal((await run(['restore', '--help'])).code, 0);
     assert.match((await run(['--version'])).out, /^\d+\.\d+\.\d+\n$/);
   });

@@ -217,7 +217,7 @@ function printMatches({ out }: Cli, name: string, matches: HistoryMatch[]): void
   const texts = new Map<string, string>();
   const backupText = (backup: DatedBackup) => {
     const { id } = backup;
-    const text = texts.get(id) ?? `${backupTimeText(backup)} (${id.slice(-6).toLowerCase()})`;
+    const text = texts.get(id) ?? `${backupTimeText(backup)} (${id})`;
     texts.set(id, text);
     return text;
   };

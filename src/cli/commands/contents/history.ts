@@ -12,7 +12,7 @@ import { requireCluster } from '../../configuration';
 import type { WithCli } from '../../cli';
 import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
-import { utcTimeText } from '../../../text/terminal';
+import { shortIdText, utcTimeText } from '../../../text/terminal';
 import { backupTimeText, noteHowToGetBack, printNotSearched } from '../../terminal/searchOutput';
 import { changePatch } from '../../terminal/unifiedDiff';
 import { isReadable } from '../../../core/backups/policyBackup';
@@ -94,7 +94,7 @@ function versionsTable(versions: readonly ObjectVersion[]): Table {
         changeLabel,
         size === undefined ? '' : bytesText(size),
         since,
-        id.slice(-6).toLowerCase(),
+        { text: id, short: shortIdText(id) },
       ],
     };
   });

@@ -3,7 +3,7 @@ import { isStored } from '../../../core/backups/backup';
 import { locationsOf, locationText } from '../../../core/copies/copyAddress';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
-import type { Notice, Table } from '../../../core/sheet';
+import type { Cell, Notice, Table } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictReport';
 import { startedTexts } from '../../../sheets/databases';
@@ -17,6 +17,7 @@ import { healthText, reportClusters, type ClusterReport } from '../../doctor/clu
 import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
 import { parsePositiveInteger } from '../../options/optionValues';
 import { scheduleRunnerOf, START_AGENT } from '../../../core/schedule/scheduleRunner';
+import { shortIdText } from '../../../text/terminal';
 
 interface Options {
   timeout: number;
@@ -197,11 +198,12 @@ function statusTable(all: readonly Status[], now: Date): Table {
   return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
 }
 
-function backupCell({ verdict: { backup } }: Status, now: Date): string {
+function backupCell({ verdict: { backup } }: Status, now: Date): Cell {
   if (backup === undefined) return '-';
-  const id = isStored(backup) ? backup.id.slice(-6).toLowerCase() : backup.id;
-  if (backup.rehearsed?.isGood === false) return `${id}, rehearsal failed`;
-  return backup.undated ? id : `${id}, ${ageText(backup.created, now)}`;
+  const { id, undated, created, rehearsed } = backup;
+  const age = undated ? '' : `, ${ageText(created, now)}`;
+  const rest = rehearsed?.isGood === false ? ', rehearsal failed' : age;
+  return { text: id + rest, short: (isStored(backup) ? shortIdText(id) : id) + rest };
 }
 
 function copiesCell(status: Status): string {

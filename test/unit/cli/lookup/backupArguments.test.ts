@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { machineZone } from '../../../../src/core/time/timeZone';
 import type { HostedBackup } from '../../../../src/core/model';
+import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 import { ID, OTHER_ID, backup, cluster, paramsOfCall, run } from '../mocks';
 import type { CliScenario } from '../mocks';
 
@@ -61,7 +62,7 @@ describe('--at', () => {
 
   it('takes a time in words, and says which time that is', async () => {
     const { err } = await run(['show', 'prod', '--at', 'yesterday 10:00 (UTC)'], { backups });
-    assert.match(err, /from 2026-11-18 12:00:00, .* before 2026-11-20 10:00:00 \(UTC\)/);
+    assert.match(err, /from 2026-11-18 12:00:00Z, .* before 2026-11-20 10:00:00 \(UTC\)/);
   });
 
   it('reads words in the cluster’s zone, but not silently if the machine has another', async () => {
@@ -73,6 +74,13 @@ describe('--at', () => {
       assert.match(err, /Warning:.*If you mean 2026-11-20 10:00:00 \(Asia\/Tokyo\)/);
       assert.match(err, /before 2026-11-20 10:00:00 \(UTC\)/);
       assert.match((await run(argv, { backups })).err, /In a script.* 01:00:00 \(UTC\), as in/);
+      // It is 21:00 in Tokyo, so this time is in the future only in the cluster's zone.
+      const evening = argv.with(3, 'today 20:00');
+      assert.match((await run(evening, { backups })).err, /In a script.* 11:00:00 \(UTC\), as in/);
+      const refused = await run(evening, { backups, typed: '' });
+      assert.match(refused.err, /in the future[^]*20:00:00\s+\(Asia\/Tokyo\)/);
+      for (const same of ['2 hours ago', '2026-11-20 10:00', 'yesterday 14:00 UTC'])
+        assert.doesNotMatch((await run(argv.with(3, same), { backups })).err, /In a script/, same);
       const named = await run(argv.with(3, '2026-11-20 10:00:00 (Asia/Tokyo)'), { backups });
       assert.match(named.err, /before 2026-11-20 01:00:00 \(UTC\)/);
     } finally {
@@ -130,7 +138,7 @@ describe('--at', () => {
       ['verify prod --due --at 2026-11-20', /cannot be used with/],
       ['show prod --at banana', /not a valid time.*\nNext: Write it like/],
       ['show prod --at 2062-11-20', /in the future.*\nNext: Use an earlier time/],
-      ['show prod --at 2026-11-01', /no backup of "prod".*\nNext: Use 2026-11-18 12:00:00 or/],
+      ['show prod --at 2026-11-01', /no backup of "prod".*\nNext: Use 2026-11-18 12:00:00Z or/],
     ] as const) {
       const { code, err } = await call(line, world);
       assert.equal(code, 2, line);
@@ -202,6 +210,23 @@ describe('A cluster in the position of a backup', () => {
       usedBackups.map(({ id }) => id),
       [ID],
     );
+  });
+
+  it('has the same ID and time in the announcement, the list and the plan', async () => {
+    const config = { clusters: [cluster({ policy: { timeZone: 'Europe/Berlin' } })] };
+    const created = '2026-11-20 12:00:00Z';
+    const planRestore = () =>
+      Promise.resolve({
+        ...itemisedPlan([change('service/a')]),
+        backupId: ID,
+        contentTime: backup().manifest.created,
+      });
+    const restore = () => Promise.resolve({ checks: [] });
+    const scenario = { config, backups: [backup()], operations: { planRestore, restore } };
+    const { out, err } = await call('restore prod --yes', scenario);
+    assert.match(err, new RegExp(`^Using backup ${ID} from ${created},`));
+    assert.match(out, new RegExp(`Backup +${ID}\nMade +${created}[^]*from backup ${ID}\\.`));
+    assert.match((await call('list', scenario)).out, new RegExp(`${ID} +prod +${created}`));
   });
 
   it('is its newest backup in any state for verify', async () => {

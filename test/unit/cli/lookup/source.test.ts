@@ -48,6 +48,7 @@ describe('BACKUP on the command line', () => {
     assert.deepEqual(ids('/vault/prod/prod-20261120T120000Z-eaya38.snap'), [ID]);
     assert.deepEqual(ids('./other.snap'), [OTHER_ID]);
     assert.deepEqual(ids('eaya38'), [ID]);
+    assert.deepEqual(ids('…EAYA38'), [ID]);
     assert.deepEqual(ids('01M7ZEBK3'), [ID]);
     assert.deepEqual(ids('aya38'), []);
     assert.deepEqual(ids('7ZEBK3TD'), []);

@@ -96,10 +96,11 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB   3272  consistent 
     ];
     assert.equal(
       (await run(['list'], { backups, typed: '' })).out,
-      `ID      CLUSTER  AGE           SIZE  VERIFIED  LABEL
-eaya38  prod     1 day ago  36.4 kB  ok        before the change of the
-                                               database, as agreed with the team
-yyyyyy  prod     1 day ago  36.4 kB  ok
+      `ID       CLUSTER  AGE           SIZE  VERIFIED  LABEL
+…EAYA38  prod     1 day ago  36.4 kB  ok        before the change of the
+                                                database, as agreed with the
+                                                team
+…YYYYYY  prod     1 day ago  36.4 kB  ok
 `,
     );
   });

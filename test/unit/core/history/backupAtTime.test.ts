@@ -42,8 +42,8 @@ describe('The backup for a time', () => {
       return 'used' in choice && choice.message;
     });
     assert.deepEqual(messages, [
-      'Using backup A of "prod" from 2026-12-15 11:00:00, 30 minutes before 2026-12-15 11:30:00 (Europe/Berlin).',
-      'Using backup A of "prod" from 2026-12-15 11:00:00, 2 hours before 2026-12-15 13:00:00 (Europe/Berlin). The next backup is from 2026-12-15 13:00:05.',
+      'Using backup A of "prod" from 2026-12-15 10:00:00Z, 30 minutes before 2026-12-15 11:30:00 (Europe/Berlin).',
+      'Using backup A of "prod" from 2026-12-15 10:00:00Z, 2 hours before 2026-12-15 13:00:00 (Europe/Berlin). The next backup is from 2026-12-15 12:00:05Z.',
     ]);
   });
 
@@ -113,7 +113,7 @@ describe('The backup for a time', () => {
     const { message, next } = choice.problem;
     assert.match(message, /no usable .*"prod".* before 2026-12-15 10:00:00 \(Europe\/Berlin\)/);
     assert.match(message, /Skipped 1 .* D \(damaged\)/);
-    assert.match(next, /2026-12-15 11:00:00 or later.* oldest usable/);
+    assert.match(next, /2026-12-15 10:00:00Z or later.* oldest usable/);
     assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
   });
 

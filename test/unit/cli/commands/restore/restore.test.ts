@@ -28,7 +28,7 @@ describe('restore on the command line', () => {
     assert.equal(
       outcome.out,
       `Restore plan: prod
-Backup  prod.snap
+Backup  ${ID}
 Made    2026-11-20 12:00:00Z (1 day ago)
 
 Ready to restore
@@ -110,7 +110,10 @@ Add --verbose to see the details.
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
     assert.deepEqual((paramsOfCall(outcome, 'restore') as { plan: unknown }).plan, plan());
-    assert.match(outcome.out, /\nRestored "prod" from prod\.snap\.\n.* backup SAFETY\.\n/);
+    assert.match(
+      outcome.out,
+      new RegExp(`\\nRestored "prod" from backup ${ID}\\.\\n.* backup SAFETY\\.\\n`),
+    );
     assert.match(outcome.out, /\nKVS {12}40 {11}40\nNode {12}1 {2}not counted\n/);
   });
 

@@ -22,7 +22,7 @@ describe('status', () => {
   it('starts with the answer, and has a row for the cluster', async () => {
     const { out, code } = await run(['status'], world());
     assert.match(out, new RegExp(`^Restorable from backup ${ID}`));
-    assert.match(out, /^prod +Restorable +eaya38, .* ago +no +0 +healthy$/m);
+    assert.match(out, new RegExp(`^prod +Restorable +${ID}, .* ago +no +0 +healthy$`, 'm'));
     assert.equal(code, 0);
   });
 

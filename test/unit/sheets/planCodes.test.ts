@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { warning } from '../../../src/core/planLines';
+import { planForms } from '../../../src/sheets/printedPlan';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
+
+describe('The codes in a printed plan', () => {
+  it('mention no swarm for a Compose project, unless all details are asked for', () => {
+    const items = [warning('swarm.stoppedForFiles', 'A container stops', 'It starts again.')];
+    const hasCode = (system: string, form: 'usual' | 'short' | 'complete') => {
+      const forms = planForms({ ...itemisedPlan([change('container/a')]), system, items });
+      return JSON.stringify(forms[form]()).includes('swarm.stoppedForFiles');
+    };
+    assert.deepEqual([hasCode('docker', 'usual'), hasCode('docker', 'short')], [false, false]);
+    assert.deepEqual([hasCode('docker', 'complete'), hasCode('swarm', 'usual')], [true, true]);
+  });
+});
