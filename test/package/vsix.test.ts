@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { access, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { ensureCodeServer } from '../programs/editor/codeServer';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
-import { run } from '../programs/processes';
+import { noLog } from '../programs/log';
+import { plainEnvironment, run } from '../programs/processes';
 import { packagedExtension } from '../support/editor/workbench';
+import { printedIn } from '../support/printedCommands';
 import { namesInZip } from '../support/zip';
 
 describe('The packaged extension', () => {
@@ -25,6 +28,17 @@ describe('The packaged extension', () => {
       names.filter((name) => unwanted.test(name)),
       [],
     );
+  });
+
+  it('is installed by the command of the README', async () => {
+    const host = await ensureCodeServer(noLog);
+    const data = join(folder.path, 'editor');
+    // The server has the same command line as the desktop editor.
+    const code = `code() { "${host.node}" "${host.folder}/out/server-main.js" --server-data-dir "${data}" "$@"; }`;
+    const install = printedIn('README.md', 'code --install-extension cluster-backup.vsix');
+    const script = `${code}; ${install} >&2; code --list-extensions`;
+    const options = { cwd: repositoryRoot, env: plainEnvironment() };
+    assert.match(await run('bash', ['-ec', script], options), /\.cluster-backup$/m);
   });
 
   it('activates on less than 300 kB of script', async () => {

@@ -8,15 +8,17 @@ import { noLog } from '../../programs/log';
 import { type RunningMinio, startMinio } from '../../programs/storage/minio';
 import { ADMIN_KEYS } from '../../programs/storage/s3Server';
 import { type ComposeShop, queryShop, startComposeShop } from '../../support/machines/composeShop';
+import { printedIn } from '../../support/printedCommands';
 import type { Answer } from '../cli/support/onTerminal';
 import { PageReader, blocksOf } from '../cli/support/pageReader';
 
 const SECRETS = '.config/cluster-backup/secrets';
 const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
 const CONFIRM: Answer = [/to confirm: /, 'shop'];
+const TYPED_PASSPHRASE = 'plum cactus violin orbit ladder';
 const ORDERS = 'SELECT count(*) FROM orders';
 
-describe('The pages to copy from, with their commands as printed', function () {
+describe('The README and the pages to copy from, with their commands as printed', function () {
   this.timeout(600_000);
   const stops: (() => Promise<void>)[] = [];
   let top: string;
@@ -34,6 +36,8 @@ describe('The pages to copy from, with their commands as printed', function () {
     await reader.type(`ln -sf ${engine.socket} ${socket()}`);
     return reader;
   }
+  const readmeBucket = () => `s3://${s3.bucket}/readme?endpoint=${s3.endpoint}`;
+  const keys = `export AWS_ACCESS_KEY_ID=${ADMIN_KEYS.id} AWS_SECRET_ACCESS_KEY=${ADMIN_KEYS.secret}\n`;
   const copies = async () =>
     (await s3.mc('find', `minio/${s3.bucket}`, '--name', '*.tar*.gpg')).trim().split('\n');
 
@@ -82,6 +86,26 @@ describe('The pages to copy from, with their commands as printed', function () {
     assert.equal(await queryShop(shop.engine, ORDERS), '1000');
   });
 
+  it('protect a Compose project with the questions of init', async () => {
+    const reader = await readerAt('asked', shop.engine);
+    await reader.type(keys + printedIn('README.md', 'cluster-backup init'), [
+      [/Select a cluster.*: /, ''],
+      [/Name for the cluster.*: /, 'shop'],
+      [/Encrypt them.*: /, ''],
+      [/every night.*: /, ''],
+      [/Location for copies.*: /, readmeBucket()],
+      [/now\?.*: /, 'no'],
+    ]);
+    const before = (await copies()).length;
+    await reader.type(keys + printedIn('README.md', 'cluster-backup backup shop'), [
+      [/Passphrase for .*: /, TYPED_PASSPHRASE],
+      [/again: /, TYPED_PASSPHRASE],
+    ]);
+    assert.equal((await copies()).length, before + 1);
+    const withPassphrase = `CLUSTER_BACKUP_SECRET_SHOP_PASSPHRASE='${TYPED_PASSPHRASE}'`;
+    assert.match(await reader.type(`${withPassphrase} cluster-backup ls shop dump/`), /db/);
+  });
+
   it('lead from only the bucket to running data on an empty machine', async () => {
     const engine = await shop.startMachine();
     await shop.engine.stopDaemon();
@@ -106,5 +130,27 @@ describe('The pages to copy from, with their commands as printed', function () {
     assert.ok(existsSync(join(reader.home, 'moved/.env')));
     assert.ok((await copies()).length > before);
     assert.equal(await reader.runCron(crontab), '');
+  });
+
+  it('recover from only the bucket, with a typed passphrase', async () => {
+    const engine = await shop.startMachine();
+    const reader = await readerAt('bare', engine);
+    const init = printedIn('README.md', 'cluster-backup init --from s3://BUCKET/PREFIX', {
+      's3://BUCKET/PREFIX': `"${readmeBucket()}"`,
+    });
+    // On real machines, the stored path leads to the new engine.
+    await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
+    await reader.type(keys + init, [
+      [/Passphrase of .*: /, TYPED_PASSPHRASE],
+      [/Connect as the lost machine did\?/, ''],
+      [/Add "shop" to/, ''],
+    ]);
+    const restore = printedIn('README.md', 'cluster-backup restore NAME', { NAME: 'shop' });
+    await reader.type(keys + restore, [
+      [/Passphrase .*: /, TYPED_PASSPHRASE],
+      [/Restore the project to .*: /, ''],
+      CONFIRM,
+    ]);
+    assert.equal(await queryShop(engine, ORDERS), '1000');
   });
 });

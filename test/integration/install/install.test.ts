@@ -8,6 +8,7 @@ import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
 import { plainEnvironment, run } from '../../programs/processes';
+import { printedIn } from '../../support/printedCommands';
 
 const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
 
@@ -97,10 +98,10 @@ describe('The program on a server, with the documented commands', function () {
 
   it('is installed from what npm pack makes of a clone', async () => {
     const prefix = join(folder.path, 'packed');
-    const readme = await readFile(join(repositoryRoot, 'README.md'), 'utf8');
-    const [, install = ''] = /npm pack && (npm install .*?) +#/.exec(readme) ?? [];
+    const pack = printedIn('README.md', 'npm pack');
+    const install = printedIn('README.md', 'npm install --global --ignore-scripts ./cluster-*.tgz');
     const output = await sh(
-      `cd ${clone}; npm pack; ${install} --prefix ${prefix} --loglevel warn 2>&1`,
+      `cd ${clone}; ${pack} && ${install} --prefix ${prefix} --loglevel warn 2>&1`,
     );
     assert.doesNotMatch(output, /npm warn install-scripts/);
     assert.equal(

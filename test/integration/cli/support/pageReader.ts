@@ -57,14 +57,14 @@ export class PageReader {
     await writeFile(file, text, { flag: 'a' });
   }
 
-  /** Types commands into a new terminal, expects all to succeed, and returns what it shows. */
-  async type(commands: string, answers: readonly Answer[] = []): Promise<string> {
+  /** Types commands into a new terminal, and returns what it shows. The first that fails ends them. */
+  async type(commands: string, answers: readonly Answer[] = [], exitCode = 0): Promise<string> {
     const script = join(this.folder, 'typed.sh');
     await writeFile(script, `cd\n${commands}`);
     const variables = this.variables(`PATH=${this.bin}:/usr/bin:/bin`).join(' ');
     const line = `env -i ${variables} TERM=dumb NO_COLOR=1 bash -e ${script}`;
     const { code, text } = await onTerminal(new CliWorkspace(this.folder), line, answers);
-    assert.equal(code, 0, text);
+    assert.equal(code, exitCode, text);
     return text;
   }
 

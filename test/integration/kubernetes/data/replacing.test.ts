@@ -9,6 +9,7 @@ import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { run } from '../../../programs/processes';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
+import { printedIn } from '../../../support/printedCommands';
 import { inPhase, urlsIn } from '../restore/support/workloads';
 import {
   addDisk,
@@ -167,7 +168,8 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
 
   it('is finished by another machine', async () => {
     await onDisk('rm -r lost+found');
-    const { code, out, err } = await onOtherMachine('resume', 'prod', '--finish', '--yes');
+    const finish = printedIn('docs/kubernetes-in-cluster.md', 'repair prod --finish');
+    const { code, out, err } = await onOtherMachine(...finish.split(' '), '--yes');
     assert.equal(code, 0, out + err);
     assert.equal(await onDisk('cksum *day*'), saved);
     assert.deepEqual([await replicas(), await isSuspended()], [1, false]);

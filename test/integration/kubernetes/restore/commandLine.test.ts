@@ -7,7 +7,9 @@ import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { SECRET_VALUE, shopObjects } from '../../../support/kubernetes/shopObjects';
+import { printedIn } from '../../../support/printedCommands';
 import { followDisasterRecovery } from '../../cli/support/docsCommands';
+import { type Answer, onTerminal } from '../../cli/support/onTerminal';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
 import type { SiteBackup } from '../support/kubernetesSite';
 import { deleteAndWait, waitForObject } from '../support/restoring';
@@ -109,5 +111,23 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
     assert.notEqual(code, 0);
     assert.match(err, /damaged/);
     assert.equal(await statusOf(`${MAPS}/other`), 404);
+  });
+
+  it('restores one namespace with the command of the README', async () => {
+    const command = printedIn('README.md', 'cluster-backup restore prod --only namespace/shop/', {
+      shop: 'chosen',
+    });
+    const type = async (line: string, ...answers: Answer[]) => {
+      const { code, text } = await onTerminal(site.cli, line, [
+        ...answers,
+        [/to confirm: /, 'prod'],
+      ]);
+      assert.equal(code, 0, text);
+      return textAt(await waitForObject(cluster, `${MAPS}/settings`), 'data', 'colour');
+    };
+    await cluster.request('PATCH', `${MAPS}/settings`, { data: { colour: 'green' } });
+    assert.equal(await type(command, [/Replace what differs/, 'no']), 'green');
+    assert.equal(await statusOf(`${MAPS}/other`), 200);
+    assert.equal(await type(`${command} --conflict replace`), 'blue');
   });
 });
