@@ -39,7 +39,13 @@ const MAX_NOTES = 4;
 /** More objects with the same status and cause share one notice. */
 const MAX_ALIKE = 3;
 
-export function planForms(plan: AnyPlan): SheetForms {
+/**
+ * @param types the IDs of all cluster types. Some share their released codes, and a code that starts with the name of
+ * another type would confuse. So only a blocker and the complete form show it.
+ */
+export function planForms(plan: AnyPlan, types: readonly string[] = []): SheetForms {
+  const isMisleading = ({ code, severity }: PlanLine) =>
+    severity !== 'blocker' && types.some((id) => id !== plan.system && code.startsWith(`${id}.`));
   const { changes, choices = {}, items } = plan;
   const isWhole = !isHostedPlan(plan) && !isUndoPlan(plan) && !changes;
   const mainFacts = [
@@ -52,7 +58,7 @@ export function planForms(plan: AnyPlan): SheetForms {
     plan.possible && safetyBackupNotice(plan),
     ...planNotices(lines, (line) => ({
       ...restoreNotice(plan, line, choices),
-      ...(!isComplete && isMisleadingCode(line.code, plan) && { code: undefined }),
+      ...(!isComplete && isMisleading(line) && { code: undefined }),
     })),
   ];
   const head = {
@@ -103,11 +109,6 @@ function namedByIds(plan: AnyPlan): AnyPlan {
   if (!isUndoPlan(plan)) return { ...plan, source: plan.backupId ?? plan.source };
   const named = (side: UndoSide) => ({ ...side, name: side.backupId ?? side.name });
   return { ...plan, from: named(plan.from), to: named(plan.to) };
-}
-
-/** The released codes for an engine without a swarm start with `swarm.` too. */
-function isMisleadingCode(code: string, { system }: AnyPlan): boolean {
-  return system === 'docker' && code.startsWith('swarm.');
 }
 
 /** Keeps all that warns or asks. Of other notes, it keeps a few titles. */

@@ -7,7 +7,8 @@ describe('The codes in a printed plan', () => {
   it('mention no swarm for a Compose project, unless all details are asked for', () => {
     const items = [warning('swarm.stoppedForFiles', 'A container stops', 'It starts again.')];
     const hasCode = (system: string, form: 'usual' | 'short' | 'complete') => {
-      const forms = planForms({ ...itemisedPlan([change('container/a')]), system, items });
+      const plan = { ...itemisedPlan([change('container/a')]), system, items };
+      const forms = planForms(plan, ['docker', 'swarm']);
       return JSON.stringify(forms[form]()).includes('swarm.stoppedForFiles');
     };
     assert.deepEqual([hasCode('docker', 'usual'), hasCode('docker', 'short')], [false, false]);

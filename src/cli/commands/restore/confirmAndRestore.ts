@@ -79,7 +79,9 @@ export async function confirmAndRestore(
       : await askPlanDecisions(cli, initialPlan, decided, ({ conflict, ...more }) =>
           planWith({ ...choices, ...more, ...(!step && conflict && { conflict }) }),
         );
-  out.fitted(planForms(plan), services.clock.now());
+  const systems = await services.systems();
+  const types = systems.map(({ id }) => id);
+  out.fitted(planForms(plan, types), services.clock.now());
   const baseDocument = { ...document, plan: planDocument(plan) };
   if (dryRun || !plan.possible) {
     report({ ...baseDocument, restored: false });
@@ -117,7 +119,7 @@ export async function confirmAndRestore(
   }
   report({ ...baseDocument, restored: true, ...result });
   out.text('\n');
-  const system = (await services.systems()).find(({ id }) => id === plan.system);
+  const system = systems.find(({ id }) => id === plan.system);
   // The safety backup of a way out has half-restored files.
   const revert = step ? undefined : system && revertOf(plan, result, system.capabilities);
   const next = stepAfterRestore(plan.cluster, result, revert);
