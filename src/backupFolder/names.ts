@@ -42,6 +42,8 @@ export { RENAMES_FILE } from '../core/backups/renamedClusters';
 export const INDEX_FILE = '.notes';
 
 export const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
+/** Someone who restores by hand takes the last name, so a backup without a known time must sort first. */
+const UNDATED = '00000000T000000Z-undated';
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
 
 /**
@@ -58,10 +60,11 @@ export function backupFileName(name: BackupName): string {
   if (!ENDING.test(ending)) {
     throw backupFolderErrors.badRequest({ message: `"${ending}" is not a file ending.` });
   }
-  const time = created
-    .toISOString()
-    .replace(/\.\d+Z$/, 'Z')
-    .replace(/[-:]/g, '');
+  const time =
+    created
+      ?.toISOString()
+      .replace(/\.\d+Z$/, 'Z')
+      .replace(/[-:]/g, '') ?? UNDATED;
   const parts = [namedAfter, time, labelForFileName(label), id.slice(-6).toLowerCase()];
   return parts.filter((part) => part !== '').join('-') + ending;
 }

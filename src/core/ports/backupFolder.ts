@@ -32,7 +32,8 @@ export interface BackupName {
   cluster: string;
   /** The name that the file starts with. Default: the cluster's. */
   namedAfter?: string | undefined;
-  created: Date;
+  /** Undefined for an import whose time is not known. */
+  created: Date | undefined;
   label?: string | undefined;
   ending: string;
 }

@@ -78,8 +78,8 @@ export async function writeReencrypted(
   const source = { name: file, size: bytes, backup, open };
   const plain = await openPlainOrDamaged(source, deps, context, `Re-encrypting ${file}`);
   const id = ulid(Date.parse(kept.created));
-  // Someone who restores by hand takes the last name, so an import without a known time must sort first.
-  const created = new Date(takenAtOf(backup.manifest) ?? 0);
+  const takenAt = takenAtOf(backup.manifest);
+  const created = takenAt === undefined ? undefined : new Date(takenAt);
   const { cluster, label } = kept;
   const content = createHash('sha256');
   let checksum = '';

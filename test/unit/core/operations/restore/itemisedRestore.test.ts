@@ -206,6 +206,18 @@ describe('a restore of selected objects', () => {
     assert.deepEqual([manifest.neededBy, manifest.previousIds], [['prod'], [id]]);
   });
 
+  it('gives no date to a re-encrypted import whose time is not known', async () => {
+    const made = await expectStored(backUp(deps, {}, context));
+    const { snapshot: _, ...unread } = made.manifest;
+    const encryption = { kind: 'passphrase', passphrase: 'a new passphrase' } as const;
+    const { manifest } = await reencryptBackup(
+      { ...made, manifest: { ...unread, origin: { kind: 'adopted' } } },
+      { ...deps, encryption, ending: '.letters.gpg' },
+      context,
+    );
+    assert.match(manifest.file, /^prod-00000000T000000Z-undated-\w{6}\./);
+  });
+
   it('says that a cancelled restore may be done in part, and names the safety backup', async () => {
     cluster.applyChanges = () => Promise.reject(AbortSignal.abort().reason as Error);
     await assert.rejects(restore(source('then end'), deps, { plan: await plan() }, context), {
