@@ -142,8 +142,18 @@ volumes:
   });
 
   it('restores a project to another folder', async () => {
+    const answers = { [`folder:${machine.path('shop')}`]: machine.path('new/place') };
+    const beside = await plan({ answers });
+    assert.equal(
+      beside.items.find(({ severity }) => severity !== 'info')?.code,
+      'swarm.projectExists',
+    );
+    assert.deepEqual(
+      beside.changes?.filter(({ action }) => action === 'update'),
+      [],
+    );
     await machine.lose();
-    await restore({ answers: { [`folder:${machine.path('shop')}`]: machine.path('new/place') } });
+    await restore({ answers });
     assert.equal(await listing('new/place'), original);
     assert.equal(await machine.sh('ls'), 'new\n');
     const described = await machine.engine.docker('inspect', 'shop-app-1', 'shop_pg');

@@ -16,7 +16,7 @@ import { plannedData, savedIdOf } from './places/plannedData';
 import { compareFolders } from './folders/compareFolders';
 import { withHomeExpanded } from './folders/homeAnswers';
 import { projectsWithoutParent } from './folders/missingParents';
-import { moveBlockers, moveFolders, moveNotices } from './folders/moveFolders';
+import { moveBlockers, moveFolders, moveNotices, takeoverWarnings } from './folders/moveFolders';
 import { TargetFolders } from './folders/targetFolders';
 import { serviceImage } from '../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
@@ -105,6 +105,7 @@ async function planSelection(
     () => helpers.close(),
   );
   const items = [
+    ...takeoverWarnings(saved, input, changes),
     ...spaceLines,
     ...loadNotices(changes, input),
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),

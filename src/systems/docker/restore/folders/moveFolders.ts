@@ -1,13 +1,13 @@
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlannedChange, RestorePlanItem } from '../../../../core/plan';
-import { blocker, info } from '../../../../core/planLines';
+import { blocker, info, warning } from '../../../../core/planLines';
 import { defined } from '../../../../core/util/defined';
 import { cloneJson, isObject, listAt, objectAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { isWithin, machinePathOf } from '../../objects/folders/folder';
 import { normalizedPath } from '../../objects/folders/mounts';
 import { isMountedFile, isPlainPath } from '../../objects/mountedFiles';
-import type { RestoreSource } from '../../changes/model';
+import type { PlanInput, RestoreSource } from '../../changes/model';
 import { shortListText } from '../../changes/decideNetwork';
 import {
   bindDeviceOf,
@@ -135,24 +135,48 @@ export function moveNotices(
       ? 'You can choose other folders.'
       : 'Mounts follow, but paths inside Compose files do not change. The next `docker compose up -d` recreates the containers whose mounts have moved.';
   const title = `Files are restored to ${shortListText(places)}`;
-  const notes = [detail, ...movedProjectNotes(source, moves, chosen)];
-  return [info('swarm.folders', title, notes.join(' '), { questions })];
+  const commands = [...movedProjects(source, choices, changes).keys()].map(
+    (name) => `\`docker compose -p ${name}\``,
+  );
+  const naming =
+    commands.length === 0
+      ? ''
+      : ` Compose takes a project’s name from its folder, so use ${shortListText(commands)} there.`;
+  return [info('swarm.folders', title, detail + naming, { questions })];
 }
 
-/** A project keeps its name in another folder, which Compose does not expect. */
-function movedProjectNotes(
-  { definitions }: RestoreSource,
-  moves: readonly Move[],
-  chosen: ReadonlySet<string>,
-): string[] {
-  const commands = definitions.flatMap((one) => {
-    const folder = chosen.has(one.id) ? projectFolderOf(one) : undefined;
-    const isMoved = folder !== undefined && moves.some(({ from }) => isWithin(folder, from));
-    return isMoved && one.stack !== undefined ? `\`docker compose -p ${one.stack}\`` : [];
+/** Returns the new folder of each chosen project that moves, by its name. */
+function movedProjects(
+  source: RestoreSource,
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+): Map<string, string> {
+  const chosen = new Set(changes.flatMap(({ id, chosen }) => (chosen ? id : [])));
+  const before = source.definitions.map(projectFolderOf);
+  return new Map(
+    moveFolders(source, choices).definitions.flatMap((one, index) => {
+      const folder = chosen.has(one.id) ? projectFolderOf(one) : undefined;
+      const isMoved = folder !== undefined && folder !== before[index];
+      return isMoved && one.stack !== undefined ? [[one.stack, folder] as const] : [];
+    }),
+  );
+}
+
+/** A project keeps its name in another folder, so it takes the place of an existing one. @param source before the moves */
+export function takeoverWarnings(
+  source: RestoreSource,
+  { choices, target }: Pick<PlanInput, 'choices' | 'target'>,
+  changes: readonly PlannedChange[],
+): RestorePlanItem[] {
+  return [...movedProjects(source, choices, changes)].flatMap(([name, folder]) => {
+    const live = target.definitions.filter(
+      ({ kind, stack }) => stack === name && (kind === 'container' || kind === 'volume'),
+    );
+    if (live.length === 0 || live.some((one) => projectFolderOf(one) === folder)) return [];
+    return warning(
+      'swarm.projectExists',
+      `Project ${name} exists already, and ${folder} does not get a copy of it`,
+      'Its containers and volumes keep their names. "replace" moves the existing containers to that folder, and overwrites their volumes. For a copy, restore to another machine.',
+    );
   });
-  if (commands.length === 0) return [];
-  return [
-    `Compose takes a project’s name from its folder, so use ${shortListText([...new Set(commands)])} there.`,
-    'Containers and volumes keep their names: "replace" overwrites the existing ones, and makes no copy.',
-  ];
 }

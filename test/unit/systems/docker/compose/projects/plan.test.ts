@@ -8,7 +8,11 @@ import { healthSeconds } from '../../../../../../src/systems/docker/compose/proj
 import { projectNotices } from '../../../../../../src/systems/docker/compose/projects/notices';
 import { emptyPlanning } from '../../../../../../src/systems/docker/restore/plan/planner';
 import { withFixedSubnets } from '../../../../../../src/systems/docker/changes/subnets';
-import { moveNotices } from '../../../../../../src/systems/docker/restore/folders/moveFolders';
+import {
+  moveFolders,
+  moveNotices,
+  takeoverWarnings,
+} from '../../../../../../src/systems/docker/restore/folders/moveFolders';
 import {
   bridge,
   container,
@@ -225,7 +229,32 @@ describe('the plan of a restore of a project', () => {
     const source = engineBackup([member('shop', 'app', { labels })]);
     const changes = Object.values(planOf(source, engineWith([])));
     const [line] = moveNotices(source, { answers: { 'folder:/srv/shop': '/srv/new' } }, changes);
-    assert.match(line?.detail ?? '', /`docker compose -p shop`.*volumes keep their names/);
+    assert.match(line?.detail ?? '', /`docker compose -p shop`/);
+  });
+
+  it('warns that a project in another folder takes the place of the existing one', () => {
+    const appIn = (folder: string) =>
+      member('shop', 'app', {
+        labels: { 'com.docker.compose.project.working_dir': folder },
+        mounts: [bind(folder)],
+      });
+    const source = engineBackup([appIn('/srv/shop')]);
+    const answers = { 'folder:/srv/shop': '/srv/new' };
+    const planned = (live: Definition[], more: RestoreChoices = {}) => {
+      const [choices, target] = [{ answers, ...more }, engineWith(live)];
+      const changes = Object.values(planOf(moveFolders(source, choices), target, choices));
+      const [line] = takeoverWarnings(source, { choices, target }, changes);
+      return { line, states: [changes[0]?.action, line?.severity] };
+    };
+    const { line, states } = planned([appIn('/srv/shop')]);
+    assert.match(
+      `${line?.title} ${line?.detail}`,
+      /shop.*not get a copy.*volumes keep their names/,
+    );
+    assert.deepEqual(states, ['conflict', 'warning']);
+    assert.deepEqual(planned([appIn('/srv/shop')], replace).states, ['update', 'warning']);
+    assert.equal(planned([appIn('/srv/new')]).line, undefined);
+    assert.equal(planned([]).line, undefined);
   });
 
   it('waits for a health check as long as the engine can take to decide', () => {
