@@ -183,6 +183,7 @@ export const BLOCKER_CODES = {
   nameTaken: 'nameTaken',
   dependencyMissing: 'dependencyMissing',
   mountedElsewhere: 'mountedElsewhere',
+  runsAgain: 'runsAgain',
   modeDiffers: 'modeDiffers',
   noContent: 'noContent',
   unsafeContent: 'unsafeContent',

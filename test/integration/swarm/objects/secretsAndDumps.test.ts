@@ -58,6 +58,8 @@ describe('The values of secrets, dumps and images @repeatable', function () {
       'cluster-backup.dump.broken=echo half; exit 3',
     ]);
     await createService(engine, 'web', ['--secret', 'password']);
+    const job = ['--detach', '--no-resolve-image', '--mode', 'replicated-job', 'shell:1', 'true'];
+    await engine.docker('service', 'create', '--name', 'migrate', ...job);
     at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({
       prod: { system: 'swarm', host: engine.host },
@@ -104,9 +106,16 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     const plan = await run(...args, '--dry-run');
     assert.match(plan.out, /secret\/password.*\n?.*Restored with its value/);
     assert.match(plan.out, /load the dump afterwards.*\n.*rows were read while db ran/);
-    const restored = await run(...args, '--except', 'secret/unused', '--yes');
+    const except = ['--except', 'secret/unused', '--except', 'service/migrate'];
+    const restored = await run(...args, ...except, '--yes');
     assert.equal(restored.code, 0, restored.err);
     assert.equal(await inTask(empty, 'db', 'cat', '/run/secrets/db.txt'), VALUE);
+    const services = () => empty.docker('service', 'ls', '--format', '{{.Name}}');
+    const job = ['restore', id, '--to', 'next', '--only', 'service/migrate', '--yes'];
+    assert.match((await run(...job)).err, /--accept runsAgain/);
+    assert.equal(await services(), 'db\nweb\n');
+    assert.equal((await run(...job, '--accept', 'runsAgain')).code, 0);
+    assert.equal(await services(), 'db\nmigrate\nweb\n');
     const load = ['restore', id, '--to', 'next', '--only', 'dump/db/dump'];
     assert.match((await run(...load, '--dry-run')).out, /cat > \/data\/loaded/);
     const saved = await run(...load, '--answer', `dumpTo=${folder.path}`, '--yes');

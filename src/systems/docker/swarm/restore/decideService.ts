@@ -5,6 +5,7 @@ import { missingServiceFolders } from '../../changes/decideFolder';
 import { shortListText } from '../../changes/decideNetwork';
 import { differencesFromLive, expectedService, serviceOptions } from '../../changes/expectedState';
 import {
+  answeredYes,
   cannotRestore,
   BLOCKER_CODES,
   createUnlessBlocked,
@@ -21,6 +22,7 @@ import {
   type UnnamedVolume,
 } from '../../changes/unnamed';
 import type { TargetNode } from '../../changes/model';
+import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
 import { modeText, isJob } from '../../objects/serviceMode';
 
@@ -62,7 +64,6 @@ export function decideService(definition: Definition, planning: Planning): Decis
 /** Returns the rules for writing a service. An undo follows them too. */
 export function serviceRules(definition: Definition, planning: Planning): KindRules {
   const { name } = definition;
-  const note = isJob(definition) ? 'It is a job: it runs again.' : undefined;
   return {
     findLive: planning.findLive('service', name),
     differences(live) {
@@ -70,7 +71,7 @@ export function serviceRules(definition: Definition, planning: Planning): KindRu
       return differencesFromLive(expected, live, planning.target.names);
     },
     create: (target) =>
-      createUnlessBlocked(serviceBlockers(definition, target, planning), planning, note),
+      createUnlessBlocked(serviceBlockers(definition, target, planning), planning),
     refusal(live) {
       const reason = `It is ${modeText(live)} and was ${modeText(definition)}. Docker can't change that. Remove the service first.`;
       return modeText(definition) === modeText(live)
@@ -137,6 +138,10 @@ function serviceBlockers(
       acceptable: true,
       reason: `No node of the target meets ${gone.join(', ')}, so its tasks would not start.`,
     });
+  }
+  if (isJob(definition) && !answeredYes(planning.choices, WITHOUT_CONTAINERS)) {
+    const reason = 'It is a job, so it runs again when it is restored, even if it had finished.';
+    found.push({ code: BLOCKER_CODES.runsAgain, acceptable: true, reason });
   }
   return found;
 }

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import type { RestoreChoices } from '../../../../../src/core/model';
 import { lostDataNotices } from '../../../../../src/systems/docker/swarm/restore/lostData';
 import { planObjects } from '../../../../../src/systems/docker/restore/plan/planner';
 import type { VolumeState } from '../../../../../src/systems/docker/changes/model';
+import { objectAt } from '../../../../../src/systems/shared/jsonValues';
 import { definitionsOf } from '../../../../support/swarm/definitions';
 import { DEFINITION_KINDS } from '../../../../../src/systems/docker/archive/layout';
 import {
@@ -375,6 +377,19 @@ describe('the plan of a swarm restore', () => {
     assert.equal(without.acceptable, true);
     const accepted = planOf(back, targetWith({}), { ...choices, accept: ['nodeLabelGone'] });
     assert.equal(accepted['service/web']?.action, 'create');
+  });
+
+  it('asks before it runs a job again, except in a rehearsal, where nothing runs', () => {
+    const job = service('migrate');
+    Object.assign(objectAt(job, 'Spec'), { Mode: { ReplicatedJob: {} } });
+    const decided = (choices: RestoreChoices) => {
+      const change = planOf(sourceWith({ services: [job] }), targetWith({}), choices);
+      const { action, code, acceptable } = change['service/migrate'] ?? {};
+      return action === 'cannot' ? [code, acceptable] : action;
+    };
+    assert.deepEqual(decided({}), ['runsAgain', true]);
+    assert.equal(decided({ accept: ['runsAgain'] }), 'create');
+    assert.equal(decided({ answers: { withoutContainers: 'yes' } }), 'create');
   });
 
   it('reports a missing image, which can be accepted', () => {

@@ -131,7 +131,7 @@ describe('swarm undo: a service', () => {
     const facts = { images: new Map([['app:1', 'missing' as const]]), contents: new Map() };
     const accept: string[] = [];
     const attempt = () => decide(['service/job'], from, state(), { facts, choices: { accept } });
-    for (const code of ['volumeMissing', 'imageMissing', 'nodeLabelGone']) {
+    for (const code of ['volumeMissing', 'imageMissing', 'nodeLabelGone', 'runsAgain']) {
       const { cannot, blocker, acceptable } = attempt().notes.get('service/job') ?? {};
       assert.deepEqual([cannot, blocker, acceptable], [true, code, true]);
       accept.push(code);
