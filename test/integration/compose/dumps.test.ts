@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { dashTar, INSTALL_DASH } from '../../support/dashAsShell';
 import { actions } from '../swarm/support/swarmFixture';
 import { ComposeMachine } from './support/composeMachine';
 
@@ -7,7 +8,10 @@ x-idle: &idle { image: 'shell:1', command: [sleep, '1000'], network_mode: none }
 services:
   plain:
     <<: *idle
-    labels: { cluster-backup.dump: echo plain }
+    labels: { cluster-backup.dump: echo plain | cat }
+  dash:
+    <<: *idle
+    labels: { cluster-backup.dump: false | echo half, cluster-backup.dump.or: false || echo all }
   db:
     <<: *idle
     environment: { TABLE: orders }
@@ -31,10 +35,18 @@ describe('Dumps of a Compose project', () => {
     await machine.up('shop', PROJECT);
     await machine.compose('shop', ['run', '--detach', 'plain']);
     await engine.docker('stop', 'shop-db-1');
+    await engine.docker('cp', await dashTar(machine.path()), 'shop-dash-1:/');
+    await engine.docker('exec', 'shop-dash-1', 'sh', '-c', INSTALL_DASH);
     const cluster = machine.cluster({ fields: { dumps: [{ service: 'cache', command: 'id' }] } });
     const backup = await site.backUp(cluster);
+    const { manifest } = (await site.open(backup)).backup ?? assert.fail();
+    assert.deepEqual(
+      manifest.gaps?.map(({ ids }) => ids),
+      [['dump/shop-dash-1/dump']],
+    );
+    assert.equal(manifest.incomplete, undefined);
 
-    const only = ['shop-cache-1', 'shop-db-2', 'shop-plain-1'].map((name) => ({
+    const only = ['shop-cache-1', 'shop-db-2', 'shop-plain-1', 'shop-dash-1'].map((name) => ({
       kind: 'dump',
       name: `${name}/dump`,
     }));
@@ -42,7 +54,7 @@ describe('Dumps of a Compose project', () => {
     await site.restore(backup, cluster, { choices });
     assert.equal(
       await machine.sh('cat dumps/*'),
-      'uid=0(root) gid=0(root) groups=0(root)\norders=12\nplain\n',
+      'uid=0(root) gid=0(root) groups=0(root)\nhalf\norders=12\nplain\n',
     );
 
     await engine.docker('rm', '--force', 'shop-db-2');

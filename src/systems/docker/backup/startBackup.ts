@@ -8,6 +8,7 @@ import {
 } from '../../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
+import { uncheckedDumpGaps } from '../../shared/databases/userCommand';
 import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
 import { isMountedFile } from '../objects/mountedFiles';
 import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
@@ -152,6 +153,10 @@ function streamBackup(
     },
     notes,
     incomplete,
+    get gaps() {
+      const dumps = purpose ? [] : plan.serviceParts.dumps;
+      return uncheckedDumpGaps(dumps.flatMap(({ id, isUnchecked }) => (isUnchecked ? id : [])));
+    },
     halfRestored: halfRestoredIn(plan),
     readLive,
     async inventory(read) {

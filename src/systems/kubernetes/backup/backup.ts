@@ -30,6 +30,7 @@ import { pathOf } from '../objects/paths';
 import { findsDatabases, savesData, WantedData } from './wantedData';
 import { isHelper, PODS } from '../objects/pods';
 import { dataCoverage } from '../archive/storedData';
+import { uncheckedDumpGaps } from '../../shared/databases/userCommand';
 import { describeGaps, emptyError, gapId, momentNotes } from '../archive/gaps';
 import { MomentLostError, readObjects } from './readObjects';
 import { safetySettings } from './safety';
@@ -245,7 +246,10 @@ async function readInto(
     isSameCluster: (origin) => isSameCluster(origin, header.cluster),
     halfRestored: wanted.halfRestored,
     notes: [...momentNotes(header), ...wanted.notes],
-    gaps: describeGaps(gaps, header, connections.name, connections.settings),
+    gaps: [
+      ...describeGaps(gaps, header, connections.name, connections.settings),
+      ...uncheckedDumpGaps(purpose ? [] : wanted.unchecked),
+    ],
     inventory: () =>
       Promise.resolve(
         inventory.finish(

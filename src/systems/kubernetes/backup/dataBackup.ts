@@ -51,6 +51,8 @@ export class DataBackup {
   readonly gaps: Gap[] = [];
   /** The IDs of those that may work next time. */
   readonly failed: string[] = [];
+  /** The IDs of the dumps with a pipe that their shell can't check. */
+  readonly unchecked: string[] = [];
   readonly notes: string[] = [];
   /** By the ID of each claim that was read: the patterns that match nothing in it. */
   readonly missingPaths = new Map<string, string[]>();
@@ -236,7 +238,8 @@ export class DataBackup {
   }
 
   async #saveDump({ command, ...dump }: Dump): Promise<void> {
-    await this.#saveStream(dump, annotatedOutput(this.run, { ...dump, command }));
+    const onUnchecked = () => this.unchecked.push(dumpId(dump));
+    await this.#saveStream(dump, annotatedOutput(this.run, { ...dump, command }, onUnchecked));
     this.data.dumps.push(dump);
   }
 

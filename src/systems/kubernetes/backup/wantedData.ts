@@ -45,6 +45,7 @@ export class WantedData {
   databases: SeenDatabases = { noticed: [], undumped: [] };
   /** As in `DataBackup`. */
   missingPaths = new Map<string, string[]>();
+  unchecked: string[] = [];
   readonly notes: string[] = [];
   readonly #claims: KubernetesObject[] = [];
   readonly #dumps = new Map<string, Dump>();
@@ -109,6 +110,7 @@ export class WantedData {
     this.data = data.incremental.contents.length > 0 ? data : undefined;
     this.failed = failed;
     this.missingPaths = backup.missingPaths;
+    this.unchecked = backup.unchecked;
     this.notes.push(...backup.notes.sort().slice(0, MAX_NOTES));
     const unsaved = found
       .filter(({ dump }) => failed.includes(dumpId(dump)))

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { maskSharePasswords } from '../../../core/util/redact';
-import { userCommand } from '../../shared/databases/scripts';
+import { isUnchecked, userCommand } from '../../shared/databases/userCommand';
 import { listAt, objectAt, textAt } from '../../shared/jsonValues';
 import type { KubernetesObject } from '../objects/object';
 import { kubernetesErrors } from '../errors';
@@ -78,18 +78,23 @@ export async function runningPodOf(
 
 const failure = (message: string) => kubernetesErrors.commandFailed({ message });
 
-export async function* annotatedOutput(run: DataRun, dump: Dump): AsyncGenerator<Buffer> {
+/** @param onUnchecked called at the end, if a failure inside the command's pipe would not have been noticed */
+export async function* annotatedOutput(
+  run: DataRun,
+  dump: Dump,
+  onUnchecked: () => void,
+): AsyncGenerator<Buffer> {
   const pod = (await runningPodOf(run, dump))?.metadata.name;
   if (pod === undefined) throw failure(`No pod of ${dump.workload} is running.`);
   const command = ['sh', '-c', 'exec "$@" </dev/null', 'sh', ...userCommand(dump.command)];
-  yield* dumpOutput(run, { dump, pod, command });
+  if (isUnchecked(yield* dumpOutput(run, { dump, pod, command }))) onUnchecked();
 }
 
-/** Ends only if the command has succeeded, and all of its output has arrived. */
+/** Ends only if the command has succeeded, and all of its output has arrived. @returns its error output */
 export async function* dumpOutput(
   run: DataRun,
   { dump, pod, command, input }: DumpCommand,
-): AsyncGenerator<Buffer> {
+): AsyncGenerator<Buffer, string> {
   const { signal, progress } = run.context;
   const shell = shellIn(run.cluster.client, { ...dump, pod }, 'confirmed');
   const running = await shell({ command, input: Readable.from(input ?? []), signal });
@@ -114,4 +119,5 @@ export async function* dumpOutput(
     run.context.log.warn(`${dumpId(dump)}: ${maskSharePasswords(errors)}`);
   if (code !== 0 || done === 0)
     throw failure(code === 0 ? 'Its command printed nothing.' : `Its command exited with ${code}.`);
+  return errors;
 }

@@ -126,12 +126,3 @@ export async function runCommand(
 export function rowsOf(output: string): string[][] {
   return output.split('\n').flatMap((line) => (line.includes('\t') ? [line.split('\t')] : []));
 }
-
-/** Runs a user's command so that a pipe fails with any of its parts. dash can't do that, but its images have bash. */
-const WITH_PIPEFAIL = `(set -o pipefail) 2>/dev/null && exec sh -o pipefail -c "$0"
-case $0 in *'|'*) command -v bash >/dev/null && exec bash --posix -o pipefail -c "$0" ;; esac
-exec sh -c "$0"`;
-
-export function userCommand(command: string): string[] {
-  return ['sh', '-c', WITH_PIPEFAIL, command];
-}

@@ -12,6 +12,7 @@ import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
+import { dashTar, INSTALL_DASH } from '../../../support/dashAsShell';
 import { objectOf } from '../../../support/kubernetes/archives';
 import type { CliResult } from '../../cli/support/cliWorkspace';
 import { addBoundClaim } from '../support/boundClaim';
@@ -170,6 +171,19 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
       await inFolder(copy, 'cat sub/file public; stat -c %u sub/file public; stat -c %a sub/file'),
       'mine\nall\n1234\n1234\n600\n',
     );
+  });
+
+  it('stores a dump whose pipe the shell cannot check, and is not green', async () => {
+    await addBoundClaim(cluster, OPEN, 'dash');
+    await cluster.create(userOf(OPEN, 'dash', { 'cluster-backup.dump': 'false | echo half' }));
+    await untilReady(cluster, OPEN, 'deploy/dash');
+    const pod = /dash-\S+/.exec(await kubectl(`get pods -n ${OPEN} -o name`))?.[0] ?? '';
+    await kubectl(`cp ${await dashTar(site.cli.folder)} ${OPEN}/${pod}:/dash.tar`);
+    await cluster.kubectl(['exec', '-n', OPEN, pod, '--', 'sh', '-c', INSTALL_DASH]);
+    await site.configure({ ...onlyNamespaces(OPEN), claims: { include: [`${OPEN}/dash`] } });
+    const made = await site.backUp();
+    assert.match(gapsOf(made), /dump\/un-open\/dash\/dump may be incomplete/);
+    assert.equal((await cli('cat', made.manifest.id, `dump/${OPEN}/dash/dump`)).out, 'half\n');
   });
 
   it('names an image that cannot be pulled', async () => {

@@ -38,6 +38,8 @@ export interface DumpCommand {
   load: string | undefined;
   /** Set for a database that the backup has found by itself. Its `command` is empty. */
   found?: FoundDatabase;
+  /** Set when the dump has ended: a failure inside its pipe would not have been noticed. */
+  isUnchecked?: boolean;
 }
 
 /**

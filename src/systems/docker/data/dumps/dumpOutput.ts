@@ -5,8 +5,8 @@ import { runInContainer } from '../../engine/exec';
 import type { RunningTask } from '../../inventory/runningTasks';
 import type { DumpCommand } from './dumpCommands';
 import { scannedDump } from '../../../shared/databases/dumpContents';
-import { userCommand } from '../../../shared/databases/scripts';
 import { databaseTypeOf } from '../../../shared/databases/types';
+import { isUnchecked, userCommand } from '../../../shared/databases/userCommand';
 
 /** A command with almost no output for this long counts as stalled. */
 const DUMP_IDLE_TIMEOUT_SECONDS = 600;
@@ -32,21 +32,23 @@ export function dumpTaskOf(
 
 /** Runs a dump command as the container's user. The output ends with an error unless the dump is complete. */
 export function dumpOutput(
-  { service, command, found }: DumpCommand,
+  dump: DumpCommand,
   task: DumpTask,
   context: RunContext,
 ): AsyncGenerator<Buffer> {
-  const output = commandOutput(service, found ?? { command: userCommand(command) }, task, context);
+  const { command, found } = dump;
+  const output = commandOutput(dump, found ?? { command: userCommand(command) }, task, context);
   if (found === undefined) return output;
   return scannedDump(databaseTypeOf(found.database), output, (all) => (found.contents = all));
 }
 
 async function* commandOutput(
-  service: string,
+  dump: DumpCommand,
   { command, input }: { command: readonly string[]; input?: string | undefined },
   { engine, container }: DumpTask,
   { signal, progress }: RunContext,
 ): AsyncGenerator<Buffer> {
+  const { service } = dump;
   progress({ phase: `Writing the dump of ${service}` });
   const running = await runInContainer(engine, container, {
     command,
@@ -66,4 +68,5 @@ async function* commandOutput(
     throw new Error(`The dump command of ${service} ended with exit code ${code}.${errorText}`);
   }
   if (bytes === 0) throw new Error(`The dump command of ${service} printed nothing.`);
+  dump.isUnchecked = isUnchecked(errors);
 }

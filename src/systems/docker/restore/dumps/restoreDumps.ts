@@ -21,7 +21,7 @@ import { readTarget } from '../../changes/target';
 import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
 import { containerTasks, listRunningTasks, type RunningTask } from '../../inventory/runningTasks';
 import { dumpOwners, ownerId, projectServiceOf } from '../../data/dumps/dumpOwners';
-import { userCommand } from '../../../shared/databases/scripts';
+import { userCommand } from '../../../shared/databases/userCommand';
 
 const DUMP_KIND = 'dump';
 

@@ -1,5 +1,5 @@
 import { shellWord } from '../../../../text/escape';
-import { userCommand } from '../../../shared/databases/scripts';
+import { userCommand } from '../../../shared/databases/userCommand';
 
 /** The lines that we send: go on waiting, and run the second command. */
 export const GO_ON = 'on';

@@ -3,6 +3,7 @@ import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { PlannedChange } from '../../../../core/plan';
 import type { DataReader } from '../../../../core/ports';
 import { maskSharePasswords } from '../../../../core/util/redact';
+import { userCommand } from '../../../shared/databases/userCommand';
 import { parsePath } from '../../objects/paths';
 import { StepError, waitFor } from '../../cluster/waitFor';
 import { dumpsOf, runningPodOf, workloadNamesOf } from '../../data/dumps';
@@ -82,10 +83,10 @@ export async function writeLoad(
       yield chunk;
     }
   }
-  const script = `head -c ${content.bytes} | { sh -c "$0" >/dev/null && [ $(wc -c) = 0 ]; }`;
+  const script = `head -c ${content.bytes} | { "$@" >/dev/null && [ $(wc -c) = 0 ]; }`;
   const { code, errors } = await runScript(
     shellIn(run.cluster.client, { ...dump, pod }),
-    [script, dump.load ?? ''],
+    [script, 'sh', ...userCommand(dump.load ?? '')],
     signal,
     Readable.from(bytes()),
   );

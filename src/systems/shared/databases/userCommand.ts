@@ -1,0 +1,38 @@
+// The commands that users give in labels, annotations and the configuration.
+import type { Manifest } from '../../../core/model';
+import { truncatedListText } from '../../../text/figures';
+
+const UNCHECKED =
+  'The shell has no pipefail, so only the last command of the pipe is known to have succeeded.';
+
+/** dash has no `pipefail`, but most of its images have bash. */
+const WITH_PIPEFAIL = `(set -o pipefail) 2>/dev/null && exec sh -o pipefail -c "$0"
+case $0 in *'|'*) command -v bash >/dev/null && exec bash --posix -o pipefail -c "$0" ;; esac`;
+
+/** A quoted `|` counts too, because another shell may run it. */
+const PIPE = /(?<!\|)\|(?!\|)/;
+
+/** Runs a command so that a pipe fails with any of its parts. If no shell can do that, its error output says so. */
+export function userCommand(command: string): string[] {
+  const plain = PIPE.test(command) ? `sh -c "$0" && echo '${UNCHECKED}' >&2` : 'exec sh -c "$0"';
+  return ['sh', '-c', `${WITH_PIPEFAIL}\n${plain}`, command];
+}
+
+/** @param errors the end of the error output of a `userCommand` that has succeeded */
+export function isUnchecked(errors: string): boolean {
+  return errors.includes(UNCHECKED);
+}
+
+/** Such dumps are stored and can be loaded, but they put the cluster at risk. */
+export function uncheckedDumpGaps(ids: string[]): NonNullable<Manifest['gaps']> {
+  if (ids.length === 0) return [];
+  return [
+    {
+      cause: 'uncheckedPipe',
+      label: 'dump may be incomplete',
+      text: `${truncatedListText(ids)} may be incomplete: without bash or pipefail, the container does not report a failure inside a pipe.`,
+      next: 'Remove the pipe from the dump command, as in "DUMP > /tmp/dump && gzip < /tmp/dump", and back up again.',
+      ids,
+    },
+  ];
+}
