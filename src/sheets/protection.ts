@@ -75,11 +75,10 @@ function detailsOf(one: Protection, entries: number): string {
   // Its tables are counted as files.
   if (amount.isDumped) return `${bytesText(amount.bytes)}, with the rows in its dump`;
   // A restore plan counts more, such as the volumes and networks of a project.
-  if (id.startsWith('stack/'))
-    return counted(amount.files, 'container or service', 'containers or services');
   if (id.startsWith('namespace/'))
-    return `${counted(amount.files, 'object')}, without those that Kubernetes creates`;
-  if (!/^(volume|folder)\//.test(id)) return counted(amount.files, 'object');
+    return `${counted(amount.files, 'object')}, without automatic ones`;
+  if (!/^(volume|folder)\//.test(id))
+    return counted(amount.files, 'container or service', 'containers or services');
   return amount.files === 0
     ? 'empty'
     : `${counted(amount.files, 'file')}, ${bytesText(amount.bytes)}`;

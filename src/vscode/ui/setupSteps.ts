@@ -2,7 +2,7 @@ import { applicableEntries } from '../../core/sheet';
 import { commands, type CommandId } from '../../ids';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
-import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
+import { backupFolderLabels } from '../../sheets/backupFolder';
 
 /** Something that a cluster lacks. It may be intended, so it is no problem. */
 export interface SetupStep {
@@ -56,10 +56,10 @@ export function setupSteps(
   // Until its backups are listed, it is not known whether a platform makes them by itself.
   if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
   const { policy, encryption } = entry.config;
-  const isInFolder = CAN.backupFolder(entry) && !entry.dependsOnPlatform;
+  const isInFolder = backupFolderLabels(entry.definition) !== undefined && !entry.dependsOnPlatform;
   return applicableEntries([
     (policy?.schedules ?? []).length === 0 && !isAutomated && SCHEDULE,
-    isInFolder && !CAN.copies(entry) && COPY,
+    isInFolder && (policy?.copies ?? []).length === 0 && COPY,
     isInFolder && encryption === 'none' && ENCRYPT,
   ]);
 }

@@ -9,7 +9,7 @@ describe('The table of what is protected', () => {
     );
     assert.deepEqual(
       rows.map(({ cells }) => cells[2]),
-      ['2 containers or services', '2 objects, without those that Kubernetes creates'],
+      ['2 containers or services', '2 objects, without automatic ones'],
     );
   });
 });
