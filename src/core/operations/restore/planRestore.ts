@@ -140,7 +140,10 @@ async function readAndCompare(
       'It opens with the same passphrase or private key as the backup that is restored.';
     items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
   }
-  const time = content.identity.time ?? manifest?.created;
+  // Lists show when a backup was started. Only a file that was imported or downloaded has older content.
+  const [time] = [content.identity.time, manifest?.created]
+    .filter((one) => one !== undefined)
+    .sort((a, b) => Date.parse(a) - Date.parse(b));
   const now = context.clock.now().getTime();
   return {
     ...defined({ backupId: manifest?.id }),

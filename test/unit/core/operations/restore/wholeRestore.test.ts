@@ -99,6 +99,27 @@ describe('a restore of a whole cluster', () => {
     restore(from, deps, { plan: made, ...more }, context);
   const kept = async () => (await deps.backupFolder.list('prod')).map(({ manifest }) => manifest);
 
+  it('has the time that lists show for the backup, unless its content is older', async () => {
+    await run(await plan());
+    const [backup] = await deps.backupFolder.list('prod');
+    assert.ok(backup);
+    const { manifest } = backup;
+    const plannedTime = async (time: string) => {
+      const checker: typeof lettersFormat.checker = (...given) => {
+        const plain = lettersFormat.checker(...given);
+        return {
+          ...plain,
+          finish: async () => ({ ...(await plain.finish()), identity: { time } }),
+        };
+      };
+      deps = { ...deps, format: { ...lettersFormat, checker } };
+      return (await plan({ ...source('now end'), backup })).contentTime;
+    };
+    const shifted = (by: number) => new Date(Date.parse(manifest.created) + by).toISOString();
+    assert.equal(await plannedTime(shifted(11_000)), manifest.created);
+    assert.equal(await plannedTime(shifted(-3_600_000)), shifted(-3_600_000));
+  });
+
   describe('what it needs besides the backup', () => {
     const need = { code: 'letters.pen', title: 'The pen "red"', detail: 'Bring it.' };
     const needy = async () => {
