@@ -11,6 +11,7 @@ export function assertPath(text: string): void {
       next: 'Leave out this path. To get the data back, restore it from the earlier backup.',
     });
   }
+  if (text.startsWith('release/')) return;
   const next = parsePath(text) === undefined ? adviceFor(text) : undefined;
   if (next === undefined) return;
   throw coreErrors.unsupported({

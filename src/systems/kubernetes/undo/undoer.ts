@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ContentsObject, Undoer, UndoWrite } from '../../../core/ports';
 import { textAt } from '../../shared/jsonValues';
 import type { KubernetesConnections } from '../connections';
+import { releaseOf } from '../objects/helm';
 import { parsePath } from '../objects/paths';
 import { isBeingDeleted, uidOf } from '../cluster/cluster';
 import { isSame, versionOf } from '../cluster/differences';
@@ -26,6 +27,7 @@ export function createUndoer(connections: KubernetesConnections): Undoer {
     isUnfinished: (write) => isSlowDeletion(write) || isInterrupted(write),
     countsUncovered: true,
     assertPath,
+    partOf,
     prepare: (request, context) => prepareUndo(connections, request, context),
   };
 }
@@ -33,6 +35,16 @@ export function createUndoer(connections: KubernetesConnections): Undoer {
 function version(entry: ContentsObject): string {
   const { ref, object } = sourceOf(entry);
   return versionOf(ref, object);
+}
+
+/** The objects of a namespace need it, so their folder also selects a namespace that is missing. */
+function partOf({ from, to, now }: UndoWrite): string | undefined {
+  const entry = from ?? to;
+  if (entry === undefined || parsePath(entry.path) === undefined) return undefined;
+  const { ref, object } = sourceOf(entry);
+  if (ref.resource === 'namespaces' && from && !now) return `namespace/${ref.name}`;
+  const release = releaseOf(ref, object);
+  return release && `release/${release.namespace}/${release.name}`;
 }
 
 function isNode({ path }: UndoWrite): boolean {

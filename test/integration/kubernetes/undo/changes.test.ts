@@ -167,6 +167,27 @@ describe('Undoing changes in Kubernetes', () => {
     assert.deepEqual(undoActions(await planUndo(site, [from])), { web: 'cannot' });
   });
 
+  it('selects a release, and a deleted namespace by its folder, as a restore does', async () => {
+    await site.configure({ ...onlyNamespaces(namespace), resources: { include: ['cm', 'ns'] } });
+    await write({ ours: 1, other: 1 });
+    const annotations = {
+      'meta.helm.sh/release-name': 'web',
+      'meta.helm.sh/release-namespace': namespace,
+    };
+    await cluster.request('PATCH', urlOf('ours'), { metadata: { annotations } });
+    const from = await backUp(site);
+    await write({ ours: 2, other: 2 });
+
+    const undoOnly = (path: string) =>
+      site.cli.json(['undo', from, 'now', '--only', path, '--yes']);
+    await undoOnly(`release/${namespace}/web`);
+    assert.deepEqual(await read('ours', 'other'), [1, 2]);
+
+    await cluster.kubectl(['delete', 'namespace', namespace]);
+    await undoOnly(`namespace/${namespace}/`);
+    assert.deepEqual(await read('ours', 'other'), [1, 1]);
+  });
+
   it('names the path for a selector of a restore', async () => {
     await write({ map: 1 });
     const from = await backUp(site);

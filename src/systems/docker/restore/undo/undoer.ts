@@ -24,9 +24,9 @@ import {
   idOf,
   newNameOf,
   stateOf,
+  SwarmState,
   withSpec,
 } from './swarmState';
-import type { SwarmState } from './swarmState';
 import { UndoRun } from './undoRun';
 import type { UndoSteps } from './undoSteps';
 
@@ -37,6 +37,7 @@ export function createUndoer(connections: ClusterEngines): Undoer {
     same: (one, other) =>
       Promise.resolve(one.kind === 'service' && isSameAt(one.path, stateOf(one), stateOf(other))),
     otherKindReason,
+    partOf,
     prepare: (request, context) => prepare(connections, request, context),
   };
 }
@@ -74,6 +75,13 @@ export function isSameAt(path: string, one: SwarmState, other: SwarmState): bool
     return comparableText(withSpec(service, body), { ...state.names, node });
   };
   return textOf(first, one, oldNames) === textOf(second, other);
+}
+
+export function partOf({ path, from, to }: UndoWrite): string | undefined {
+  const [stack] = [from, to].flatMap(
+    (one) => (one?.model instanceof SwarmState && one.model.at(path)?.stack) || [],
+  );
+  return stack && `stack/${stack}`;
 }
 
 function otherKindReason({ path, kind, from, to }: UndoWrite): string | undefined {

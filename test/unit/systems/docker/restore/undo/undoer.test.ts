@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { ContentsObject } from '../../../../../../src/core/ports';
 import type { RestoreTarget } from '../../../../../../src/systems/docker/changes/model';
 import { decideUndo } from '../../../../../../src/systems/docker/restore/undo/decideUndo';
 import {
@@ -6,7 +7,11 @@ import {
   restoreLines,
 } from '../../../../../../src/systems/docker/restore/undo/restoreChecks';
 import { newNameOf } from '../../../../../../src/systems/docker/restore/undo/swarmState';
-import { isSameAt, versionOf } from '../../../../../../src/systems/docker/restore/undo/undoer';
+import {
+  isSameAt,
+  partOf,
+  versionOf,
+} from '../../../../../../src/systems/docker/restore/undo/undoer';
 import { definition } from '../../../../../support/swarm/definitions';
 import { config, inputOf, service, state } from './states';
 
@@ -20,6 +25,16 @@ describe('swarm undo: versions and plan lines', () => {
     assert.equal(version('a', { Version: { Index: 9 } }), version('a'));
     assert.notEqual(version('b'), version('a'));
     assert.notEqual(version('a', { ID: 'another' }), version('a'));
+  });
+
+  it('names the stack of an object, so that --only can select it', () => {
+    const path = 'config/site';
+    const stackWith = (labels: object) => {
+      const to = { model: state(config('site', 'new', labels)) } as ContentsObject;
+      return partOf({ path, kind: 'config', from: undefined, to, now: to });
+    };
+    assert.equal(stackWith({ 'com.docker.stack.namespace': 'web' }), 'stack/web');
+    assert.equal(stackWith({}), undefined);
   });
 
   it('counts a service as undone if it uses the new config with the previous value', () => {
