@@ -41,8 +41,8 @@ export type AgentOperations = Pick<
   | 'verdictBackups'
   | 'status'
   | 'resume'
-> &
-  Partial<Pick<Operations, 'listLocation'>>;
+  | 'listLocation'
+>;
 
 export interface AgentWorkOptions {
   configuration: AgentConfiguration;
@@ -235,8 +235,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       const { backupFolder, name } = configOf(cluster);
       listings.assertResponsive(backupFolder);
       const request = { backupFolder, cluster: name, at, only };
-      const listed = await operations.listLocation?.(request, context(signal));
-      return listed?.gone.includes(only) === true;
+      const { gone } = await operations.listLocation(request, context(signal));
+      return gone.includes(only);
     },
 
     async takeCopyDefects({ key, unread }) {

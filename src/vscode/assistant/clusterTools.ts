@@ -3,6 +3,7 @@ import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { withUnopened } from '../../core/backups/observations';
+import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { VerdictReason } from '../../core/verdict/verdict';
 import { secondsBefore } from '../../core/history/backupAtTime';
@@ -69,7 +70,8 @@ export const verdictsTool = defineTool(
 async function verdictResult(entry: ClusterEntry, context: ToolContext) {
   const sources = await verdictSourcesOf(entry.config, () => context.resolve(entry));
   const list = await context.call('verdictBackups', sources);
-  const verdict = verdictOf(withUnopened(list, entry.unopened), entry.judged, context.now);
+  const recorded = verdictOf(withUnopened(list, entry.unopened), entry.judged, context.now);
+  const verdict = withGoneCopies(recorded, (at) => entry.goneCopies?.get(at), entry.config.name);
   const { state, backup, reasons } = verdict;
   return {
     cluster: nameOf(entry, context),

@@ -128,6 +128,7 @@ function createAgentOperations(services: AgentServices): AgentOperations {
       runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
     cleanUpBackupFolder: (p, { signal }) => client.call('cleanUpBackupFolder', p, { signal }),
     verdictBackups: (p, { signal }) => client.call('verdictBackups', p, { signal }),
+    listLocation: (p, { signal }) => client.call('listLocation', p, { signal }),
     status: (p, { signal }) => client.call('status', p, { signal }),
     resume: (p, { signal }) => client.call('resume', p, { signal }),
   };
