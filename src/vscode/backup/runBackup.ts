@@ -11,7 +11,7 @@ import { CHOOSE_FOLDERS } from '../ui/remedies';
 import { initialProgressText, hasWarnings } from './backupPlanText';
 import { notify } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
-import { nextSetupStep } from '../commands/setupStep';
+import { nextSetupStep } from '../ui/setupSteps';
 import { finishWalkthroughStep } from '../ui/walkthrough';
 import { runCommand } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';

@@ -78,7 +78,7 @@ export async function startSchedules({ ui }: Services): Promise<void> {
     ui.info,
     {
       text: 'Schedules run while this editor is open.',
-      next: 'To run them all the time, start an agent on a server: cluster-backup agent',
+      next: 'To run them all the time, start "cluster-backup agent" on a server. It can’t read the secrets that VS Code has stored, so give it each one as a variable.',
     },
     ['Open Setting', 'workbench.action.openSettings', settings.runSchedules],
   );

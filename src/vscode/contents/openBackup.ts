@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import type { BackupFile } from '../../core/model';
 import { backupEditor } from '../../ids';
+import { backupTimeText } from '../../sheets/rows/backupTime';
 import { isTextFormat } from '../../systems/formats';
 import { timeText } from '../../text/localTime';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
@@ -30,7 +31,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
 }
 
 function storedPageUri({ entry, backup }: ListedBackup): vscode.Uri {
-  const name = backup.undated ? backupName(backup) : timeText(backup.created);
+  const name = backup.undated ? backupName(backup) : backupTimeText(backup, backup.created);
   return pageUri(entry, name, { id: backup.id, isHosted: false });
 }
 

@@ -14,7 +14,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 import { errorMessage } from '../ui/messages/errorMessage';
 import { notify } from '../ui/messages/notify';
-import { nextSetupStep } from '../commands/setupStep';
+import { nextSetupStep } from '../ui/setupSteps';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf, showAdvice } from '../commands/filters';

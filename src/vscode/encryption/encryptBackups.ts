@@ -17,7 +17,7 @@ import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
-import { nextSetupStep } from '../commands/setupStep';
+import { nextSetupStep } from '../ui/setupSteps';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
 

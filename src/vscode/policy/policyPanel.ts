@@ -24,7 +24,7 @@ import { ClusterPanels } from '../pages/clusterPanels';
 import { FormPanel } from '../pages/formPanel';
 import type { PlannedChange } from '../pages/formPanel';
 import { turnOnRehearsals } from './turnOnRehearsals';
-import { nextSetupStep } from '../commands/setupStep';
+import { nextSetupStep } from '../ui/setupSteps';
 
 const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
 

@@ -3,6 +3,7 @@ import { commands, type CommandId } from '../../ids';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
 import { backupFolderLabels } from '../../sheets/backupFolder';
+import type { CommandButton } from './messages/notify';
 
 /** Something that a cluster lacks. It may be intended, so it is no problem. */
 export interface SetupStep {
@@ -55,6 +56,16 @@ export function setupSteps(
 ): SetupStep[] {
   // Until its backups are listed, it is not known whether a platform makes them by itself.
   if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
+  return lackingSteps(entry, isAutomated);
+}
+
+/** Returns the button for the first step that is left. */
+export function nextSetupStep(entry: ClusterEntry): CommandButton | undefined {
+  const [step] = lackingSteps(entry, false);
+  return step && [step.title, step.command, { entry }];
+}
+
+function lackingSteps(entry: ClusterEntry, isAutomated: boolean): SetupStep[] {
   const { policy, encryption } = entry.config;
   const isInFolder = backupFolderLabels(entry.definition) !== undefined && !entry.dependsOnPlatform;
   return applicableEntries([

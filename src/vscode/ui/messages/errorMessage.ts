@@ -38,12 +38,29 @@ const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   search: ['Search All Backups…', commands.searchBackups],
 };
 
+/** The entry of the palette that lists an action which has no entry of its own. */
+const LISTED_UNDER: Readonly<Partial<Record<AdviceAction, string>>> = {
+  acknowledge: 'Manage…',
+  chooseFolders: 'Manage…',
+  copy: 'Manage…',
+  delete: 'Manage…',
+  dumpDatabases: 'Manage…',
+  encrypt: 'Manage…',
+  notify: 'Manage…',
+  recover: 'Repair…',
+  refill: 'Repair…',
+  resume: 'Repair…',
+};
+
+function actionText(action: AdviceAction): string {
+  const above = LISTED_UNDER[action];
+  return `“${ACTIONS[action][0]}”${above === undefined ? '' : ` under “${above}”`}`;
+}
+
 /** Renders a next step with the editor's commands instead of command lines. */
 export function editorAdvice(step: Pick<Notice, 'next' | 'advice'>): string {
   return adviceOf(step)
-    .map(({ text, action, editorText }) =>
-      action ? `“${ACTIONS[action][0]}”` : (editorText ?? text),
-    )
+    .map(({ text, action, editorText }) => (action ? actionText(action) : (editorText ?? text)))
     .join('');
 }
 

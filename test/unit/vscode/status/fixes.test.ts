@@ -6,7 +6,7 @@ import { clusterSheet } from '../../../../src/sheets/cluster';
 import { clusterState } from '../../../../src/sheets/clusterState';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
 import { clusterPage } from '../../../../src/vscode/status/clusterPage';
-import { nextSetupStep } from '../../../../src/vscode/commands/setupStep';
+import { nextSetupStep } from '../../../../src/vscode/ui/setupSteps';
 import { editorAdvice } from '../../../../src/vscode/ui/messages/errorMessage';
 import { sampleEntry } from '../../../support/editor/entries';
 import { sampleVerdict } from '../../../support/editor/verdicts';
