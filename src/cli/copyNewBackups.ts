@@ -1,11 +1,12 @@
 import { dirname } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
-import { locationText } from '../core/copies/copyAddress';
+import { locationsOf, locationText } from '../core/copies/copyAddress';
 import { defectTexts } from '../core/operations/copy/copyText';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
 import { counted, listText } from '../text/figures';
+import { askMissingBucketKeys } from './bucketKeys';
 import type { Cli } from './cli';
 import { copyBusyText, copyToLocations } from './copyToLocations';
 import { flushStream } from './terminal/terminal';
@@ -37,6 +38,7 @@ export async function copyNewBackups(cli: Cli, newBackups: readonly NewBackup[])
   // A reader of stdout gets the results before the first location is contacted.
   await flushStream(cli.terminal.stdout);
   try {
+    for (const { config } of jobs) await askMissingBucketKeys(cli, locationsOf(config));
     await copyToLocations(cli, jobs, (job, to, report) => printCopyResult(cli, job, to, report));
   } catch (error) {
     if (cli.context.signal.aborted) throw await cancelledAfterBackupsError(cli, newBackups);

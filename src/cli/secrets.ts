@@ -1,6 +1,7 @@
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
 import {
+  ENCRYPTION_BINDING,
   newPassphraseProblem,
   secretVariable,
   readSecret,
@@ -104,8 +105,7 @@ export function createSecretLookup(
     const { reference } = need;
     const variable = variableOf(need);
     let value = await readEnvironmentSecret(env, variable);
-    // A secret that was typed for one address is not sent to another.
-    const purpose = `${variable} ${need.binding}`;
+    const purpose = purposeOf(variable, need.binding);
     if (!value && 'secret' in reference) value = cli.typedSecrets.get(purpose);
     if (!value && 'secret' in reference && mayAsk && cli.interactive) {
       value = await (need.opens === undefined ? askSecret : askForPassphrase)(cli, need);
@@ -121,6 +121,14 @@ export function createSecretLookup(
     return found;
   };
   return Object.assign(lookup, { previous: previousSecrets });
+}
+
+/** A secret that was typed for one address is not sent to another. */
+const purposeOf = (variable: string, binding: string) => `${variable} ${binding}`;
+
+/** Keeps a passphrase that has opened a backup, so that this process does not ask for it again. */
+export function rememberPassphrase(cli: Cli, secret: string, passphrase: string): void {
+  cli.typedSecrets.set(purposeOf(secretVariable(secret), ENCRYPTION_BINDING), passphrase);
 }
 
 function missingSecretError(need: SecretNeed, variable: string, value: string | undefined) {
@@ -217,7 +225,7 @@ async function tryOnNewestBackup(
   }
 }
 
-function promptHidden(cli: Cli, question: string): Promise<string | undefined> {
+export function promptHidden(cli: Cli, question: string): Promise<string | undefined> {
   cli.out.clearProgress();
   return promptLine(cli.terminal, question, { hidden: true, signal: cli.context.signal });
 }

@@ -30,6 +30,8 @@ export interface Services {
   operations(runner: Runner, file: string): Promise<Operations>;
   /** @param location a folder, or the address of copies */
   openFolderOrCopies(location: string, log: Log): Promise<BackupFolder>;
+  /** Whether the address is a bucket's, and neither the environment, a profile nor a role has keys for it. */
+  lacksBucketKeys(address: string): Promise<boolean>;
   activities(): Promise<ActivityStore>;
   /** Detects a file's encryption from its first bytes. */
   detectEncryption(path: string): Promise<EncryptionKind>;
@@ -76,6 +78,8 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     },
     openFolderOrCopies: async (folder, log) =>
       (await import('../runtime/storage/openFolderOrCopies')).openFolderOrCopies(folder, log),
+    lacksBucketKeys: async (address) =>
+      (await import('../runtime/storage/copyRemotes')).lacksBucketKeys(address),
     async activities() {
       const { openActivityFolder } = await import('../runtime/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });

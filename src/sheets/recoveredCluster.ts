@@ -18,6 +18,9 @@ export function offLines(off: readonly OffSetting[]): string[] {
   return off.map((one) => `${settingName(one)}: ${settingText(one.value)}`);
 }
 
+/** The address is complete, because without its endpoint it would be one at Amazon. */
+export const furtherDownText = (at: string): string => `Using the backups further down, at ${at}`;
+
 /** Says which settings are off, and how to turn them on. */
 export function offText(off: readonly OffSetting[]): string | undefined {
   if (off.length === 0) return undefined;

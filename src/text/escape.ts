@@ -90,6 +90,11 @@ export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
+/** One word of a command in a crontab, where `%` ends the command. It is escaped outside quotes, because BusyBox keeps the backslash. */
+export function cronWord(text: string): string {
+  return text.split('%').map(shellWord).join('\\%');
+}
+
 /** A one-line comment in a unit file, YAML or a script. */
 export function commentText(text: string): string {
   return wellFormed(printable(text.replace(/\s+/g, ' ')));

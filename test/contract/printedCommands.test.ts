@@ -17,8 +17,6 @@ const NOT_RUN_BY_A_TEST = [
   'README.md: npm run package',
   // It would replace the build that the other tests use. test/integration/sandbox starts its samples.
   'README.md: npm start',
-  // It opens an editor. The lines to add are run.
-  'docs/compose-to-bucket.md: crontab -e',
 ];
 
 /** Returns the title of its section for each block of commands. */

@@ -9,6 +9,7 @@ import type { SystemDefinition } from '../../core/ports';
 import { expandHome } from '../../core/util/home';
 import { isInside, samePath } from '../../core/util/paths';
 import { changeConfigFile } from '../../runtime/setup/configFiles';
+import { withBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
 import { askText, askYesOrNo } from '../terminal/questions';
 import { absolutePath } from '../terminal/terminal';
@@ -38,10 +39,9 @@ export async function offerLocation(cli: Cli, config: ClusterConfig): Promise<vo
   cli.out.note(
     [
       'A copy keeps the backups if this machine is lost. Examples of a location:',
-      '  s3://BUCKET/PREFIX?endpoint=https://HOST',
+      '  s3://BUCKET/PREFIX?endpoint=https://HOST   (Amazon needs no endpoint)',
       '  rclone:REMOTE:PATH',
       '  /mnt/nas/backups',
-      'Amazon needs no endpoint. The keys of a bucket come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.',
     ].join('\n'),
   );
   for (;;) {
@@ -81,23 +81,14 @@ async function mayCopyTo(cli: Cli, { encryption }: ClusterConfig, at: string): P
 
 async function passesTest(cli: Cli, { name, backupFolder }: ClusterConfig, at: string) {
   try {
-    await (await cli.operations()).testLocation({ backupFolder, cluster: name, at }, cli.context);
+    const operations = await cli.operations();
+    await withBucketKeys(cli, at, () =>
+      operations.testLocation({ backupFolder, cluster: name, at }, cli.context),
+    );
     return true;
   } catch (error) {
     if (isCancellation(error)) throw error;
     cli.out.error(toErrorInfo(error));
     return false;
   }
-}
-
-/** Says how to keep the agent running, if the cluster has work for it. */
-export function noteAgent({ out }: Cli, { policy }: ClusterConfig): void {
-  if (!policy?.schedules?.length && policy?.drill === undefined) return;
-  out.note(
-    [
-      'Nothing runs on schedule without the agent. Keep it running, with the variables of your secrets set:',
-      '  cluster-backup agent                # runs until you stop it',
-      '  cluster-backup agent unit systemd   # prints a service that keeps it running',
-    ].join('\n'),
-  );
 }

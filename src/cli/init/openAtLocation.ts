@@ -9,7 +9,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import type { Cli } from '../cli';
 import type { DecryptionOptions } from '../lookup/source';
-import { readSecretVariable } from '../secrets';
+import { readSecretVariable, rememberPassphrase } from '../secrets';
 import { promptLine } from '../terminal/prompt';
 import { absolutePath } from '../terminal/terminal';
 
@@ -63,6 +63,7 @@ export async function openAtLocation(
       const next = earlier ?? (await askPassphrase(cli, name));
       const opened = await open({ passphrase: next });
       if (earlier === undefined) typed.push(next);
+      rememberPassphrase(cli, secret, next);
       return { ...opened, encryption };
     } catch (error) {
       if (!hasCode(error, 'openpgp.wrongPassphrase')) throw error;

@@ -23,6 +23,8 @@ import type { TimeProblem } from '../../core/time/zonedTime';
 import { isHostedByDefault, isHostedMode } from '../../core/backups/hostedPolicy';
 import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
+import { awaitsRestore } from '../awaitsRestore';
+import { askMissingBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { taskOf } from '../commandNames';
@@ -78,6 +80,8 @@ export async function chooseBackup(
 ): Promise<UsedBackupDocument> {
   const config = requireCluster(await cli.configuration(), cluster);
   const definition = (await cli.services.systems()).find(({ id }) => id === config.system);
+  if (cli.interactive && (await awaitsRestore(cli, config)))
+    await askMissingBucketKeys(cli, locationsOf(config));
   const { policy } = config;
   const zone = policy?.timeZone ?? 'UTC';
   const time =

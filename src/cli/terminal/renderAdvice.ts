@@ -22,6 +22,7 @@ export const COMMANDS_WITH_ADVICE = [
   'doctor',
   'find',
   'history',
+  'init',
 ];
 
 /** Adds the options of this invocation to the commands that need them, so that they work as printed, in any folder. */

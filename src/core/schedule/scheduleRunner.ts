@@ -9,7 +9,7 @@ const RECORD_LAG_MS = 120_000;
 export const MIN_RUN_MS = 60_000;
 
 export const START_AGENT =
-  'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
+  'Run "cluster-backup agent setup | sh", or keep "cluster-backup agent" running.';
 
 const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 

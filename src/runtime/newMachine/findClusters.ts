@@ -16,7 +16,6 @@ import { readRenamesAt } from '../../core/operations/copy/copyRenames';
 import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';
 import type { CopyStore, DecryptionSecrets, RunContext, StoredCopy } from '../../core/ports';
 import type { ClusterRename } from '../../core/ports/backupFolder';
-import { truncatedListText } from '../../text/figures';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
 import { readStoredConfiguration } from './readConfiguration';
 
@@ -39,6 +38,15 @@ export interface ClusterAtLocation {
   isBackupFolder: boolean;
 }
 
+/** The result of a search at an address. */
+export interface FoundClusters {
+  /** The given address, or the only one below it that has backups. */
+  at: string;
+  clusters: ClusterAtLocation[];
+  /** If there are no clusters: the complete addresses below it that have backups. */
+  furtherDown: string[];
+}
+
 /** What a passphrase or a private key opens of a cluster at a location. */
 export interface OpenedCluster {
   /** Undefined if there is none, or it can't be read. */
@@ -55,12 +63,13 @@ async function withStore<T>(at: string, work: (store: CopyStore) => Promise<T>):
 /**
  * Lists the clusters at a location, by name. It changes nothing.
  *
- * @throws `core.unknownBackup` if there is none, and the errors of the location
+ * @throws `core.unknownBackup` if there is none, not even further down, and the errors of the location
  */
 export async function findClustersAt(
   { at }: { at: string },
-  { signal, clock, log, progress }: RunContext,
-): Promise<ClusterAtLocation[]> {
+  context: RunContext,
+): Promise<FoundClusters> {
+  const { signal, clock, log, progress } = context;
   progress({ phase: `Listing ${locationText(at)}` });
   const { listing, renames } = await withStore(at, async (store) => ({
     ...(await listCopyFiles(store, { address: at, signal })),
@@ -106,20 +115,20 @@ export async function findClustersAt(
       },
     ];
   });
-  if (found.length > 0) return found;
-  throw coreErrors.unknownBackup({
-    message: `No cluster with backups was found at ${locationText(at)}.`,
-    next: addressAdvice(at, folders),
-  });
-}
-
-/** @param folders those that have backups */
-function addressAdvice(at: string, folders: readonly string[]): string {
-  if (folders.includes('')) return 'This is the folder of one cluster. Use the folder above it.';
+  if (found.length > 0) return { at, clusters: found, furtherDown: [] };
   const above = new Set(folders.flatMap((one) => /^(.+)\/[^/]+$/.exec(one)?.[1] ?? []));
-  if (above.size === 0) return 'Check the address. If it is on a disk or share, mount that.';
-  const addresses = [...above].map((one) => locationText(joinAddress(at, one)));
-  return `There are backups further down. Use ${truncatedListText(addresses, 3)}.`;
+  const furtherDown = [...above].map((one) => joinAddress(at, one));
+  const [first, second] = furtherDown;
+  if (first === undefined || folders.includes('')) {
+    throw coreErrors.unknownBackup({
+      message: `No cluster with backups was found at ${locationText(at)}.`,
+      next: folders.includes('')
+        ? 'This is the folder of one cluster. Use the folder above it.'
+        : 'Check the address. If it is on a disk or share, mount that.',
+    });
+  }
+  if (second === undefined) return findClustersAt({ at: first }, context);
+  return { at, clusters: [], furtherDown };
 }
 
 /**

@@ -34,6 +34,17 @@ export async function describeCopyRemotes(
   return new Map(await Promise.all(copies.map(async (to) => [to, await describe(to)] as const)));
 }
 
+/** Returns false if the bucket's settings can't be read, because the first request reports that. */
+export async function lacksBucketKeys(to: string): Promise<boolean> {
+  const address = parseCopyAddress(to);
+  if (typeof address === 'string' || address.kind !== 's3') return false;
+  const { readAwsSettings } = await import('../../backupFolder/copies/s3/awsSettings');
+  const settings = await readAwsSettings(address.options, address.bucket).catch(() => undefined);
+  const { credentials } = settings?.client ?? {};
+  if (typeof credentials !== 'function') return false;
+  return (await credentials().catch(() => undefined)) === undefined;
+}
+
 const nonEmpty = (...values: (string | undefined)[]): string[] => [
   ...new Set(values.flatMap((value) => (value ? [value] : []))),
 ];

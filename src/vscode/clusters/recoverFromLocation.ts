@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import * as vscode from 'vscode';
-import { isRemote } from '../../core/copies/copyAddress';
+import { isRemote, locationText } from '../../core/copies/copyAddress';
 import { resolveConfigPath } from '../../core/config/parse';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -10,7 +10,7 @@ import type { ClusterAtLocation } from '../../runtime/newMachine/findClusters';
 import { proposeCluster, withRecoveredCluster } from '../../runtime/newMachine/recoveredCluster';
 import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
 import { TURN_ON_REHEARSALS } from '../../sheets/policy';
-import { offText } from '../../sheets/recoveredCluster';
+import { furtherDownText, offText } from '../../sheets/recoveredCluster';
 import { systemById } from '../../systems/registry';
 import { counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
@@ -102,13 +102,29 @@ function offerSettingsThatAreOff(services: Services, entry: ClusterEntry): void 
   );
 }
 
-function askLocation(services: Services) {
+async function askLocation(services: Services) {
   const { client, store, ui } = services;
   const inputs = { title, problemOf: () => undefined, loadRemotes: () => loadRemotes(services) };
-  return askUntilItWorks(services, new LocationWizard(ui, inputs), async (address, options) => {
-    const at = isRemote(address) ? address : resolveConfigPath(store.folders.configFile, address);
-    return { at, clusters: await client.call('findClustersAt', { at }, options) };
-  });
+  let found = await askUntilItWorks(
+    services,
+    new LocationWizard(ui, inputs),
+    async (address, options) => {
+      const at = isRemote(address) ? address : resolveConfigPath(store.folders.configFile, address);
+      const below = await client.call('findClustersAt', { at }, options);
+      if (below.at !== at) void ui.info(furtherDownText(below.at));
+      return below;
+    },
+  );
+  while (found?.clusters.length === 0) {
+    const items = found.furtherDown.map((at) => ({ label: at }));
+    const at = (await ui.pick(items, { title, placeHolder: 'Select a location with backups' }))
+      ?.label;
+    if (at === undefined) return undefined;
+    found = await withProgress(`Listing ${locationText(at)}`, ({ signal }) =>
+      client.call('findClustersAt', { at }, { signal }),
+    );
+  }
+  return found;
 }
 
 async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAtLocation[]) {

@@ -49,9 +49,11 @@ describe('The README and the guide, with their commands as printed', () => {
 
   it('lead to a backup by cron, and prove it', async () => {
     const blocks = await blocksOf('docs/guide.md', {});
-    assert.equal(await reader.runCron(blocks('crontab').join('')), '');
+    const [setup = '', ...proof] = blocks('sh');
+    await type(setup);
+    assert.equal(await reader.runCron(), '');
     assert.equal((await copies()).length, 2);
-    const shown = await reader.type(exports + blocks('sh').join(''));
+    const shown = await reader.type(exports + proof.join(''));
     assert.match(shown, /intact[^]*restored and compared[^]*\bRestorable/);
   });
 

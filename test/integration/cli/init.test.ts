@@ -112,7 +112,7 @@ describe('init, on a machine without an outside connection', function () {
       [/Back up "docker" now\? \[yes\]: /, ''],
     ]);
     assert.equal(code, 0, text);
-    assert.match(text, /Backed up "docker"[^]*was copied to[^]*agent unit systemd/);
+    assert.match(text, /Backed up "docker"[^]*was copied to[^]*agent setup \| sh\s*$/);
     assert.doesNotMatch(text, /\P{ASCII}/u);
     assert.deepEqual(await clusters(), {
       docker: {
@@ -137,14 +137,14 @@ describe('init, on a machine without an outside connection', function () {
       [/1 {2}Enter a token[^]*ACL token \[1\]: /, ''],
       [/oken[^\n]*"prod"[^\n]*: /, TOKEN],
       [/passphrase\? \[yes\]: /, ''],
-      [/export CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE_FILE=[^]*every night[^]*\[yes\]: /, 'no'],
+      [/every night[^]*\[yes\]: /, 'no'],
       [/Location for copies.*: /, ''],
       [/now\? \[yes\]: /, ''],
       [/Passphrase for [^\n]*: /, PASSPHRASE],
       [/again: /, PASSPHRASE],
     ]);
     assert.equal(code, 0, text);
-    assert.match(text, /Backed up "prod"[^]*\.snap\.gpg/);
+    assert.match(text, /Backed up "prod"[^]*\.snap\.gpg[^]*CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE/);
     assert.ok(!text.includes(TOKEN) && !text.includes(PASSPHRASE));
     assert.deepEqual(await clusters(), {
       prod: {

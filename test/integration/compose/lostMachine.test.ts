@@ -80,6 +80,7 @@ describe('The loss of a machine with a Compose project', function () {
       [/policy\.before[^]*Connect as the lost machine did\? \[yes\]/, ''],
       [/Backup folder \(it was/, ''],
       [/Add "prod" to/, ''],
+      [/Show the plan.*: /, 'no'],
       [/cluster-backup restore prod[^]*Passphrase for backups/, PASSPHRASE],
       [/Restore the project to .*: /, ''],
       [/to confirm: /, 'prod'],

@@ -16,6 +16,17 @@ const SECRETS = '.config/cluster-backup/secrets';
 const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
 const CONFIRM: Answer = [/to confirm: /, 'shop'];
 const TYPED_PASSPHRASE = 'plum cactus violin orbit ladder';
+const KEYS: Answer[] = [
+  [/Access key ID for .*: /, ADMIN_KEYS.id],
+  [/Secret access key: /, ADMIN_KEYS.secret],
+];
+const setupAnswers = (passphrase: string): Answer[] => [
+  [/Passphrase for .*: /, passphrase],
+  [/again: /, passphrase],
+  [/AWS_ACCESS_KEY_ID.*: /, ADMIN_KEYS.id],
+  [/AWS_SECRET_ACCESS_KEY.*: /, ADMIN_KEYS.secret],
+];
+const lastLine = (text: string) => text.trimEnd().split('\n').at(-1) ?? '';
 const ORDERS = 'SELECT count(*) FROM orders';
 
 describe('The README and the pages to copy from, with their commands as printed', function () {
@@ -25,7 +36,6 @@ describe('The README and the pages to copy from, with their commands as printed'
   let shop: ComposeShop;
   let s3: RunningMinio;
   let values: Record<string, string>;
-  let crontab: string;
   let passphrase: string;
 
   /** Stands in for `/var/run/docker.sock`, which is the same path on both machines. */
@@ -37,7 +47,6 @@ describe('The README and the pages to copy from, with their commands as printed'
     return reader;
   }
   const readmeBucket = () => `s3://${s3.bucket}/readme?endpoint=${s3.endpoint}`;
-  const keys = `export AWS_ACCESS_KEY_ID=${ADMIN_KEYS.id} AWS_SECRET_ACCESS_KEY=${ADMIN_KEYS.secret}\n`;
   const copies = async () =>
     (await s3.mc('find', `minio/${s3.bucket}`, '--name', '*.tar*.gpg')).trim().split('\n');
 
@@ -60,10 +69,9 @@ describe('The README and the pages to copy from, with their commands as printed'
   it('lead from a Compose project to a proven backup in a bucket, and restore it', async () => {
     const own = { ...values, '/var/run/docker.sock': socket() };
     const blocks = await blocksOf('docs/compose-to-bucket.md', own);
-    const [secrets = '', first = '', proof = '', restore = '', ...more] = blocks('sh');
+    const [secrets = '', first = '', setup = '', proof = '', restore = '', ...more] = blocks('sh');
     assert.deepEqual(more, []);
     const load = first.slice(0, first.indexOf('\n') + 1);
-    crontab = blocks('crontab').join('');
     const reader = await readerAt('old', shop.engine);
 
     await reader.type(secrets);
@@ -75,7 +83,8 @@ describe('The README and the pages to copy from, with their commands as printed'
     assert.equal((await copies()).length, 1);
 
     // Cron needs the bucket's keys for the copy, and the passphrase for the backup.
-    assert.equal(await reader.runCron(crontab), '');
+    await reader.type(load + setup);
+    assert.equal(await reader.runCron(), '');
     assert.equal((await copies()).length, 2);
 
     const proven = await reader.type(load + proof);
@@ -88,20 +97,34 @@ describe('The README and the pages to copy from, with their commands as printed'
 
   it('protect a Compose project with the questions of init', async () => {
     const reader = await readerAt('asked', shop.engine);
-    await reader.type(keys + printedIn('README.md', 'cluster-backup init'), [
+    const before = (await copies()).length;
+    printedIn('docs/compose-to-bucket.md', 'cluster-backup init');
+    const asked = await reader.type(printedIn('README.md', 'cluster-backup init'), [
       [/Select a cluster.*: /, ''],
       [/Name for the cluster.*: /, 'shop'],
       [/Encrypt them.*: /, ''],
       [/every night.*: /, ''],
       [/Location for copies.*: /, readmeBucket()],
-      [/now\?.*: /, 'no'],
-    ]);
-    const before = (await copies()).length;
-    await reader.type(keys + printedIn('README.md', 'cluster-backup backup shop'), [
+      [/Access key ID for .*: /, ADMIN_KEYS.id],
+      [/Secret access key: /, 'a wrong key'],
+      ...KEYS,
+      [/now\?.*: /, ''],
       [/Passphrase for .*: /, TYPED_PASSPHRASE],
       [/again: /, TYPED_PASSPHRASE],
     ]);
     assert.equal((await copies()).length, before + 1);
+
+    const setUp = await reader.type(lastLine(asked), [
+      [/Passphrase for .*: /, TYPED_PASSPHRASE],
+      [/again: /, 'a typo'],
+      ...setupAnswers(TYPED_PASSPHRASE),
+    ]);
+    assert.equal((await copies()).length, before + 2);
+    assert.equal(await reader.runCron(), '');
+    for (const secret of [TYPED_PASSPHRASE, ADMIN_KEYS.secret])
+      assert.ok(!(asked + setUp).includes(secret));
+    const status = await reader.type(`${lastLine(setUp)}\ncluster-backup status`);
+    assert.doesNotMatch(status, /Nothing runs|not known/);
     const withPassphrase = `CLUSTER_BACKUP_SECRET_SHOP_PASSPHRASE='${TYPED_PASSPHRASE}'`;
     assert.match(await reader.type(`${withPassphrase} cluster-backup ls shop dump/`), /db/);
   });
@@ -110,47 +133,64 @@ describe('The README and the pages to copy from, with their commands as printed'
     const engine = await shop.startMachine();
     await shop.engine.stopDaemon();
     for (const lost of [shop.folder, join(top, 'old')]) await rm(lost, { recursive: true });
-    const own = { ...values, OLD_PASSPHRASE: passphrase };
+    // The address has the endpoint, but not the folder: both clusters' locations are further down.
+    const own = { '/clusters?region=eu-central-1': `?endpoint=${s3.endpoint}` };
     const blocks = await blocksOf('docs/only-the-bucket.md', own);
-    const [prepare = '', ...commands] = blocks('sh');
     const reader = await readerAt('new', engine);
     const before = (await copies()).length;
 
-    await reader.type(prepare);
-    await reader.append(SECRETS, blocks('ini').join(''));
-    const shown = await reader.type(commands.join(''), [
+    const shown = await reader.type(blocks('sh').join(''), [
+      ...KEYS,
+      [/1 {2}s3:\S+\/clusters\?endpoint=[^]*Select a location.*: /, ''],
+      [/Passphrase of .*: /, passphrase],
       [/Connect as the lost machine did\?/, ''],
       [/Add "shop" to/, ''],
+      [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
+      ...setupAnswers(passphrase),
     ]);
     assert.doesNotMatch(shown, /has no backups/);
     assert.match(shown, /Up .*shop-web-1[^]*\bRestorable/);
     assert.equal(await queryShop(engine, ORDERS), '1000');
     assert.ok(existsSync(join(reader.home, 'moved/.env')));
     assert.ok((await copies()).length > before);
-    assert.equal(await reader.runCron(crontab), '');
+    assert.equal(await reader.runCron(), '');
   });
 
   it('recover from only the bucket, with a typed passphrase', async () => {
     const engine = await shop.startMachine();
     const reader = await readerAt('bare', engine);
-    const init = printedIn('README.md', 'cluster-backup init --from s3://BUCKET/PREFIX', {
-      's3://BUCKET/PREFIX': `"${readmeBucket()}"`,
-    });
+    const init = printedIn(
+      'README.md',
+      'cluster-backup init --from "s3://BUCKET/PREFIX?endpoint=https://HOST"',
+      {
+        's3://BUCKET/PREFIX?endpoint=https://HOST': readmeBucket(),
+      },
+    );
     // On real machines, the stored path leads to the new engine.
     await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
-    await reader.type(keys + init, [
+    const added = await reader.type(init, [
+      ...KEYS,
       [/Passphrase of .*: /, TYPED_PASSPHRASE],
       [/Connect as the lost machine did\?/, ''],
+      [/Rehearse a restore every week.*: /, ''],
       [/Add "shop" to/, ''],
+      [/Show the plan.*: /, 'no'],
     ]);
-    const restore = printedIn('README.md', 'cluster-backup restore NAME', { NAME: 'shop' });
-    await reader.type(keys + restore, [
+    assert.match(added, /restore shop[^]*Nothing runs the schedule[^]*agent setup \| sh/);
+    const configuration = await readFile(join(reader.home, CONFIGURATION), 'utf8');
+    assert.match(configuration, /^ +"rehearse"/m);
+    await reader.type('cluster-backup restore shop', [
+      ...KEYS,
       [/Passphrase .*: /, TYPED_PASSPHRASE],
       [/Restore the project to .*: /, ''],
       CONFIRM,
     ]);
     assert.equal(await queryShop(engine, ORDERS), '1000');
+    const keys = `AWS_ACCESS_KEY_ID=${ADMIN_KEYS.id} AWS_SECRET_ACCESS_KEY=${ADMIN_KEYS.secret}`;
+    const status = await reader.type(`${keys} cluster-backup status`, [], 4);
+    assert.match(status, /Nothing runs the schedules/);
+    assert.doesNotMatch(status, /off since/);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { ensureDebianPackage } from '../../programs/debian';
@@ -112,14 +112,12 @@ describe('The program on a server, with the documented commands', function () {
   });
 
   it('is started by cron, with cron’s own environment', async () => {
-    const given = await commandsOf('Cron');
-    const [, path = ''] = /^PATH=(.*)$/m.exec(given) ?? [];
+    const given = await sh(await commandsOf('Cron'), {
+      PATH: `${top}/usr/local/bin:${dirname(process.execPath)}:/usr/bin:/bin`,
+    });
     const [, line = ''] = /^\*\/15 \* \* \* \* (.*)$/m.exec(given) ?? [];
     const before = await sh('cluster-backup list prod --quiet');
-    const env = 'env -i HOME="$HOME" CLUSTER_BACKUP_HOME="$CLUSTER_BACKUP_HOME"';
-    const said = await sh(
-      `${env} CLUSTER_BACKUP_CONFIG="$CLUSTER_BACKUP_CONFIG" PATH='${path}' /bin/sh -c '${line}' 2>&1`,
-    );
+    const said = await sh('env -i HOME="$HOME" /bin/sh -c "$LINE" 2>&1', { LINE: line });
     assert.equal(said, '');
     const after = await sh('cluster-backup list prod --quiet');
     assert.equal(after.split('\n').length, before.split('\n').length + 1);

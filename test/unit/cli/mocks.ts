@@ -360,6 +360,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       }),
     detectEncryption: () => Promise.resolve(world.encryption ?? 'none'),
     owner: () => Promise.resolve('here:1 (command line)'),
+    lacksBucketKeys: () => Promise.resolve(false),
     onHangUp: () => () => undefined,
   };
 }

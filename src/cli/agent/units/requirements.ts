@@ -25,6 +25,8 @@ export interface RequiredSecret {
   inEnvironmentFile?: { variable: string; title: string };
   /** It may also come from the user's own files, or from a role of the machine. */
   isOptional?: boolean;
+  /** New backups are encrypted with it, so a typo would not fail. */
+  encrypts?: true;
 }
 
 /** What the agent requires on the machine where it runs, according to its configuration. */
@@ -82,12 +84,13 @@ export function agentRequirements(
     if (drill && drill.host === undefined && system.rehearsalNeedsRoot && !hasDatabases)
       rehearsesAsRoot = true;
     files.push(...keyAndCertificatePaths(cluster, system));
-    for (const { reference, title } of [
+    for (const { reference, title, opens } of [
       ...secretNeeds(cluster, system),
       ...webhookNeeds(cluster),
     ]) {
       const variable = 'env' in reference ? reference.env : secretVariable(reference.secret);
-      if (!secrets.has(variable)) secrets.set(variable, { variable, title });
+      if (!secrets.has(variable))
+        secrets.set(variable, { variable, title, ...(opens && { encrypts: true }) });
     }
   }
   const locations = relevantClusters.flatMap(storageOf);
@@ -139,6 +142,22 @@ export function agentRequirements(
 export function isAmongSecrets(name: string, { secrets }: AgentRequirements): boolean {
   const variable = BUCKET_KEYS.includes(name) ? BUCKET_SECRET : name.replace(/_FILE$/, '');
   return secrets.some((one) => one.variable === variable);
+}
+
+/** Returns the secrets that are neither credentials nor in a file that the shell names. */
+export function environmentFileSecrets(
+  needs: AgentRequirements,
+  credentials: boolean,
+): RequiredSecret[] {
+  const { paths, secret } = needs.shell;
+  const required = (credentials ? [] : needs.secrets)
+    .filter(({ variable, isOptional }) => isOptional === false || !(`${variable}_FILE` in paths))
+    .map((one) => ({ ...one, ...one.inEnvironmentFile }));
+  const listed = required.flatMap(({ variable }) => variable.split(', '));
+  const others = secret.filter(
+    (name) => !listed.includes(name) && !(credentials && isAmongSecrets(name, needs)),
+  );
+  return [...required, ...others.map((variable) => ({ variable, title: 'as in this shell' }))];
 }
 
 function hooksOf({ policy = {} }: ClusterConfig) {

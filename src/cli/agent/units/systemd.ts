@@ -1,6 +1,6 @@
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
-import { isAmongSecrets } from './requirements';
-import type { AgentRequirements, RequiredSecret } from './requirements';
+import { environmentFileSecrets, isAmongSecrets } from './requirements';
+import type { RequiredSecret } from './requirements';
 import { restrictionLines } from './systemdRestrictions';
 import type { RestrictionOptions } from './systemdRestrictions';
 
@@ -17,7 +17,7 @@ export interface SystemdOptions extends RestrictionOptions {
   credentials: boolean;
 }
 
-const NAME = 'cluster-backup-agent';
+export const SERVICE_NAME = 'cluster-backup-agent';
 
 /** Returns a systemd unit file, with installation instructions as comments. */
 export function renderSystemdUnit(options: SystemdOptions): string {
@@ -62,16 +62,16 @@ function headerComment(options: SystemdOptions): string[] {
   const folder = user ? '~/.config/systemd/user' : '/etc/systemd/system';
   return [
     '# The agent of Cluster Backup as a service of systemd.',
-    `#   1. Save this as ${folder}/${NAME}.service`,
+    `#   1. Save this as ${folder}/${SERVICE_NAME}.service`,
     `#   2. Create these folders${user ? '' : ` for ${runAs}`} if they do not exist.`,
     ...[...new Set([...needs.backupFolders, ...options.folders])].map(
       (path) => `#        ${commentText(path)}`,
     ),
     ...(isOtherUser ? otherUserLines(options) : []),
-    secretLines(options).length === 0 && !options.proxyVariables.some(hasLogin)
+    secretLines(options).length === 0 && !options.proxyVariables.some(hasProxyLogin)
       ? '#   3. No secrets to set: the configuration refers to none.'
       : '#   3. Set the secrets that are named below.',
-    `#   4. ${systemctl} daemon-reload && ${systemctl} enable --now ${NAME}`,
+    `#   4. ${systemctl} daemon-reload && ${systemctl} enable --now ${SERVICE_NAME}`,
     ...(user ? ['#   5. loginctl enable-linger: keeps the agent running after you log out.'] : []),
     ...(needs.clusters.length === 0
       ? ['# No cluster in the configuration has a policy yet, so the agent has nothing to do.']
@@ -102,18 +102,18 @@ function environmentLine([name, value]: readonly [string, string]): string {
   return `Environment=${systemdWord(`${name}=${value}`)}`;
 }
 
-function secretsFolder(user: boolean): string {
-  return user ? '%h/.config/cluster-backup' : '/etc/cluster-backup';
+export function secretsFolder(user: boolean, home = '%h'): string {
+  return user ? `${home}/.config/cluster-backup` : '/etc/cluster-backup';
 }
 
-function hasLogin([, proxy]: readonly [string, string]): boolean {
+export function hasProxyLogin([, proxy]: readonly [string, string]): boolean {
   return proxy.includes('@');
 }
 
 /** A service does not inherit the shell's proxy. Everybody can read a unit, so a proxy with a login goes into a file. */
 function proxyLines({ proxyVariables, user }: SystemdOptions): string[] {
-  const lines = proxyVariables.filter((variable) => !hasLogin(variable)).map(environmentLine);
-  const withLogin = proxyVariables.filter(hasLogin).map(([name]) => name);
+  const lines = proxyVariables.filter((variable) => !hasProxyLogin(variable)).map(environmentLine);
+  const withLogin = proxyVariables.filter(hasProxyLogin).map(([name]) => name);
   if (withLogin.length === 0) return lines;
   return [
     ...lines,
@@ -164,17 +164,4 @@ function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
     `EnvironmentFile=${isOptional ? '-' : ''}${folder}/agent.env`,
   ];
   return [...(loaded.length > 0 ? credentialLines : []), ...(inFile.length > 0 ? fileLines : [])];
-}
-
-/** Returns the secrets that are neither credentials nor in a file that the shell names. */
-function environmentFileSecrets(needs: AgentRequirements, credentials: boolean): RequiredSecret[] {
-  const { paths, secret } = needs.shell;
-  const required = (credentials ? [] : needs.secrets)
-    .filter(({ variable, isOptional }) => isOptional === false || !(`${variable}_FILE` in paths))
-    .map((one) => ({ ...one, ...one.inEnvironmentFile }));
-  const listed = required.flatMap(({ variable }) => variable.split(', '));
-  const others = secret.filter(
-    (name) => !listed.includes(name) && !(credentials && isAmongSecrets(name, needs)),
-  );
-  return [...required, ...others.map((variable) => ({ variable, title: 'as in this shell' }))];
 }

@@ -1,23 +1,16 @@
-import { realpath } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { proxyVariables } from '../../../network/proxy';
-import {
-  DEFAULT_LISTEN_ADDRESS,
-  listenAddressText,
-  parseListenAddress,
-} from '../../agent/listenAddress';
+import { DEFAULT_LISTEN_ADDRESS, parseListenAddress } from '../../agent/listenAddress';
 import type { ListenAddress } from '../../agent/listenAddress';
 import { programFile } from '../../agent/programFile';
 import { readContainerOptions, renderDockerfile } from '../../agent/units/container';
+import { renderCrontab } from '../../agent/units/cron';
 import { renderKubernetesManifests, WEBHOOK_ADDRESS_WARNING } from '../../agent/units/kubernetes';
-import { agentRequirements } from '../../agent/units/requirements';
-import { programFolders, userFolderVariables } from '../../agent/units/shellVariables';
+import { hasSystemd, readLocalOptions } from '../../agent/units/localOptions';
 import { renderSwarmStack } from '../../agent/units/swarm';
 import { renderSystemdUnit } from '../../agent/units/systemd';
-import { readUserSetup } from '../../agent/units/userSetup';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid } from '../../configuration';
@@ -55,6 +48,10 @@ export function agentCommand(program: Command, withCli: WithCli): void {
         await runAgent(prepared, cli, listen === false ? undefined : listen);
       }),
     );
+  agent
+    .command('setup')
+    .description('print a script for "| sh" that asks for the secrets, and sets up systemd or cron')
+    .action(withCli((cli) => printSetupScript(cli, agent.opts<InheritedOptions>())));
   unitCommand(agent, withCli);
   agent
     .command('alerts')
@@ -102,7 +99,7 @@ function unitCommand(agent: Command, withCli: WithCli): void {
   const unit = agent
     .command('unit')
     .description(
-      'print a service definition for the agent: systemd, swarm, kubernetes, dockerfile',
+      'print a service definition for the agent: systemd, cron, swarm, kubernetes, dockerfile',
     );
   unit
     .command('systemd')
@@ -114,9 +111,20 @@ function unitCommand(agent: Command, withCli: WithCli): void {
       'pass secrets as systemd credentials, one file each (systemd 250 or later)',
     )
     .action(
-      withCli<SystemdCommandOptions>((cli, _, options) =>
-        printSystemdUnit(cli, { ...options, ...agent.opts<InheritedOptions>() }),
-      ),
+      withCli<SystemdCommandOptions>(async (cli, _, options) => {
+        const choices = { ...options, ...agent.opts<InheritedOptions>() };
+        cli.out.raw(renderSystemdUnit(await readLocalOptions(cli, choices)));
+        assertAllClustersValid(cli.out, await cli.configuration());
+      }),
+    );
+  unit
+    .command('cron')
+    .description('a line for your crontab')
+    .action(
+      withCli(async (cli) => {
+        cli.out.raw(renderCrontab(await readLocalOptions(cli, { listen: false })));
+        assertAllClustersValid(cli.out, await cli.configuration());
+      }),
     );
   unit
     .command('swarm')
@@ -177,47 +185,13 @@ function unitCommand(agent: Command, withCli: WithCli): void {
     );
 }
 
-async function printSystemdUnit(
-  cli: Cli,
-  options: SystemdCommandOptions & InheritedOptions,
-): Promise<void> {
-  const [configuration, systems, folders] = await Promise.all([
-    cli.configuration(),
-    cli.services.systems(),
-    cli.services.folders(),
-  ]);
-  const { file, clusters } = configuration;
-  const { username, homedir } = userInfo();
-  const { env } = cli.terminal;
-  const { runAs = username } = options;
-  const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
-  const home = env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
-  const needs = agentRequirements(otherUser?.clusters ?? clusters, systems, env);
-  const rcloneConfig = needs.usesRclone ? needs.shell.paths['RCLONE_CONFIG'] : undefined;
-  const PATH = programFolders(env);
-  // One below /tmp or /run may belong to this login.
-  const TMPDIR = /^\/(?!tmp|run\/)/.test(env['TMPDIR'] ?? '') ? env['TMPDIR'] : undefined;
+async function printSetupScript(cli: Cli, inherited: InheritedOptions): Promise<void> {
+  const { uid, homedir } = userInfo();
+  const user = uid !== 0;
+  const options = await readLocalOptions(cli, { ...inherited, user });
+  const { renderCronSetup, renderSystemdSetup } = await import('../../agent/units/setupScript');
   cli.out.raw(
-    renderSystemdUnit({
-      needs,
-      program: [process.execPath, await programFile()],
-      config: file,
-      listen: options.listen === false ? undefined : listenAddressText(options.listen),
-      folders: otherUser?.folders ?? [folders.activities, folders.state],
-      environment: {
-        ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
-        ...(PATH && { PATH }),
-        ...(TMPDIR && { TMPDIR }),
-        ...(otherUser === undefined && userFolderVariables(env, homedir)),
-      },
-      tempFolder: TMPDIR,
-      rcloneFolder: rcloneConfig && dirname(await realpath(rcloneConfig).catch(() => rcloneConfig)),
-      proxyVariables: proxyVariables(env),
-      user: options.user === true,
-      runAs,
-      isOtherUser: otherUser !== undefined,
-      credentials: options.credentials === true,
-    }),
+    (await hasSystemd(cli, user)) ? renderSystemdSetup(options, homedir) : renderCronSetup(options),
   );
-  assertAllClustersValid(cli.out, configuration);
+  assertAllClustersValid(cli.out, await cli.configuration());
 }

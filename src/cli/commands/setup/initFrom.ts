@@ -5,6 +5,7 @@ import { changeConfigFile, readConfigText } from '../../../runtime/setup/configF
 import { configErrors } from '../../../core/config/configErrors';
 import { settingName } from '../../../core/config/offSettings';
 import { hasAddress } from '../../../core/config/recoveredEntry';
+import { rehearsalsOff, withRehearsalsOn } from '../../../core/config/rehearsalsOff';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
 import { coreErrors } from '../../../core/errors';
 import type { Notice, Sheet } from '../../../core/sheet';
@@ -15,12 +16,15 @@ import {
   rivalsWarning,
   settingLines,
 } from '../../../sheets/recoveredCluster';
+import { formatIntervalText } from '../../../core/time/interval';
 import { expandHome } from '../../../core/util/home';
 import { printable } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { toFields } from '../../init/chooseCluster';
+import { findAtLocation } from '../../init/findAtLocation';
+import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
 import { noteSecrets } from '../../init/noteSecrets';
 import { openAtLocation } from '../../init/openAtLocation';
 import { askSetupQuestions, askText, askYesOrNo } from '../../terminal/questions';
@@ -45,8 +49,8 @@ export async function initFrom(
   const { file, taken } = await readExistingClusters(cli);
   const address = parseCopyAddress(from);
   const isFolder = typeof address === 'object' && address.kind === 'folder';
-  const at = isFolder ? localPath(cli, from) : from;
-  const all = await (await cli.operations()).findClustersAt({ at }, cli.context);
+  const given = isFolder ? localPath(cli, from) : from;
+  const { at, clusters: all } = await findAtLocation(cli, given, canAsk(cli, options));
   const chosen = chooseClusters(cli, { at, file, all, taken, name }, options);
   const added = [];
   const typed: string[] = [];
@@ -58,13 +62,42 @@ export async function initFrom(
   }
   if (added.length === 0) throw cliErrors.notConfirmed({ message: 'No cluster was added.' });
   cli.out.document({ file, from: at, clusters: added });
-  for (const { cluster, restorable } of added) {
-    const command = `cluster-backup ${restorable === undefined ? 'list' : 'restore'} ${cluster}`;
-    const text = restorable === undefined ? 'choose a backup of' : 'restore';
-    const part = { text: command, isCommand: true, needs: 'config' } as const;
-    const advice = [{ text: `To ${text} "${cluster}", run ` }, part];
-    cli.out.text(`${cli.out.adviceText(advice)}.\n`);
+  const names = added.map(({ cluster }) => cluster);
+  const waiting = new Set(added);
+  try {
+    for (const one of canAsk(cli, options) ? added : []) {
+      const question = `Show the plan to restore "${one.cluster}" now?`;
+      if (one.restorable === undefined || !(await askYesOrNo(cli, question))) continue;
+      await runRestore(cli, one.cluster);
+      waiting.delete(one);
+    }
+  } finally {
+    for (const { cluster, restorable } of waiting) noteRestore(cli, cluster, restorable);
+    const { clusters } = await readExistingClusters(cli);
+    await noteSchedules(
+      cli,
+      clusters.filter((one) => names.includes(one.name)),
+      waiting.size > 0 ? 'After the restore, unless it is a test' : 'Unless this is a test',
+    );
   }
+}
+
+/** Runs the command `restore` in this process, which has the secrets that were typed. */
+async function runRestore(cli: Cli, cluster: string): Promise<void> {
+  const file = await cli.configurationFile();
+  const isDefault = file === (await cli.services.folders()).configFile;
+  const argv = ['restore', cluster, ...(isDefault ? [] : ['--config', file])];
+  const { createProgram } = await import('../../program');
+  const write = (text: string) => cli.out.text(text);
+  const hooks = { cli: () => ({ ...cli, argv }), writeOut: write, writeErr: write };
+  await (await createProgram(hooks, argv)).parseAsync(argv, { from: 'user' });
+}
+
+function noteRestore({ out }: Cli, cluster: string, restorable: string | undefined): void {
+  const command = `cluster-backup ${restorable === undefined ? 'list' : 'restore'} ${cluster}`;
+  const text = restorable === undefined ? 'choose a backup of' : 'restore';
+  const part = { text: command, isCommand: true, needs: 'config' } as const;
+  out.text(`${out.adviceText([{ text: `To ${text} "${cluster}", run ` }, part])}.\n`);
 }
 
 const canAsk = (cli: Cli, { yes }: InitOptions) => cli.interactive && yes !== true;
@@ -119,13 +152,20 @@ async function addFoundCluster(
 ) {
   const { name, backups, restorable, renames } = found;
   const { encryption, ...opened } = await openAtLocation(cli, at, found, { ...options, typed });
-  const proposed = proposeCluster(at, found, opened);
+  const stored = proposeCluster(at, found, opened);
+  // The user's answer decides on the rehearsals, so they leave no comment in the file.
+  const rehearsals = canAsk(cli, options) ? rehearsalsOff(stored) : undefined;
+  const proposed = { ...stored, off: stored.off.filter((one) => one !== rehearsals?.setting) };
   const { system, off, publicKey } = proposed;
   show(cli, proposed, encryption === undefined);
   const rivals = rivalsWarning(found.rivals);
   if (rivals !== undefined) cli.out.alert(rivals);
   const connection = await chooseConnection(cli, proposed, options);
   const backupFolder = await chooseBackupFolder(cli, proposed, options);
+  const every = rehearsals && formatIntervalText(rehearsals.every).toLowerCase();
+  const rehearses =
+    every !== undefined &&
+    (await askYesOrNo(cli, `Rehearse a restore ${every}, as the lost machine did?`));
   const answers = { file, connection, backupFolder, encryption };
   const { backupFolder: defaultFolder } = await cli.services.folders();
   const addTo = (text: string) => withRecoveredCluster(text, proposed, answers, defaultFolder);
@@ -139,11 +179,14 @@ async function addFoundCluster(
   }
   const params = { config, ids: backups.map(({ id }) => id), renames, publicKey };
   await (await cli.operations()).prepareRecoveredCluster(params, cli.context);
-  await changeConfigFile(file, (text) => addTo(text).text);
+  await changeConfigFile(file, (before) => {
+    const { text } = addTo(before);
+    return rehearses ? withRehearsalsOn(text, { name, off: stored.off }) : text;
+  });
   cli.out.text(`Added "${name}" to ${file}\n`);
   cli.out.note(`Its new backups are stored in ${config.backupFolder}`);
   if (config.policy?.schedules?.length) cli.out.note('Its schedules wait until it is restored.');
-  noteSecrets(cli, config, system);
+  if (!canAsk(cli, options) || !hasSetupCommand(config)) noteSecrets(cli, config, system);
   const warning = offText(off);
   if (warning !== undefined) cli.out.alert(warning);
   return {
@@ -164,7 +207,7 @@ function show({ out, context }: Cli, proposed: ProposedCluster, isPlain: boolean
   const sheet: Sheet = {
     title: `${found.name} (${system.title})`,
     facts: [
-      ['Location', locationText(at)],
+      ['Location', at],
       ['Encryption', isPlain && 'none'],
       stored === undefined
         ? ['Configuration', 'none could be read, so only the cluster type is known']

@@ -5,6 +5,7 @@ import { newDatabaseFields } from '../../../core/config/databases';
 import { addCluster } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
+import { secretNeeds } from '../../../core/config/secretNeeds';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../../core/errors';
 import { clusterNameProblem } from '../../../core/model';
 import type { SystemDefinition } from '../../../core/ports';
@@ -29,8 +30,9 @@ import {
 import type { Fields } from '../../terminal/questions';
 import type { DecryptionOptions } from '../../lookup/source';
 import { initIncremental } from '../../init/initIncremental';
-import { noteAgent, offerLocation, offerSchedule } from '../../init/initProtection';
-import { noteSecrets } from '../../init/noteSecrets';
+import { offerLocation, offerSchedule } from '../../init/initProtection';
+import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
+import { KEEP_PASSPHRASE, noteSecrets } from '../../init/noteSecrets';
 
 export interface InitOptions extends ClusterOptions, DecryptionOptions {
   encrypt?: boolean;
@@ -72,8 +74,6 @@ export async function runInit(
   cli.out.text(`Added "${name}" to ${file}\n`);
   if (hasBackupFolder(chosen.system))
     cli.out.note(`Its backups are stored in ${config.backupFolder}`);
-  noteSecrets(cli, config, chosen.system);
-  noteSettingVariables(cli, chosen.system, tested.fields);
   noteUnencrypted(cli, config, chosen.system);
   const folders = await initFolders(cli, config, chosen.system);
   await initIncremental(cli, config, chosen.system);
@@ -85,16 +85,39 @@ export async function runInit(
     await offerSchedule(cli, config, chosen.system);
     if (hasBackupFolder(chosen.system)) await offerLocation(cli, config);
   }
-  if (cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`))) {
-    const made = await backUpCluster(cli, name, {});
+  const isNow = cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`));
+  try {
+    const made = isNow ? await backUpCluster(cli, name, {}) : undefined;
     if (made !== undefined) await copyNewBackups(cli, [made]);
-    cli.out.note('To see your backups, run "cluster-backup list".');
-  } else {
-    cli.out.note(`To make the first backup, run "cluster-backup backup ${name}".`);
+  } finally {
+    // The cluster is added, even if its first backup fails.
+    const now =
+      (await readExistingClusters(cli)).clusters.find((one) => one.name === name) ?? config;
+    await noteNextSteps(cli, now, tested, isNow);
   }
-  if (!cli.interactive) return;
-  const { clusters: now } = await readExistingClusters(cli);
-  noteAgent(cli, now.find((one) => one.name === name) ?? config);
+}
+
+async function noteNextSteps(
+  cli: Cli,
+  config: ClusterConfig,
+  { name, system, fields }: NewCluster,
+  isBackedUp: boolean,
+): Promise<void> {
+  const { out, interactive } = cli;
+  const hasCommand = interactive && hasSetupCommand(config);
+  if (!hasCommand) {
+    noteSecrets(cli, config, system);
+    noteSettingVariables(cli, system, fields);
+  } else if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(KEEP_PASSPHRASE);
+  // A schedule makes its first backup at once.
+  if (!hasCommand || !config.policy?.schedules?.length) {
+    out.note(
+      isBackedUp
+        ? 'To see your backups, run "cluster-backup list".'
+        : `To make the first backup, run "cluster-backup backup ${name}".`,
+    );
+  }
+  if (interactive) await noteSchedules(cli, [config], 'To start it');
 }
 
 /** @throws `config.invalid` if the file as a whole is invalid */

@@ -129,12 +129,14 @@ function protectionTexts(
 async function warnOfMissingAgent({ out, services }: Cli, all: readonly Status[]): Promise<void> {
   const { judgedCluster } = await import('../../../runtime/cluster/verdictSources');
   const now = services.clock.now();
-  const names = all.flatMap(({ config, verdict, list: { observed, backups } }) =>
-    verdict.state === 'restorable' &&
-    scheduleRunnerOf(judgedCluster(config), observed?.runners, backups, now)?.state === 'none'
-      ? config.name
-      : [],
-  );
+  const names = all.flatMap(({ config, verdict, list: { observed, backups } }) => {
+    if (verdict.backup === undefined || verdict.reasons.some(({ code }) => code === 'notRunning'))
+      return [];
+    // The scheduled backups of a lost machine say nothing about this one.
+    const own = backups.filter(({ copyOnly }) => copyOnly === undefined);
+    const runner = scheduleRunnerOf(judgedCluster(config), observed?.runners, own, now);
+    return runner?.state === 'none' ? config.name : [];
+  });
   if (names.length > 0)
     out.warn(`Nothing runs the schedules of ${truncatedListText(names, 3)} yet. ${START_AGENT}`);
 }

@@ -110,6 +110,17 @@ describe('init --from', function () {
     assert.equal(existsSync(trace), false);
   });
 
+  it('uses the only location further down', async () => {
+    const above = join(folder, 'share');
+    await mkdir(above, { recursive: true });
+    const own = (location = join(above, 'copies'));
+    await backedUp(ENCRYPTED);
+    location = above;
+    const at = await machine('new');
+    assert.ok((await said(at, ...init(...OPEN))).includes(`further down, at ${own}`));
+    assert.ok((await readFile(at.config, 'utf8')).includes(JSON.stringify(own)));
+  });
+
   it('follows a change of the passphrase, and opens with gpg', async () => {
     const old = await backedUp({ ...ENCRYPTED, token: { env: 'TOKEN' } }, { TOKEN: 'a token' });
     const env = { PASSPHRASE: 'the new passphrase', PASSPHRASE_FORMER: PASSPHRASE };
@@ -279,6 +290,7 @@ describe('init --from', function () {
       [/Backup folder \(it was/, ''],
       [/Add "\w+" to/, 'y'],
     ]);
+    answers.push(...names.map((): Answer => [/Show the plan.*: /, 'no']));
     const line = `cluster-backup init --from ${location}`;
     const { code, text } = await onTerminal(await machine('new'), line, answers);
     assert.equal(code, 0, text);

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { repositoryRoot } from '../../../programs/folders';
 import { run } from '../../../programs/processes';
 import { withoutLocalServers } from '../../../support/machines/isolation';
+import { installSchedulers } from '../../../support/machines/schedulers';
 import { CLI, CliWorkspace } from './cliWorkspace';
 import { type Answer, onTerminal } from './onTerminal';
 
@@ -47,6 +48,7 @@ export class PageReader {
     for (const path of [this.bin, this.home]) await mkdir(path, { recursive: true });
     const all = { 'cluster-backup': CLI, node: process.execPath, ...programs };
     for (const [name, path] of Object.entries(all)) await symlink(path, join(this.bin, name));
+    await installSchedulers(this.bin, join(this.folder, 'crontab'));
     return this;
   }
 
@@ -68,11 +70,11 @@ export class PageReader {
     return text;
   }
 
-  /** Runs a crontab's command once, as cron does, and returns what cron would mail. */
-  runCron(crontab: string): Promise<string> {
-    const [path = '', line = ''] = crontab.split('\n');
+  /** Runs the command of the installed crontab once, as cron does, and returns what cron would mail. */
+  async runCron(): Promise<string> {
+    const line = await readFile(join(this.folder, 'crontab'), 'utf8');
     const command = line.split(' ').slice(5).join(' ');
-    const variables = this.variables(path.replace('/usr/local/bin', this.bin));
+    const variables = this.variables('PATH=/usr/bin:/bin');
     return run('env', ['-i', ...variables, '/bin/sh', '-c', `exec 2>&1; ${command}`]);
   }
 

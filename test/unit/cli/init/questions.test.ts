@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { createCli } from '../../../../src/cli/cli';
 import type { Cli } from '../../../../src/cli/cli';
+import { findAtLocation } from '../../../../src/cli/init/findAtLocation';
 import { offerLocation, offerSchedule } from '../../../../src/cli/init/initProtection';
 import { noteSecrets } from '../../../../src/cli/init/noteSecrets';
 import type { Services } from '../../../../src/cli/services';
 import { askForFolders } from '../../../../src/cli/terminal/folderQuestions';
+import { enteredKeys } from '../../../../src/core/copies/bucketKeys';
 import type { PlanLine } from '../../../../src/core/plan';
 import { blocker, info } from '../../../../src/core/planLines';
 import { consul } from '../../../../src/systems/consul/definition';
@@ -19,7 +20,7 @@ const BUCKET = 's3://backups/shop';
 const VARIABLE = 'CLUSTER_BACKUP_SECRET_PW';
 
 /** A terminal in which each answer is typed at the next prompt. Only the location `BUCKET` passes its test. */
-function typing(typed: string[], { env = {}, awaitsRestore = false } = {}) {
+function typing(typed: string[], { env = {}, awaitsRestore = false, lacksKeys = false } = {}) {
   const [stdin, stderr] = [new PassThrough(), new PassThrough()];
   let shown = '';
   stderr.setEncoding('utf8').on('data', (chunk: string) => {
@@ -31,6 +32,7 @@ function typing(typed: string[], { env = {}, awaitsRestore = false } = {}) {
   const terminal = { stdout: stderr, stderr, stdin: () => stdin, isTerminal, env, cwd: '/' };
   const services = {
     clock: { now: () => NOW },
+    lacksBucketKeys: () => Promise.resolve(lacksKeys),
     openFolderOrCopies: () =>
       Promise.resolve({ takeover: () => Promise.resolve({ awaitsRestore }) }),
   } as unknown as Services;
@@ -83,20 +85,27 @@ describe('The questions of init', () => {
     assert.equal(shown(), '');
   });
 
-  if (process.platform !== 'win32') {
-    it('print two lines that keep the passphrase in a private file', async () => {
-      const { cli, shown } = typing([]);
-      noteSecrets(cli, cluster({ encryption }), consul);
-      await new Promise(setImmediate);
-      const lines = shown().slice(shown().indexOf('export '));
-      const script = `stty() { :; }\n${lines}\nprintenv ${VARIABLE}_FILE`;
-      const env = { PATH: process.env['PATH'], HOME: folder.path };
-      const printed = execFileSync('sh', ['-c', script], { env, input: 'my $ecret\n' });
-      const kept = printed.toString().replace('Passphrase: ', '').trim();
-      assert.equal(await readFile(kept, 'utf8'), 'my $ecret\n');
-      assert.equal((await stat(kept)).mode & 0o777, 0o600);
+  it('ask for the keys that a bucket lacks, and keep its address', async () => {
+    const { cli, shown } = typing([BUCKET, 'an ID', 'a secret key'], { lacksKeys: true });
+    try {
+      await offerLocation(cli, cluster({ file, encryption }));
+      const keys = { accessKeyId: 'an ID', secretAccessKey: 'a secret key' };
+      assert.deepEqual(Object.values(enteredKeys.current), [keys]);
+    } finally {
+      enteredKeys.current = {};
+    }
+    assert.doesNotMatch(shown(), /a secret key/);
+    assert.deepEqual(await entry(), { policy: { retries: 1 }, copies: [BUCKET] });
+  });
+
+  it('never shorten an address further down', async () => {
+    const furtherDown = ['s3://b/one?endpoint=https://h', 's3://b/two?endpoint=https://h'];
+    const findClustersAt = () => Promise.resolve({ clusters: [], furtherDown });
+    const cli = { ...typing([]).cli, operations: () => Promise.resolve({ findClustersAt }) };
+    await assert.rejects(findAtLocation(cli as unknown as Cli, 's3://b', false), {
+      next: `There are backups further down. Use '${furtherDown.join("', '")}'.`,
     });
-  }
+  });
 });
 
 describe('The question for a project’s folder', () => {

@@ -1,0 +1,66 @@
+import { commentText, cronWord } from '../../../text/escape';
+import { cliErrors } from '../../cliErrors';
+import { environmentFileSecrets } from './requirements';
+import type { RequiredSecret } from './requirements';
+import { hasProxyLogin } from './systemd';
+import type { SystemdOptions } from './systemd';
+
+export interface CronOptions extends Pick<
+  SystemdOptions,
+  'needs' | 'program' | 'config' | 'environment' | 'proxyVariables'
+> {
+  /** A file of `export` lines. */
+  secretsFile: string;
+}
+
+/** Vixie cron's MAX_COMMAND is 1,000 bytes. BusyBox cuts a longer line without a message. */
+const MAX_LINE_BYTES = 990;
+
+export function cronSecrets({ needs, proxyVariables }: CronOptions): RequiredSecret[] {
+  return [...environmentFileSecrets(needs, false), ...proxySecrets(proxyVariables)];
+}
+
+export function proxySecrets(variables: CronOptions['proxyVariables']): RequiredSecret[] {
+  return variables.filter(hasProxyLogin).map(([variable]) => ({ variable, title: 'proxy' }));
+}
+
+/** The end of the command, by which the line of a configuration is found again. */
+export const agentArguments = (config: string, quote: typeof cronWord) =>
+  ` agent --config ${quote(config)} --once`;
+
+/** The variables are part of the command, because a line like `PATH=…` would also change the user's other jobs. */
+export function onceCommand(options: CronOptions, quote: typeof cronWord): string {
+  const { needs, program, config, environment, proxyVariables, secretsFile } = options;
+  const variables = [
+    ...Object.entries({ ...environment, ...needs.shell.settings, ...needs.shell.paths }),
+    ...proxyVariables.filter((variable) => !hasProxyLogin(variable)),
+  ];
+  const words = [
+    ...(cronSecrets(options).length > 0 ? ['.', quote(secretsFile), '&&'] : []),
+    ...variables.map(([name, value]) => `${name}=${quote(value)}`),
+    ...program.map(quote),
+  ];
+  return words.join(' ') + agentArguments(config, quote);
+}
+
+/** @throws `cli.usage` if cron could not read the line */
+export function cronLine(options: CronOptions): string {
+  const line = `*/15 * * * * ${onceCommand(options, cronWord)} --quiet`;
+  if (Buffer.byteLength(line) <= MAX_LINE_BYTES && !line.includes('\n')) return line;
+  throw cliErrors.usage({
+    message: 'The paths and variables of this shell do not fit on one line of a crontab.',
+    next: 'Run the command again with a shorter PATH.',
+  });
+}
+
+/** Returns a line for a crontab, with instructions as comments. */
+export function renderCrontab(options: CronOptions): string {
+  const secrets = cronSecrets(options).map(({ variable, title }) => `  ${variable}: ${title}`);
+  const comments = [
+    'Add the last line with "crontab -e". Each run does only what is due, and prints only problems.',
+    ...(secrets.length > 0
+      ? [`Secrets: export NAME='value' lines in ${options.secretsFile}, mode 600.`, ...secrets]
+      : []),
+  ];
+  return `${comments.map((text) => `# ${commentText(text).trim()}\n`).join('')}${cronLine(options)}\n`;
+}

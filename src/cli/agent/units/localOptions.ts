@@ -1,0 +1,77 @@
+import { execFile } from 'node:child_process';
+import { realpath } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { proxyVariables } from '../../../network/proxy';
+import type { Cli } from '../../cli';
+import { listenAddressText } from '../listenAddress';
+import type { ListenAddress } from '../listenAddress';
+import { programFile } from '../programFile';
+import type { CronOptions } from './cron';
+import { agentRequirements } from './requirements';
+import { programFolders, userFolderVariables } from './shellVariables';
+import type { SystemdOptions } from './systemd';
+import { readUserSetup } from './userSetup';
+
+export interface LocalChoices {
+  user?: boolean;
+  runAs?: string;
+  credentials?: true;
+  /** False with --no-listen. */
+  listen: ListenAddress | false;
+}
+
+/** Returns what the agent needs on this machine, from the configuration and the shell. */
+export async function readLocalOptions(
+  cli: Cli,
+  options: LocalChoices,
+): Promise<SystemdOptions & CronOptions> {
+  const [configuration, systems, folders] = await Promise.all([
+    cli.configuration(),
+    cli.services.systems(),
+    cli.services.folders(),
+  ]);
+  const { file, clusters } = configuration;
+  const { username, homedir } = userInfo();
+  const { env } = cli.terminal;
+  const { runAs = username } = options;
+  const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
+  const home = env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
+  const needs = agentRequirements(otherUser?.clusters ?? clusters, systems, env);
+  const rcloneConfig = needs.usesRclone ? needs.shell.paths['RCLONE_CONFIG'] : undefined;
+  const PATH = programFolders(env);
+  // One below /tmp or /run may belong to this login.
+  const TMPDIR = /^\/(?!tmp|run\/)/.test(env['TMPDIR'] ?? '') ? env['TMPDIR'] : undefined;
+  return {
+    needs,
+    program: [process.execPath, await programFile()],
+    config: file,
+    listen: options.listen === false ? undefined : listenAddressText(options.listen),
+    folders: otherUser?.folders ?? [folders.activities, folders.state],
+    environment: {
+      ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
+      ...(PATH && { PATH }),
+      ...(TMPDIR && { TMPDIR }),
+      ...(otherUser === undefined && userFolderVariables(env, homedir)),
+    },
+    tempFolder: TMPDIR,
+    rcloneFolder: rcloneConfig && dirname(await realpath(rcloneConfig).catch(() => rcloneConfig)),
+    proxyVariables: proxyVariables(env),
+    user: options.user === true,
+    runAs,
+    isOtherUser: otherUser !== undefined,
+    credentials: options.credentials === true,
+    secretsFile: join(dirname(folders.configFile), 'secrets'),
+  };
+}
+
+/** Whether systemd responds. The service manager of a user does not after `su`, for example. */
+export function hasSystemd({ terminal: { env } }: Cli, user: boolean): Promise<boolean> {
+  const args = [...(user ? ['--user'] : []), 'show-environment'];
+  return new Promise((done) => {
+    // In a chroot, systemctl succeeds without an answer.
+    execFile('systemctl', args, { env, timeout: 10_000 }, (error, out) =>
+      done(error === null && out !== ''),
+    );
+  });
+}

@@ -1,0 +1,139 @@
+import { join } from 'node:path';
+import { capitalized } from '../../../sheets/retention';
+import { commentText, cronWord, shellWord } from '../../../text/escape';
+import { cliErrors } from '../../cliErrors';
+import { agentArguments, cronLine, cronSecrets, onceCommand, proxySecrets } from './cron';
+import type { CronOptions } from './cron';
+import { environmentFileSecrets } from './requirements';
+import type { RequiredSecret } from './requirements';
+import { renderSystemdUnit, secretsFolder, SERVICE_NAME } from './systemd';
+import type { SystemdOptions } from './systemd';
+
+/**
+ * A secret only passes through functions and built-in commands, so no process has it as an argument. `sh` and systemd
+ * read a value in double quotes alike. A stored secret is never replaced, because it may be the only copy.
+ */
+const FUNCTIONS = String.raw`fail() { printf '%s\n' "$1" >&2; exit 1; }
+ask() {
+  trap 'stty echo </dev/tty' EXIT; trap 'exit 130' INT TERM
+  stty -echo </dev/tty; printf '%s: ' "$1" >&2
+  IFS= read -r answer </dev/tty
+  stty echo </dev/tty; trap - EXIT; echo >&2
+}
+# store NAME once|twice|optional QUESTION VALUE
+store() {
+  if grep -Eq "^(export )?$1=" "$file"; then echo "$1 is already in $file."; return; fi
+  value=$4
+  while [ -z "$value" ]; do
+    if ! (: </dev/tty) 2>/dev/null; then
+      [ "$2" != optional ] || return 0
+      fail "Set $1, or run this in a terminal."
+    fi
+    ask "$3"; value=$answer
+    [ "$2$value" != optional ] || return 0
+    if [ "$2" = twice ] && [ -n "$value" ]; then
+      ask 'Enter it again'
+      [ "$answer" = "$value" ] || { echo 'The passphrases did not match. Try again.'; value=; }
+    fi
+  done
+  [ -z "$(tail -c 1 "$file")" ] || echo >> "$file"
+  value=$(printf '%s\n' "$value" | sed 's/["\\$${'`'}]/\\&/g')
+  printf '%s%s="%s"\n' "$prefix" "$1" "$value" >> "$file"
+}`;
+
+const say = (text: string) => `printf '%s\\n' ${shellWord(text)}`;
+
+function script(lines: readonly string[]): string {
+  return `${[
+    '# Asks for the secrets of the agent, and starts the schedules. To run this script, add "| sh" to the command.',
+    '{',
+    '# Node.js resets the terminal when it ends, which would show what is typed.',
+    '[ -t 0 ] || cat >/dev/null',
+    'set -e; umask 077',
+    FUNCTIONS,
+    ...lines,
+    '}',
+  ].join('\n')}\n`;
+}
+
+/** @throws `cli.usage` for a name that a shell would not read as a variable */
+function storeLines(file: string, prefix: string, secrets: readonly RequiredSecret[]): string[] {
+  if (secrets.length === 0) return [];
+  const calls = secrets.flatMap(({ variable, title, isOptional, encrypts }) =>
+    variable.split(', ').map((name) => {
+      if (!/^[a-z_]\w*$/i.test(name)) {
+        throw cliErrors.usage({
+          message: `A shell can't set the variable "${name}".`,
+          next: 'In the configuration, use a name of letters, digits and "_".',
+        });
+      }
+      const subject = name === variable ? capitalized(title) : `${name}, of the ${title}`;
+      const question = commentText(isOptional ? `${subject} (Enter to use ~/.aws)` : subject);
+      const mode = isOptional ? 'optional' : encrypts ? 'twice' : 'once';
+      return `store ${name} ${mode} ${shellWord(question)} "\${${name}-}"`;
+    }),
+  );
+  return [
+    `file=${shellWord(file)} prefix=${shellWord(prefix)}`,
+    'mkdir -p "${file%/*}"; touch "$file"; chmod 600 "$file"',
+    say(`The secrets are stored in ${file}, which only you can read.`),
+    ...calls,
+  ];
+}
+
+/** Returns a script that adds the agent's line to the user's crontab, and runs it once as cron would. */
+export function renderCronSetup(options: CronOptions): string {
+  const { secretsFile, config } = options;
+  const secrets = cronSecrets(options);
+  const hints = (text: string) => (secrets.length > 0 ? [text] : []);
+  const failure = [
+    'Cron has the schedules, but their first run had the problem above.',
+    ...hints(`To correct a secret, edit ${secretsFile}`),
+  ];
+  return script([
+    `command -v crontab >/dev/null || fail 'This machine has neither systemd nor cron. Install cron, and run this again.'`,
+    ...storeLines(secretsFile, 'export ', secrets),
+    `jobs=$(crontab -l 2>/dev/null) || LC_ALL=C crontab -l 2>&1 | grep -Eqi 'no crontab|no such file' ||`,
+    `  fail 'Your crontab could not be read, and is unchanged. To see why, run "crontab -l".'`,
+    '{',
+    `  [ -z "$jobs" ] || printf '%s\\n' "$jobs" | grep -avF -e ${shellWord(agentArguments(config, cronWord))} || true`,
+    `  ${say(cronLine(options))}`,
+    '} | crontab -',
+    say('Added a line to your crontab. Running what is due now.'),
+    `env -i HOME="$HOME" /bin/sh -c ${shellWord(onceCommand(options, shellWord))} ||`,
+    `  fail ${shellWord(failure.join(' '))}`,
+    say('Cron now runs the schedules.'),
+    ...hints(say(`To use the secrets in a shell, run:\n  . ${shellWord(secretsFile)}`)),
+  ]);
+}
+
+/** Returns a script that installs and starts the agent's service. It keeps a unit that differs, which may have been edited. */
+export function renderSystemdSetup(options: SystemdOptions, home: string): string {
+  const { needs, user, folders, proxyVariables } = options;
+  const systemctl = user ? 'systemctl --user' : 'systemctl';
+  const unitFolder = user ? join(home, '.config/systemd/user') : '/etc/systemd/system';
+  const inFolder = (name: string) => join(secretsFolder(user, home), name);
+  const secrets = environmentFileSecrets(needs, false);
+  const load = `set -a; . ${shellWord(inFolder('agent.env'))}; set +a`;
+  return script([
+    `unit=${shellWord(join(unitFolder, `${SERVICE_NAME}.service`))}`,
+    `text=${shellWord(renderSystemdUnit(options).trimEnd())}`,
+    '[ ! -e "$unit" ] || [ "$(cat "$unit")" = "$text" ] ||',
+    '  fail "$unit has other settings. To replace them, delete that file and run this again."',
+    ...storeLines(inFolder('agent.env'), '', secrets),
+    ...storeLines(inFolder('proxy.env'), '', proxySecrets(proxyVariables)),
+    `mkdir -p ${[unitFolder, ...needs.backupFolders, ...folders].map(shellWord).join(' ')}`,
+    `printf '%s\\n' "$text" > "$unit"; chmod 644 "$unit"`,
+    `${systemctl} daemon-reload`,
+    `${systemctl} enable ${SERVICE_NAME}`,
+    `${systemctl} restart ${SERVICE_NAME}`,
+    ...(user
+      ? [
+          'loginctl enable-linger ||',
+          '  fail "The agent stops when you log out. To keep it running, run: sudo loginctl enable-linger $(id -un)"',
+        ]
+      : []),
+    say('systemd now runs the schedules. To see the result, run "cluster-backup status".'),
+    ...(secrets.length > 0 ? [say(`To use the secrets in a shell, run:\n  ${load}`)] : []),
+  ]);
+}

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cronLine } from '../../../../src/cli/agent/units/cron';
+import { agentRequirements } from '../../../../src/cli/agent/units/requirements';
+import { renderCronSetup, renderSystemdSetup } from '../../../../src/cli/agent/units/setupScript';
+import { consul } from '../../../../src/systems/consul/definition';
+import { temporaryFolder } from '../../../programs/folders';
+import { installSchedulers } from '../../../support/machines/schedulers';
+import { cluster } from '../mocks';
+
+const SECRET = 'it\'s "my" $ecret `id` \\n 5%';
+
+if (process.platform !== 'win32') {
+  describe('The script of "agent setup"', () => {
+    let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+    const path = (name: string) => join(folder.path, name);
+    const read = (name: string) => readFile(path(name), 'utf8');
+    const program = (name: string, text: string) =>
+      writeFile(path(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    const options = () => ({
+      needs: agentRequirements(
+        [cluster({ encryption: { passphrase: { env: 'PW' } } })],
+        [consul],
+        {},
+      ),
+      program: [path('bin/agent')],
+      config: path("it's 100%.jsonc"),
+      environment: { PATH: '/usr/bin:/bin' },
+      proxyVariables: [],
+      secretsFile: path('config/secrets'),
+    });
+    function run(input: string) {
+      const env = { PATH: `${path('bin')}:/usr/bin:/bin`, HOME: folder.path, PW: SECRET };
+      return spawnSync('sh', { input, env, encoding: 'utf8' });
+    }
+    beforeEach(async () => {
+      folder = await temporaryFolder('setup');
+      await mkdir(path('bin'));
+      await installSchedulers(path('bin'), path('crontab'));
+      await program('agent', `printf '%s\\n' "$PW" "$3" > "$HOME/seen"`);
+    });
+    afterEach(() => folder.remove());
+
+    it("keeps the user's jobs, and adds its line and each secret once", async () => {
+      await writeFile(path('crontab'), '0 1 * * * mine\n');
+      for (const round of [1, 2])
+        assert.equal(run(renderCronSetup(options())).stderr, '', `${round}`);
+      assert.equal(await read('crontab'), `0 1 * * * mine\n${cronLine(options())}\n`);
+      assert.doesNotMatch(cronLine(options()), /[^\\]%/);
+      assert.equal(await read('seen'), `${SECRET}\n${options().config}\n`);
+      assert.match(await read('config/secrets'), /^export PW=.*\n$/);
+      assert.equal((await stat(path('config/secrets'))).mode & 0o777, 0o600);
+    });
+
+    it("does not replace a crontab that it can't read", async () => {
+      await program('crontab', '[ "$1" = -l ] || exit 0; echo Permission denied >&2; exit 1');
+      assert.match(run(renderCronSetup(options())).stderr, /is unchanged/);
+    });
+
+    it('refuses a line that cron would cut', () => {
+      const environment = { PATH: '/bin:'.repeat(200) };
+      assert.throws(() => cronLine({ ...options(), environment }), /one line/);
+    });
+
+    it('starts a service, and keeps a unit that differs', async () => {
+      for (const name of ['systemctl', 'loginctl']) await program(name, 'echo "$*"');
+      const service = {
+        ...{ user: true, runAs: 'ops', isOtherUser: false, credentials: false, folders: [] },
+        ...{ listen: undefined, tempFolder: undefined, rcloneFolder: undefined },
+      };
+      const needs = { ...options().needs, backupFolders: [path('backups')] };
+      const script = renderSystemdSetup({ ...options(), ...service, needs }, folder.path);
+      assert.match(run(script).stdout, /--user enable [^]*--user restart [^]*enable-linger/);
+      assert.match(await read('.config/cluster-backup/agent.env'), /^PW="it's \\"my/);
+      assert.ok((await stat(path('backups'))).isDirectory());
+      const unit = '.config/systemd/user/cluster-backup-agent.service';
+      assert.match(await read(unit), /^EnvironmentFile=%h\/.config\/cluster-backup\/agent.env$/m);
+      await writeFile(path(unit), 'edited');
+      assert.match(run(script).stderr, /has other settings/);
+      assert.equal(await read(unit), 'edited');
+    });
+  });
+}
