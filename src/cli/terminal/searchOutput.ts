@@ -26,9 +26,10 @@ export function printNotSearched({ out }: Cli, cluster: string, part: NotSearche
 
 /** An object that newer backups lack, and a backup that has it. */
 export interface DeletedObject {
+  cluster: string;
   system: string;
   path: string;
-  id: string;
+  backup: DatedBackup;
 }
 
 const MAX_COMMANDS = 3;
@@ -36,13 +37,17 @@ const MAX_COMMANDS = 3;
 /** Prints the commands that get deleted objects back. One that can't be restored alone can still be read. */
 export async function noteHowToGetBack(cli: Cli, deleted: readonly DeletedObject[]): Promise<void> {
   const { out } = cli;
-  for (const { system, path, id } of deleted.slice(0, MAX_COMMANDS)) {
+  for (const { cluster, system, path, backup } of deleted.slice(0, MAX_COMMANDS)) {
+    const { id } = backup;
     const definition = (await cli.services.systems()).find((one) => one.id === system);
     const canRestore = definition?.capabilities.inside?.restores?.(path) === true;
     const words = canRestore ? ['restore', id, '--only', path] : ['cat', id, path];
     const text = `cluster-backup ${words.map(shellWord).join(' ')}`;
     const command = out.adviceText([{ text, needs: 'secrets' }]);
-    out.note(`To ${canRestore ? 'get back' : 'read'} the deleted ${path}, run:\n  ${command}`);
+    const purpose = `${canRestore ? 'get back' : 'read'} the deleted ${path}`;
+    out.note(
+      `\n${cluster}: To ${purpose} from the backup of ${backupTimeText(backup)}, run:\n  ${command}`,
+    );
   }
   if (deleted.length <= MAX_COMMANDS) return;
   const others = counted(deleted.length - MAX_COMMANDS, 'more deleted object');

@@ -44,10 +44,11 @@ describe('Searching all backups from the command line', function () {
       shop: { system: 'swarm', host: 'unix:///nobody/docker.sock' },
     });
     for (const [day, url] of ['db.old', 'db.old:1', 'db.new', 'db.old', 'db.new'].entries()) {
-      const content = await keysContent({ 'app/url': url, 'db/password': PASSWORD });
+      const gone = day < 2 && { 'app/gone': 'x' };
+      const content = await keysContent({ 'app/url': url, 'db/password': PASSWORD, ...gone });
       ids.push((await writeBackupOfDay([at.backupFolder, 'prod'], day + 1, content)).id);
     }
-    const sealed = await keysContent({ dsn: `me:${PASSWORD}@db.old` });
+    const sealed = await keysContent({ dsn: `me:${PASSWORD}@db.old`, token: 'x' });
     await writeBackupOfDay([at.backupFolder, 'sealed'], 1, sealed, { passphrase: UNLOCKED.PASS });
     const tar = await tarWith([
       { name: './app.conf', content: `db.old ${PASSWORD}` },
@@ -77,6 +78,15 @@ describe('Searching all backups from the command line', function () {
     assert.match(out, /^prod {2}kv\/app\/url.*^shop {2}volume\/n\/v\/app\.conf/ms);
     assert.match(err, /Not searched in sealed: 1 locked backup .*PASS is not set/);
     assert.match(err, /Not searched in shop: 1 binary file \(volume\/n\/v\/data\.bin\)/);
+  });
+
+  it('says which cluster and backup get a deleted object back, after one line on secrets', async () => {
+    const hint = `prod: To get back the deleted kv/app/gone from the backup of 2026-03-02 12:00:00Z, run:\n  cluster-backup restore ${ids[1]} `;
+    const { err } = await at.run(['find', '--all', 'app/gone'], UNLOCKED);
+    assert.ok(err.includes(hint), err);
+    assert.equal(err.match(/--show-secrets/g)?.length, 1, err);
+    assert.match(err, /^Not searched: secrets in \d objects \(add --show-secrets\)\.$/m);
+    assert.ok((await at.run(['history', 'prod', 'kv/app/gone'])).err.includes(hint));
   });
 
   it('finds where else a password occurs, and stores and prints it nowhere', async () => {

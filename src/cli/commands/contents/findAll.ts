@@ -10,8 +10,9 @@ import { locationsOf } from '../../../core/copies/copyAddress';
 import { toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
+import { applicableEntries } from '../../../core/sheet';
 import { untilCancelled } from '../../../core/util/untilCancelled';
-import { newestText, RAW_HINT } from '../../../sheets/search';
+import { newestText, notSearchedNames, RAW_HINT } from '../../../sheets/search';
 import { counted, truncatedListText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
@@ -117,18 +118,39 @@ export async function findInAllBackups(
   if (found.length === 0) out.note('No matches.');
   const raw = found.filter(({ path }) => isRawPath(path));
   // Whoever looks for a password needs each place that has it.
-  if (raw.length > 0 && (raw.length === found.length || secrets || out.options.verbose)) {
+  const listsRaw = raw.length === found.length || secrets || out.options.verbose;
+  if (raw.length > 0 && listsRaw) {
     for (const match of raw) printMatches(cli, match.cluster, [match]);
     out.note(RAW_HINT);
-  } else if (raw.length > 0)
-    out.prose(`Also in ${counted(raw.length, 'raw record')}. To list all, add --verbose.\n`);
-  for (const part of notSearched) printNotSearched(cli, part.cluster, part);
+  }
+  printLeftOut(cli, listsRaw ? 0 : raw.length, notSearched);
   const deleted: DeletedObject[][] = [];
   for (const [at, cluster] of clusters.entries())
     deleted.push(await deletedObjects(cli, cluster, results[at]?.found ?? []));
   await noteHowToGetBack(cli, deleted.flat());
   // A script must not conclude that the text occurs nowhere else.
   if (notSearched.some((part) => 'error' in part)) cli.outcome.exit = EXIT.failed;
+}
+
+/** Most clusters have raw records and masked secrets, so these share one line. */
+function printLeftOut(
+  cli: Cli,
+  rawMatches: number,
+  notSearched: readonly (NotSearched & { cluster: string })[],
+): void {
+  const { out } = cli;
+  const masked = notSearched.filter(({ reason }) => reason === 'masked');
+  const folded = !out.options.verbose && (masked.length > 1 || rawMatches > 0) ? masked : [];
+  const { length } = folded.flatMap(notSearchedNames);
+  const line = applicableEntries([
+    rawMatches > 0 && `Also in ${counted(rawMatches, 'raw record')} (add --verbose).`,
+    length > 0 && `Not searched: secrets in ${counted(length, 'object')} (add --show-secrets).`,
+  ]).join(' ');
+  // Matches are a result, so --quiet keeps them.
+  if (rawMatches > 0) out.prose(`${line}\n`);
+  else if (line !== '') out.note(line);
+  for (const part of notSearched)
+    if (!folded.includes(part)) printNotSearched(cli, part.cluster, part);
 }
 
 /** Returns the matches that the newest backup lacks, each with the last backup in which it matched. */
@@ -149,8 +171,8 @@ async function deletedObjects(
     : undefined;
   const deleted = new Set(listed?.deleted);
   return gone.flatMap(({ path, by, periods }) => {
-    const id = periods.at(-1)?.last.id;
-    return id !== undefined && (by === 'path' || deleted.has(path)) ? { system, path, id } : [];
+    const backup = periods.at(-1)?.last;
+    return backup && (by === 'path' || deleted.has(path)) ? { cluster, system, path, backup } : [];
   });
 }
 

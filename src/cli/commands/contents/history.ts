@@ -69,7 +69,7 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       const notSearched = await reportNotSearched();
       const last = versions.at(-1);
       if (last?.change === 'removed' && last.after !== undefined)
-        await noteHowToGetBack(cli, [{ system, path, id: last.after.id }]);
+        await noteHowToGetBack(cli, [{ cluster, system, path, backup: last.after }]);
       cli.out.document({
         cluster,
         path,
