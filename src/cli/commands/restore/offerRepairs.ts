@@ -4,7 +4,7 @@ import { applicableEntries } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { truncatedListText } from '../../../text/figures';
 import type { Cli } from '../../cli';
-import { cliErrors, EXIT } from '../../cliErrors';
+import { EXIT } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { checkInterruptedRuns, checkUnfinishedFiles } from '../../doctor/checkRuns';
 import { reportClusters, type ClusterReport } from '../../doctor/clusterReport';
@@ -165,18 +165,14 @@ async function selectStep(cli: Cli, all: readonly Step[]): Promise<Step | undefi
   const lines = steps.map(([command, { title }], at) => `${at + 1}. ${title}: ${command}`);
   cli.out.announce(`\n${lines.join('\n')}`);
   const question = 'To run a step, type its number. To exit, press Enter: ';
-  const typed = await promptLine(cli.terminal, question, {
-    hidden: false,
-    signal: cli.context.signal,
-  });
-  const answer = typed?.trim() ?? '';
-  if (answer === '') return undefined;
-  const [, step] = steps.find((_, at) => String(at + 1) === answer) ?? [];
-  if (step !== undefined) return step;
-  throw cliErrors.usage({
-    message: `There is no step "${answer}".`,
-    next: 'Run the command again, and type the number of a step.',
-  });
+  const options = { hidden: false, signal: cli.context.signal };
+  for (;;) {
+    const answer = (await promptLine(cli.terminal, question, options))?.trim() ?? '';
+    if (answer === '') return undefined;
+    const [, step] = steps.find((_, at) => String(at + 1) === answer) ?? [];
+    if (step !== undefined) return step;
+    cli.out.announce(steps.length > 1 ? `Enter a number from 1 to ${steps.length}.` : 'Enter 1.');
+  }
 }
 
 async function runCommand(cli: Cli, args: readonly string[]): Promise<number> {

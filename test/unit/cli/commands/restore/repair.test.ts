@@ -48,13 +48,14 @@ describe('repair', () => {
     assert.equal(code, 0);
   });
 
-  it('changes nothing on Enter, or for a number that is no step', async () => {
+  it('changes nothing on Enter, and asks again after a number that is no step', async () => {
     for (const [typed, code] of [
       ['', 4],
-      ['7', 2],
+      ['7\n', 4],
     ] as const) {
       const outcome = await run(['repair'], halfRestored({ typed }));
       assert.deepEqual([outcome.code, paramsOfCall(outcome, 'resume')], [code, undefined]);
+      assert.equal(outcome.err.includes('Enter a number from 1 to 2.'), typed !== '');
     }
   });
 
