@@ -10,6 +10,12 @@ import { targetText } from './restoreChanges';
 const MAX_NAMES = 3;
 const MAX_KINDS = 6;
 
+/** Workloads and data, which people look for first. */
+const MAIN_KINDS = new Set([
+  ...['service', 'container', 'job', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job'],
+  ...['volume', 'folder', 'dump', 'PersistentVolumeClaim'],
+]);
+
 const EFFECTS = [
   { change: 'removed', verb: 'delete', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
   { change: 'changed', verb: 'change', word: 'Changed', tone: 'info', icon: 'diff-modified' },
@@ -79,12 +85,15 @@ function objectFacts(active: readonly PlannedChange[], names: Names): Fact[] {
   ];
 }
 
-/** `45 configs, 4 secrets`, the most frequent kind first. */
+/** `45 configs, 4 secrets`: the main kinds first, then the most frequent. */
 function kindsText(changes: readonly PlannedChange[]): string {
   const counts = new Map<string, number>();
   for (const { kind } of changes) counts.set(kind, (counts.get(kind) ?? 0) + 1);
-  const sorted = [...counts].sort(([, a], [, b]) => b - a);
-  const others = sorted.splice(MAX_KINDS).reduce((sum, [, count]) => sum + count, 0);
+  const rank = (kind: string) => (MAIN_KINDS.has(kind) ? 0 : 1);
+  const sorted = [...counts].sort((a, b) => rank(a[0]) - rank(b[0]) || b[1] - a[1]);
+  // A single kind takes no more room than "other objects".
+  const rest = sorted.length > MAX_KINDS + 1 ? sorted.splice(MAX_KINDS) : [];
+  const others = rest.reduce((sum, [, count]) => sum + count, 0);
   return applicableEntries([
     ...sorted.map(([kind, count]) => counted(count, kind, pluralOf(kind))),
     others > 0 && counted(others, 'other object'),

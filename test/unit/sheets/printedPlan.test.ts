@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { renderSheet } from '../../../src/cli/terminal/renderSheet';
 import type { PlanLine } from '../../../src/core/plan';
 import type { Sheet } from '../../../src/core/sheet';
+import { answerFacts } from '../../../src/sheets/planAnswer';
 import { planForms, resultForms } from '../../../src/sheets/printedPlan';
 import { change, itemisedPlan } from '../../support/pages/samplePlans';
 
@@ -51,5 +52,20 @@ describe('A large plan in a terminal', () => {
     const text = printed(resultForms(plan, { changes: results }, verdict).short());
     assert.ok(text.split('\n').length <= 30, text);
     assert.match(text, /336 done, 5 failed[^]*Cause 0[^]*Cause 4[^]*Next: Do this\.\n$/);
+  });
+});
+
+describe('The kinds that a plan creates', () => {
+  const created = (kinds: string) => {
+    const plan = itemisedPlan(kinds.split(' ').map((kind, at) => change(`${kind}/${at}`)));
+    return answerFacts(plan).find(([name]) => name === 'Creates')?.[1];
+  };
+
+  it('start with workloads and data, and a single one is not called "other"', () => {
+    assert.equal(
+      created('A B B C D E Deployment volume'),
+      '1 Deployment, 1 volume, 2 Bs, 1 A, 1 C, 1 D, 1 E',
+    );
+    assert.equal(created('A B C D E F G Job'), '1 Job, 1 A, 1 B, 1 C, 1 D, 1 E, 2 other objects');
   });
 });

@@ -37,6 +37,13 @@ export function idsText(steps: readonly Step[]): string {
   return truncatedListText(steps.map(({ id }) => id));
 }
 
+const MAX_NAMED = 3;
+
+function idsOrKindsText(steps: readonly Step[]): string {
+  if (steps.length <= MAX_NAMED) return idsText(steps);
+  return [...new Set(steps.map(({ resource }) => resource.kind))].sort().join(', ');
+}
+
 /** Each webhook has a line of its own. */
 const awaitedDrivers = ({ awaits = [] }: Step) =>
   awaits.flatMap(({ provider }) => (provider.title.endsWith('driver') ? provider : []));
@@ -201,7 +208,7 @@ export function planLines({ steps }: Planning): PlanLine[] {
       info(
         'kubernetes.omitted',
         `Not written, because the cluster makes or removes them itself: ${counted(count, 'object')}`,
-        `Made by controllers or the platform, ended or being deleted: ${[...new Set(omitted.map(({ resource }) => resource.kind))].sort().join(', ')}.`,
+        `Made by controllers or the platform, ended or being deleted: ${idsOrKindsText(omitted)}.`,
       ),
     ),
   );

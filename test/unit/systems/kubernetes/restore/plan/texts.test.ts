@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { reasonOf } from '../../../../../../src/systems/kubernetes/api/responses';
 import { differencesOf } from '../../../../../../src/systems/kubernetes/cluster/differences';
 import { maskedResponse } from '../../../../../../src/systems/kubernetes/cluster/maskedResponse';
+import { planLines } from '../../../../../../src/systems/kubernetes/restore/plan/lines';
 import { stepOf } from './steps';
 
 describe('The differences of a Kubernetes object', () => {
@@ -63,5 +64,20 @@ describe('A refusal of Kubernetes', () => {
       shown(`${start} hunter22 is weak`, 'Secret', 'shop/web', { data }),
       `${start} ••• is weak`,
     );
+  });
+});
+
+describe('The note on objects that are not written', () => {
+  const detailOf = (...names: string[]) => {
+    const steps = names.map((name) => ({ ...stepOf('ConfigMap', `shop/${name}`), action: 'omit' }));
+    return planLines({ steps } as never)[0]?.detail ?? '';
+  };
+
+  it('names a few objects, and the kinds of many', () => {
+    assert.match(
+      detailOf('kube-root-ca.crt'),
+      /: namespace\/shop\/configmaps\/kube-root-ca\.crt\.$/,
+    );
+    assert.match(detailOf('a', 'b', 'c', 'd'), /: ConfigMap\.$/);
   });
 });
