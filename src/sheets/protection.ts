@@ -48,19 +48,46 @@ export function protectionSheet(cluster: string, verdict: Verdict, now: Date): S
 }
 
 export function protectionTable(protection: readonly Protection[]): Table {
+  const machines = machinesOfVolumes(protection);
   return {
     id: 'protection',
     title: 'What the cluster has',
     noun: ['object', 'objects'],
     columns: [{ title: 'ID' }, { title: 'State' }, { title: 'Details' }],
     rows: protection.map((one): Row => {
-      const details = detailsOf(one, protection.length);
+      const details = otherMachineText(one, machines) ?? detailsOf(one, protection.length);
       return {
         cells: [{ text: one.id, as: 'code' }, STATES[one.state], details],
         actions: [canAcknowledge(one) && { id: 'acknowledge', on: one.id, title: 'Acknowledge…' }],
       };
     }),
   };
+}
+
+const VOLUME_ID = /^volume\/([^/]+)\/(.+)$/;
+
+/** Returns a machine on which a volume is protected, by the volume's name. */
+function machinesOfVolumes(protection: readonly Protection[]): Map<string, string> {
+  // In a cluster with namespaces, the ID of a volume names no machine.
+  if (protection.some(({ id }) => id.startsWith('namespace/'))) return new Map();
+  return new Map(
+    protection.flatMap(({ id, state }) => {
+      const [, machine, name] = (state === 'protected' && VOLUME_ID.exec(id)) || [];
+      return machine && name ? [[name, machine] as const] : [];
+    }),
+  );
+}
+
+/** After a recovery onto a machine with another name, each volume is new there. */
+function otherMachineText(
+  { id, state, reason }: Protection,
+  machines: ReadonlyMap<string, string>,
+): string | undefined {
+  if (state !== 'unprotected' || (reason && reason.code !== 'newPlace')) return undefined;
+  const [, machine = '', name = ''] = VOLUME_ID.exec(id) ?? [];
+  const other = machines.get(name);
+  const next = reason ? '' : ': waits for the next backup';
+  return other && `backed up on ${other}, not yet on ${machine}${next}`;
 }
 
 function detailsOf(one: Protection, entries: number): string {

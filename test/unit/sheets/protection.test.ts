@@ -12,4 +12,25 @@ describe('The table of what is protected', () => {
       ['2 containers or services', '2 objects, without automatic ones'],
     );
   });
+
+  it('explains a volume that the backup has from another machine', () => {
+    const { rows } = protectionTable([
+      { id: 'volume/shop2/db', state: 'unprotected' },
+      { id: 'volume/shop2/cache', state: 'unprotected' },
+      { id: 'volume/shop1/db', state: 'protected' },
+    ]);
+    assert.deepEqual(
+      rows.slice(0, 2).map(({ cells }) => cells.slice(1)),
+      [
+        'backed up on shop1, not yet on shop2: waits for the next backup',
+        'new: waits for the next scheduled backup',
+      ].map((details) => [{ text: 'not protected', tone: 'warning' }, details]),
+    );
+    const claims = protectionTable([
+      { id: 'volume/test/db', state: 'unprotected' },
+      { id: 'volume/shop/db', state: 'protected' },
+      { id: 'namespace/shop', state: 'protected' },
+    ]);
+    assert.equal(claims.rows[0]?.cells[2], 'new: waits for the next scheduled backup');
+  });
 });
