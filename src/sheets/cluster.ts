@@ -35,10 +35,14 @@ export function isCredentialError(
 export function healthText({ health, definition }: ClusterEntry): string {
   if (health.state === 'known') return HEALTH_DISPLAY[health.status.health].word;
   if (health.state === 'unknown') return 'connecting…';
-  const { code } = health.error;
+  return failureLabel(health.error.code, definition);
+}
+
+/** Why a cluster's health is not known, in a few words. */
+export function failureLabel(code: string, definition: SystemDefinition | undefined): string {
   return (
     SECRET_LABELS[code] ??
-    definition.errorLabels?.[code] ??
+    definition?.errorLabels?.[code] ??
     FAILURE_LABELS[code.split('.')[1] ?? ''] ??
     'unreachable'
   );

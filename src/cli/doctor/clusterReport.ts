@@ -7,7 +7,7 @@ import { defined } from '../../core/util/defined';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { withStopped } from '../../core/verdict/stopped';
 import { verdictReport, type VerdictReport } from '../../core/verdict/verdictReport';
-import { HEALTH_DISPLAY } from '../../sheets/cluster';
+import { failureLabel, HEALTH_DISPLAY } from '../../sheets/cluster';
 import { storageText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { backupDocument, type BackupDocument } from '../lookup/backupOutput';
@@ -88,7 +88,7 @@ export async function reportClusters(
       ...judged,
       config,
       seenCopies,
-      errorLabel: result?.error && definition?.errorLabels?.[result.error.code],
+      errorLabel: result?.error && failureLabel(result.error.code, definition),
       canRecover: definition?.capabilities.recovery !== undefined,
       document: clusterDocument(config, judged, result, cli.services.clock.now()),
     };
@@ -124,7 +124,7 @@ function clusterDocument(
 /** A cluster's health for a row. */
 export function healthText({ document: { status, error }, errorLabel }: ClusterReport): string {
   if (error?.code === 'config.secretMissing') return 'secret missing';
-  if (status === undefined) return error ? (errorLabel ?? error.code) : 'not asked';
+  if (status === undefined) return errorLabel ?? 'not asked';
   const { health, quorum, storage, unfinished } = status;
   const { word, tone } = HEALTH_DISPLAY[health];
   const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';

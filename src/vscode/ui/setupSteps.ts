@@ -1,11 +1,11 @@
-import { applicableEntries } from '../../core/sheet';
 import { commands, type CommandId } from '../../ids';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import type { CommandButton } from './messages/notify';
+import { SETUP_REASONS, setupLacks, type SetupLack } from '../../sheets/setup';
 
-/** Something that a cluster lacks. It may be intended, so it is no problem. */
+/** A `SetupLack` in words, with its button. */
 export interface SetupStep {
   lack: string;
   why: string;
@@ -17,31 +17,25 @@ export interface SetupStep {
   command: CommandId;
 }
 
-const SCHEDULE: SetupStep = {
-  lack: 'No schedule',
-  why: 'Backups are only made by hand.',
-  title: 'Schedule Backups…',
-  hint: 'click to add',
-  icon: 'calendar',
-  command: commands.editPolicy,
-};
-
-const COPY: SetupStep = {
-  lack: 'No copy',
-  why: 'If the backup folder is lost, so are the backups.',
-  title: 'Add Location for Copies…',
-  hint: 'click to add',
-  icon: 'cloud',
-  command: commands.addLocation,
-};
-
-const ENCRYPT: SetupStep = {
-  lack: 'No encryption',
-  why: 'Anyone who gets a backup can read its contents.',
-  title: 'Encrypt Backups…',
-  hint: 'click to turn on',
-  icon: 'unlock',
-  command: commands.encryptBackups,
+const BUTTONS: Readonly<Record<SetupLack, Omit<SetupStep, 'lack' | 'why'>>> = {
+  schedule: {
+    title: 'Schedule Backups…',
+    hint: 'click to add',
+    icon: 'calendar',
+    command: commands.editPolicy,
+  },
+  copy: {
+    title: 'Add Location for Copies…',
+    hint: 'click to add',
+    icon: 'cloud',
+    command: commands.addLocation,
+  },
+  encryption: {
+    title: 'Encrypt Backups…',
+    hint: 'click to turn on',
+    icon: 'unlock',
+    command: commands.encryptBackups,
+  },
 };
 
 /**
@@ -66,11 +60,10 @@ export function nextSetupStep(entry: ClusterEntry): CommandButton | undefined {
 }
 
 function lackingSteps(entry: ClusterEntry, isAutomated: boolean): SetupStep[] {
-  const { policy, encryption } = entry.config;
   const isInFolder = backupFolderLabels(entry.definition) !== undefined && !entry.dependsOnPlatform;
-  return applicableEntries([
-    (policy?.schedules ?? []).length === 0 && !isAutomated && SCHEDULE,
-    isInFolder && (policy?.copies ?? []).length === 0 && COPY,
-    isInFolder && encryption === 'none' && ENCRYPT,
-  ]);
+  return setupLacks(entry.config, { isInFolder, isAutomated }).map((lack) => ({
+    lack: `No ${lack}`,
+    why: SETUP_REASONS[lack],
+    ...BUTTONS[lack],
+  }));
 }

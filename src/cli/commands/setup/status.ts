@@ -3,11 +3,12 @@ import { isStored } from '../../../core/backups/backup';
 import { locationsOf, locationText } from '../../../core/copies/copyAddress';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
-import type { Cell, Notice, Table } from '../../../core/sheet';
+import { applicableEntries, type Cell, type Notice, type Table } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictReport';
 import { startedTexts } from '../../../sheets/databases';
 import { protectionSummary, protectionTable } from '../../../sheets/protection';
+import { SETUP_REASONS, setupLacks, type SetupLack } from '../../../sheets/setup';
 import { verdictTone } from '../../../sheets/verdict';
 import { ageText, counted, truncatedListText } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
@@ -15,6 +16,7 @@ import { EXIT } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { healthText, reportClusters, type ClusterReport } from '../../doctor/clusterReport';
 import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
+import { commandText } from '../../doctor/steps';
 import { parsePositiveInteger } from '../../options/optionValues';
 import { scheduleRunnerOf, START_AGENT } from '../../../core/schedule/scheduleRunner';
 import { shortIdText } from '../../../text/terminal';
@@ -59,7 +61,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
         else if (second === undefined) printCluster(cli, first);
         else printClusters(cli, all);
-        noteMissingPolicy(cli, all, configuration.file);
+        noteMissingSetup(cli, all, configuration.file);
         await warnOfMissingAgent(cli, all);
         if (all.some(({ verdict }) => verdict.state !== 'restorable'))
           cli.outcome.exit = EXIT.incomplete;
@@ -141,33 +143,42 @@ async function warnOfMissingAgent({ out, services }: Cli, all: readonly Status[]
     out.warn(`Nothing runs the schedules of ${truncatedListText(names, 3)} yet. ${START_AGENT}`);
 }
 
-/** Only a hint: backups by hand on one machine can be intended. Problems come first. */
-function noteMissingPolicy({ out }: Cli, all: readonly Status[], file: string): void {
+/** Only hints: backups by hand on one machine can be intended. Problems come first. */
+function noteMissingSetup({ out }: Cli, all: readonly Status[], file: string): void {
   const fine = all.filter(({ verdict }) => verdict.state === 'restorable');
-  const unscheduled = fine.filter(({ config }) => !config.policy?.schedules?.length);
-  const uncopied = fine.filter(
-    (one) => backupFacts(one).copies !== undefined && locationsOf(one.config).length === 0,
+  const lacking = (lack: SetupLack) =>
+    fine.flatMap((one) => {
+      const isInFolder = backupFacts(one).copies !== undefined;
+      return setupLacks(one.config, { isInFolder }).includes(lack) ? one.config.name : [];
+    });
+  const lackText = (lack: SetupLack, names: readonly string[]) =>
+    `no ${lack} for ${truncatedListText(names, 3)}`;
+  const [unscheduled, uncopied] = [lacking('schedule'), lacking('copy')];
+  const lacks = applicableEntries([
+    unscheduled.length > 0 && {
+      text: lackText('schedule', unscheduled),
+      field: '"policy": { "schedules": [{ "interval": "1d", "count": 14 }] }',
+    },
+    uncopied.length > 0 && {
+      text: lackText('copy', uncopied),
+      field: '"copies": ["FOLDER or s3://BUCKET"]',
+    },
+  ]);
+  if (lacks.length > 0) {
+    const texts = lacks.map(({ text }) => text).join(', and ');
+    const fields = lacks.map(({ field }) => field).join(' and ');
+    const agent = unscheduled.length > 0 ? ', and keep "cluster-backup agent" running' : '';
+    out.note(`\nThere is ${texts}. Add ${fields} to the cluster in ${file}${agent}.`);
+  }
+  // Encryption matters most once backups leave this machine.
+  const exposed = lacking('encryption').filter((name) => !uncopied.includes(name));
+  const [first, second] = exposed;
+  if (first === undefined) return;
+  const name = second === undefined ? first : 'CLUSTER';
+  const command = commandText(['manage', 'passphrase', name, '--turn-on', '--encrypt-again']);
+  out.note(
+    `\nThere is ${lackText('encryption', exposed)}. ${SETUP_REASONS.encryption} Run "${command}".`,
   );
-  const lack = (what: string, field: string, some: readonly Status[]) => {
-    const names = truncatedListText(
-      some.map(({ config }) => config.name),
-      3,
-    );
-    return some.length === 0 ? [] : [{ text: `${what} for ${names}`, field }];
-  };
-  const lacks = [
-    ...lack(
-      'schedule',
-      '"policy": { "schedules": [{ "interval": "1d", "count": 14 }] }',
-      unscheduled,
-    ),
-    ...lack('copy', '"copies": ["FOLDER or s3://BUCKET"]', uncopied),
-  ];
-  if (lacks.length === 0) return;
-  const texts = lacks.map(({ text }) => text).join(', and no ');
-  const fields = lacks.map(({ field }) => field).join(' and ');
-  const agent = unscheduled.length > 0 ? ', and keep "cluster-backup agent" running' : '';
-  out.note(`\nThere is no ${texts}. Add ${fields} to the cluster in ${file}${agent}.`);
 }
 
 function warningNotices({ document, seenCopies = [] }: Status): Notice[] {

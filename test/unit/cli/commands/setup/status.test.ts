@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { coreErrors } from '../../../../../src/core/errors';
 import type { ClusterStatus } from '../../../../../src/core/model';
 import type { Activity } from '../../../../../src/core/operations/activity';
 import { backup, cluster, ID, run, type CliScenario } from '../../mocks';
@@ -80,6 +81,22 @@ describe('status', () => {
     const { err, code } = await run(['status'], world());
     assert.match(err, /no schedule for prod, and no copy for prod\. Add "policy".* and "copies"/);
     assert.equal(code, 0);
+  });
+
+  it('says how to encrypt backups that are copied', async () => {
+    const config = { clusters: [cluster({ policy: { copies: [{ to: '/copies' }] } })] };
+    const backups = [backup({ copies: [{ at: '/copies' }] as never })];
+    const { err } = await run(['status', '--offline'], world({}, { config, backups }));
+    assert.match(
+      err,
+      /no encryption for prod\. .*"cluster-backup manage passphrase prod --turn-on/,
+    );
+  });
+
+  it('shows a failed connection in words', async () => {
+    const status = () => Promise.reject(coreErrors.unsupported({ message: 'No.' }));
+    const { out } = await run(['status'], world({}, { operations: { status } }));
+    assert.match(out, /^prod .* unreachable$/m);
   });
 
   it('asks no cluster with --offline', async () => {
