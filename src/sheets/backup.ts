@@ -85,7 +85,7 @@ function stateTexts(backup: BackupFile) {
 /** Returns the label, else the time, because scheduled backups differ only in their time. */
 export function backupDisplayName(
   { label, origin, file, created }: Manifest,
-  time = utcTimeText,
+  time: (iso: string) => string = utcTimeText,
 ): string {
   if (origin.kind === 'safety') return safetyBackupName(label);
   if (label !== undefined) return label;

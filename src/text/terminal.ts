@@ -55,10 +55,11 @@ function oneLine(text: string): string {
   return printable(text.replace(/\s*\n\s*/g, ' '));
 }
 
-/** An ISO time to the second, in UTC: `2026-11-21 16:00:05Z`. */
-export function utcTimeText(time: string): string {
-  if (Number.isNaN(Date.parse(time))) return time;
-  return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}Z`;
+/** A time to the second, in UTC: `2026-11-21 16:00:05Z`. A text that is no time stays as it is. */
+export function utcTimeText(time: string | number | Date): string {
+  const date = new Date(time);
+  if (Number.isNaN(date.getTime())) return String(time);
+  return `${date.toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
 
 /** The end of a backup's ID, for a table that has no room for all of it. Commands accept it. */

@@ -1,3 +1,4 @@
+import { refillHelps } from '../../core/backups/policyBackup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { Recovery } from '../../core/ports';
@@ -73,7 +74,7 @@ function fixesOf(
     case 'missing':
       return [refill, step('Accept the loss', 'repair', name, '--acknowledge')];
     case 'onlyCopy':
-      return [verdict.backup?.copyOnly !== 'deleted' && refill, backUp];
+      return [verdict.backup && refillHelps(verdict.backup) && refill, backUp];
     case 'unreadable':
       return [list.unknown.some(({ error }) => error.code === 'vault.notMounted') && refill];
     case 'unverified':

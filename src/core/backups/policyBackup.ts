@@ -1,3 +1,5 @@
+import { utcTimeText } from '../../text/terminal';
+import { isDataDamage } from '../incremental/dataDamage';
 import { undecidedFoldersOf, type UndecidedFolder } from '../mountedFolders/undecided';
 import { isOtherFileCode } from './otherFiles';
 import { defined } from '../util/defined';
@@ -35,6 +37,8 @@ export interface PolicyBackup {
   restored?: number;
   /** The result of the last verification; `none` if there was none. */
   check: 'ok' | 'damaged' | 'none';
+  /** The damage is in a repository, and not in the backup's file. */
+  isDataDamaged?: true;
   /** The time of the last verification, in milliseconds since 1970. */
   checked?: number;
   /** The IDs of requested objects that are missing. Such a backup never counts as the last good one. */
@@ -97,6 +101,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(restored !== undefined && { restored: Date.parse(restored) }),
     check: isOtherFile ? 'none' : verificationStateOf(manifest),
     ...(isOtherFile && { isOtherFile }),
+    ...(isDataDamage(verification) && { isDataDamaged: true }),
     ...(checked !== undefined && { checked: Date.parse(checked) }),
     missing: state === 'missing',
     ...defined({ incomplete, gaps, halfRestored, neededBy, inventory: manifest.inventory }),
@@ -181,6 +186,14 @@ export function isVerified({ missing, check }: PolicyBackup): boolean {
   return !missing && check === 'ok';
 }
 
+/**
+ * Whether a refill makes a backup with an intact copy intact in the backup folder. It gets back lost files and damaged
+ * data of a repository, but replaces no damaged backup file, and leaves out what was deleted on purpose.
+ */
+export function refillHelps({ copyOnly, missing, isDataDamaged }: PolicyBackup): boolean {
+  return copyOnly === undefined ? missing || isDataDamaged === true : copyOnly === 'vanished';
+}
+
 /** Whether a backup is known to be from this time or earlier. */
 export function isDatedBy({ created, undated }: PolicyBackup, time: number): boolean {
   return !undated && created <= time;
@@ -200,7 +213,7 @@ export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean
   return copyOnly === undefined && (!missing || copies !== undefined);
 }
 
-/** `backup 01M7… from 2026-05-04T02:00:00.000Z`. */
+/** `backup 01M7… from 2026-05-04 02:00:00Z`. */
 export function backupName({ id, created, undated }: PolicyBackup): string {
-  return `backup ${id}${undated ? '' : ` from ${new Date(created).toISOString()}`}`;
+  return `backup ${id}${undated ? '' : ` from ${utcTimeText(created)}`}`;
 }

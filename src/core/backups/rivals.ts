@@ -1,3 +1,4 @@
+import { utcTimeText } from '../../text/terminal';
 import type { BackupFile } from '../model';
 import { backupsOf } from './backup';
 import type { StoredBackup } from './backup';
@@ -57,7 +58,7 @@ export function rivalsOf(files: readonly BackupFile[]): Rival[] {
 export function rivalsText(cluster: string, rivals: readonly Rival[]): string | undefined {
   if (rivals.length === 0) return undefined;
   const sentences = rivals.map(({ takenOver, began, newest }) => {
-    const since = new Date(began).toISOString();
+    const since = utcTimeText(began);
     const origin =
       takenOver === undefined ? `has copies since ${since}` : `recovered the cluster at ${since}`;
     return `The newest of the one that ${origin} is ${backupName(newest)}.`;

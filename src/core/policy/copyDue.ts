@@ -1,3 +1,4 @@
+import { utcTimeText } from '../../text/terminal';
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import type { CopyTarget } from '../config/policy';
@@ -47,8 +48,7 @@ export function overdueCopies(
         ({ created, undated }) => !undated && created > (last?.created ?? -Infinity),
       ) ?? newest;
     if (now.getTime() - since.created < COPY_GRACE_MS) return [];
-    const newerThan =
-      last === undefined ? '' : ` newer than ${new Date(last.created).toISOString()}`;
+    const newerThan = last === undefined ? '' : ` newer than ${utcTimeText(last.created)}`;
     return { id: newest.id, text: `${locationText(to)} has no copy of a backup${newerThan}.` };
   });
 }

@@ -1,3 +1,4 @@
+import { utcTimeText } from '../../text/terminal';
 import { advise, cliOnly, commandPart, nextStep, pickNextStep, type NextStep } from '../advice';
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
@@ -98,7 +99,7 @@ function lastSuccessOf(
 function incompleteLines([newest]: readonly PolicyBackup[]): PolicyStatusLine[] {
   if (newest?.incomplete === undefined) return [];
   const { id, created } = newest;
-  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${flawsText(newest)}`;
+  const text = `The newest backup, made ${utcTimeText(created)}, is incomplete. ${flawsText(newest)}`;
   const next = 'Find the reason in its notes, fix it, and back up again.';
   return [{ severity: 'warning', code: 'incomplete', text, next, id }];
 }
@@ -121,7 +122,7 @@ function runLines(
     lines.push({
       severity: 'bad',
       code: 'missed',
-      text: `The backup scheduled for ${due.missedSince.toISOString()} was not made (${due.schedule}).`,
+      text: `The backup scheduled for ${utcTimeText(due.missedSince)} was not made (${due.schedule}).`,
       next: 'Make sure that an agent is running and check its log, or make a backup now.',
     });
   }
@@ -156,7 +157,7 @@ function fileLines(
     if (check !== 'damaged' && !missing) return [];
     if (failed && created < lastGood) return [];
     const severity = index === 0 ? 'bad' : 'warning';
-    const which = `The${index === 0 ? ' newest' : ''} backup made ${new Date(created).toISOString()}`;
+    const which = `The${index === 0 ? ' newest' : ''} backup made ${utcTimeText(created)}`;
     if (missing) {
       const text = `${which} is missing: its file is not in the backup folder.`;
       const next = 'Restore the file, or delete the backup from the list and make a new one.';
@@ -225,7 +226,7 @@ function rehearsalLines(
   if (state === undefined || drill === undefined) return [];
   const { last, isOverdue } = state;
   if (last?.rehearsed?.isGood === false) {
-    const text = `The restore rehearsal of the backup made ${new Date(last.created).toISOString()} failed.`;
+    const text = `The restore rehearsal of the backup made ${utcTimeText(last.created)} failed.`;
     const next = advise`To see the reason, ${cliOnly('run "cluster-backup show"', 'open the backup')}. Then make a new backup and rehearse again.`;
     return [{ severity: 'bad', code: 'rehearsalFailed', text, ...nextStep(next), id: last.id }];
   }

@@ -1,3 +1,4 @@
+import { utcTimeText } from '../../text/terminal';
 import { advise, commandPart, nextStep } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { isDatedBy, isVerified } from '../backups/policyBackup';
@@ -39,7 +40,7 @@ export function unreadDataReason(
     code: 'dataUnread',
     id: backup.id,
     label: 'data not read',
-    text: `The data of the incremental backups ${wasRead ? `was last read at ${new Date(lastRead).toISOString()}` : 'was never read'}, so damage would not be noticed.`,
+    text: `The data of the incremental backups ${wasRead ? `was last read at ${utcTimeText(lastRead)}` : 'was never read'}, so damage would not be noticed.`,
     ...nextStep(advise`Run ${commandPart('repair', `verify ${backup.id}`)}.`),
   } as const;
 }

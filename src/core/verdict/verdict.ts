@@ -1,5 +1,6 @@
 import { advise, cliOnly, commandPart, nextStep, pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
+import { utcTimeText } from '../../text/terminal';
 import type { OffSetting } from '../config/offSettings';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
@@ -21,7 +22,7 @@ import { unreadDataReason } from './unreadData';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
-import { backupName, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+import { backupName, isDatedBy, isUsable, isVerified, refillHelps } from '../backups/policyBackup';
 import type { StartedDatabase } from '../manifest';
 
 /** Whether a cluster could be restored today. */
@@ -66,7 +67,7 @@ export interface VerdictReason {
   id?: string;
   /** A few words for a row. */
   label: string;
-  /** Times are in ISO 8601. */
+  /** Times are in UTC. */
   text: string;
   /** The step that fixes it. */
   next: string;
@@ -198,7 +199,7 @@ function vanishedReason(
   return {
     code: 'vanished',
     label: `${count} vanished`,
-    text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${iso(newest.created)}.`,
+    text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${utcTimeText(newest.created)}.`,
     ...nextStep(lossAdvice(name)),
   };
 }
@@ -268,12 +269,14 @@ function onlyCopyReason(
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
-  const text =
-    copyOnly === 'deleted'
-      ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
-      : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
-  const isLost = copyOnly === undefined ? backup.missing : copyOnly !== 'deleted';
-  const next = isLost
+  const at = locationText(intactCopy);
+  const what = backup.incremental ? 'data' : 'file';
+  let text = `The backup folder has no intact ${what} of ${backupName(backup)}. Its copy at ${at} is used.`;
+  if (copyOnly === 'deleted')
+    text = `Only the copy at ${at} has ${backupName(backup)}. It is intact, and can be restored from there.`;
+  else if (backup.check === 'damaged' && !backup.missing)
+    text = `The ${backup.isDataDamaged ? 'data' : 'file'} of ${backupName(backup)} is damaged. Its copy at ${at} is intact, and is used.`;
+  const next = refillHelps(backup)
     ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`
     : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, ...nextStep(next) };
@@ -314,7 +317,7 @@ function ageReason(
   return {
     code: 'overdue',
     label: 'backup overdue',
-    text: `A backup was due at ${iso(due.missedSince.getTime())} (${due.schedule}).`,
+    text: `A backup was due at ${utcTimeText(due.missedSince)} (${due.schedule}).`,
     ...nextStep(advise`${next} Then make sure that an agent is running, and check its log.`),
   };
 }
@@ -339,8 +342,4 @@ function copyReasons(
     ...nextStep(next),
   }));
   return [...damaged, ...missing];
-}
-
-function iso(time: number): string {
-  return new Date(time).toISOString();
 }

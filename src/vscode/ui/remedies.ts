@@ -1,5 +1,6 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { StoredBackup } from '../../core/backups/backup';
+import { refillHelps } from '../../core/backups/policyBackup';
 import { isMissingFromFolder } from '../../core/verdict/verdict';
 import type { Verdict } from '../../core/verdict/verdict';
 import { commands } from '../../ids';
@@ -40,7 +41,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   damaged: BACK_UP,
   missing: ACKNOWLEDGE,
   unverified: VERIFY,
-  onlyCopy: REFILL,
+  onlyCopy: BACK_UP,
   rehearsalFailed: BACK_UP,
   incomplete: BACK_UP,
   partial: BACK_UP,
@@ -95,7 +96,6 @@ export function remedyFor(
       code === 'missing' ? isMissingFromFolder(one) : one.ids.some((id) => lostIds.has(id));
     if (backups.some((one) => one.intactCopy !== undefined && isLost(one))) return REFILL;
   }
-  const { missing, copyOnly } = verdict?.backup ?? {};
-  // A refill downloads what is lost, but does not replace a damaged file.
-  return code === 'onlyCopy' && !missing && !copyOnly ? BACK_UP : REMEDIES[code];
+  if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup)) return REFILL;
+  return REMEDIES[code];
 }

@@ -108,7 +108,7 @@ describe('the policy status of a cluster', () => {
       lines.map(({ severity }) => severity),
       ['bad'],
     );
-    assert.match(lines[0]?.text ?? '', /newest .*2026-11-22T09:00:00\.000Z failed .*platform/);
+    assert.match(lines[0]?.text ?? '', /newest .*2026-11-22 09:00:00Z failed .*platform/);
   });
 
   it('is a warning for an incomplete backup, which never counts as the last good one', () => {
