@@ -3,7 +3,7 @@ import { OFF_MARK, settingName } from '../config/offSettings';
 import type { OffSetting } from '../config/offSettings';
 
 /** They decide neither what is backed up nor where it is copied. */
-const WITHOUT_EFFECT = /^(drill|policy\.notices|encryption\..*|(incremental\.)?image)$/;
+const WITHOUT_EFFECT = /^(drill|policy\.(notices|rehearse)|encryption\..*|(incremental\.)?image)$/;
 
 /** The verdict's reason while backups lack what the lost machine's settings asked for. */
 export function settingsOffReason(off: readonly OffSetting[] = []) {

@@ -3,6 +3,7 @@ import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { verifyScheduleOf } from '../../../../src/core/schedule/verificationDue';
 import type { Observations, Runner } from '../../../../src/core/backups/observations';
+import { settingsOffReason } from '../../../../src/core/verdict/settingsOff';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { NOW } from '../backups/files';
 
@@ -20,6 +21,16 @@ function codesOf(backups: PolicyBackup[], policy?: PolicyConfig, observed?: Obse
   assert.equal(state, reasons.length === 0 ? 'restorable' : 'atRisk');
   return reasons.map(({ code }) => code).join();
 }
+
+describe('The verdict after a recovery', () => {
+  it('is at risk only for settings that decide what is backed up or copied', () => {
+    const isAtRisk = (...path: string[]) => settingsOffReason([{ path, value: 1 }]) !== undefined;
+    assert.deepEqual(
+      [isAtRisk('copies'), isAtRisk('drill'), isAtRisk('policy', 'rehearse')],
+      [true, false, false],
+    );
+  });
+});
 
 describe('The verdict of incremental data', () => {
   const unread = (hours: number, size = 1e9) => backup(hours, { incremental: { size, added: 1 } });
