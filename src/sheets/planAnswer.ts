@@ -55,7 +55,11 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
     ...active.flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]),
     ...plan.items.flatMap(({ stops = [] }) => stops),
   ]);
+  const renamed = (plan.changes ?? []).flatMap(({ renamesGroup, chosen, name, target }) =>
+    renamesGroup && chosen && target !== undefined ? `${name} as ${target}` : [],
+  );
   return [
+    ['Restores', names(renamed)],
     ...(isUndoPlan(plan) || plan.changes ? objectFacts(active, names) : wholeFacts(plan, names)),
     ['Stops', names([...stops])],
     ['To decide', decisionsText(plan), { tone: 'warning' }],

@@ -125,7 +125,8 @@ describe('Restoring Kubernetes with patches @repeatable', function () {
         await copy('--patch', file, '--dry-run', '--json'),
         /"patched": \[ "data.key is/,
       );
-      const said = await copy('--patch', file);
+      const said = await copy('--patch', file, '--verbose');
+      assert.match(said, /Restores patch-shop as patch-copy/);
       assert.match(said, /host: from "shop.example.com" to "copy.example.com"/);
       assert.match(said, /patches in patches.yaml change 3 objects/);
       assert.match(said, /Helm does not record the patches of patch-copy\/store/);

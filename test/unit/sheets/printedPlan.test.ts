@@ -34,6 +34,12 @@ describe('A large plan in a terminal', () => {
     );
   });
 
+  it('says first under which name a group is restored', () => {
+    const group = change('namespace/shop', { name: 'shop', target: 'copy', renamesGroup: true });
+    const text = printed(planForms(itemisedPlan([group, ...changes])).short());
+    assert.match(text, /Restores +shop as copy\n +Replaces/);
+  });
+
   it('has every object in its complete form', () => {
     const text = printed(planForms(plan).complete());
     assert.deepEqual(
