@@ -1,5 +1,5 @@
 import { isInBackupFolder } from '../core/operations/prune/deleteBackup';
-import type { RemovePlan } from '../core/plan';
+import type { PlanLine, RemovePlan } from '../core/plan';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Sheet } from '../core/sheet';
 import { bytesText, truncatedListText } from '../text/figures';
@@ -18,6 +18,8 @@ interface TerminalContext {
   now: Date;
 }
 
+const isCopiesKept = ({ code }: PlanLine) => code === 'vault.copiesKept';
+
 /** Builds the confirmation for deleting backups. Its verdict says what will happen to them. */
 export function removalSheet(
   plans: readonly NamedRemoval[],
@@ -30,11 +32,14 @@ export function removalSheet(
   const size = bytesText(files.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
   const effects = applicableEntries([
-    stored.length > 0 && `${size} goes to the trash. Without one, this is permanent.`,
+    stored.length > 0 &&
+      (plans.every(({ items }) => items.some(isCopiesKept))
+        ? `${size} goes to the trash, if any. Copies are kept.`
+        : `${size} goes to the trash. Without one, this is permanent.`),
     hostedCount > 0 &&
       `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,
   ]);
-  const hasCopies = [...lines.values()].some(({ code }) => code === 'vault.copiesKept');
+  const hasCopies = [...lines.values()].some(isCopiesKept);
   const names = plans.map(({ name, cluster }) => `${name} (${cluster})`);
   const details = singlePlan ? backupDetails(singlePlan, terminal) : {};
   return {

@@ -1,5 +1,5 @@
 // What the editor says after a restore, and about reverting it.
-import type { ChangeResult } from '../core/model';
+import type { ChangeResult, ItemSelector } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
 import { countActions } from '../core/restoreChoices';
 import { counted, truncatedListText } from '../text/figures';
@@ -39,15 +39,20 @@ export function restoredMessage(
   backup: string,
   canRevert: boolean,
   results?: readonly ChangeResult[],
+  only: readonly ItemSelector[] = [],
 ) {
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };
-  const { conflict, cannot } = countActions(plan.changes ?? []);
+  const { create, update, conflict, cannot } = countActions(plan.changes ?? []);
+  const part =
+    only.length > 0 && create + update > 0
+      ? `${counted(create + update + conflict + cannot, 'object')} in `
+      : '';
   const skipped = conflict + cannot;
   const rest = skipped > 0 ? `, except for ${counted(skipped, 'object')}` : attentionText(results);
   const final = canRevert ? '' : "; this can't be reverted";
   return {
-    text: `Restored "${plan.cluster}" from ${backup}${rest}${final}.`,
+    text: `Restored ${part}"${plan.cluster}" from ${backup}${rest}${final}.`,
     isPartial: rest !== '',
   };
 }

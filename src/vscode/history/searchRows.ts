@@ -167,7 +167,8 @@ export class SearchResults {
         changesRow
           ? applicableEntries([changesRow, isNewestUnknown && stateRow])
           : [...periodRows, stateRow],
-      isExpanded: true,
+      // The record of a deletion is "still in the newest backup", which would seem to be said of the deleted object.
+      isExpanded: !isRawPath(path),
       ...(!isRawPath(path) && { history }),
       ...(action !== undefined && { action }),
     };

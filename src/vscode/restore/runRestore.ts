@@ -136,7 +136,7 @@ async function reportResult(
   result: RestoreResult,
   duration: string,
 ): Promise<void> {
-  const { plan, backupName } = shown.page.shown;
+  const { plan, backupName, choices } = shown.page.shown;
   const { changes, safetyBackup } = result;
   const revert = revertFor(shown, result);
   const message = restoreChecksText(plan, result);
@@ -146,6 +146,7 @@ async function reportResult(
     backupName,
     typeof revert !== 'string',
     changes,
+    choices.only,
   );
   await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
 }

@@ -55,8 +55,10 @@ export function CurrentEntry({ shown, ...shared }: SharedProps & { shown: ShownH
   const when = backup ? `since the backup of ${timeText(backup)}` : 'in the cluster';
   if (current.state === 'same') {
     const title = newest?.kind === undefined ? 'Now: not in the cluster' : frame.title;
+    const since =
+      newest?.change === 'removed' ? `since the backup of ${timeText(newest.created)}` : when;
     return (
-      <Entry {...{ ...frame, title }} when={newest ? when : ''}>
+      <Entry {...{ ...frame, title }} when={newest ? since : ''}>
         {current.note && <p class="muted">{current.note}</p>}
       </Entry>
     );
@@ -104,7 +106,9 @@ export function VersionEntry(
         ? button('Open Diff', 'openDiff')
         : exists && button('Open Value', 'openValue')),
     canRestore && exists && button('Restore This Version…', 'restore'),
-    canRestore && !exists && before && <RestoreDeleted send={send} from={before} />,
+    canRestore && !exists && before && (
+      <RestoreDeleted send={send} from={version.after ?? before} />
+    ),
   ];
   return (
     <Entry
@@ -122,7 +126,10 @@ export function VersionEntry(
 }
 
 function RestoreDeleted(
-  props: Pick<SharedProps, 'send'> & { from: ListedVersion; primary?: true },
+  props: Pick<SharedProps, 'send'> & {
+    from: Pick<ListedVersion, 'id' | 'created'>;
+    primary?: true;
+  },
 ) {
   const { from, send, primary } = props;
   return (

@@ -323,7 +323,7 @@ describe('Browsing a backup @repeatable', function () {
     await done;
     assert.match(
       ui.told.join(),
-      /Restored "prod" from before\. \[Show Result\] \[Revert Restore…\]/,
+      /Restored 2 objects in "prod" from before\. \[Show Result\] \[Revert Restore…\]/,
     );
     await put('app/unrelated', 'two');
     const revert = shownPlanOf('prod')?.outcome?.revert;

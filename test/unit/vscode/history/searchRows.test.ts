@@ -48,6 +48,10 @@ describe('the rows of a search in all backups', () => {
         ['Internal record', ['raw/Tombstone/1']],
       ],
     );
+    assert.deepEqual(
+      cluster.children().map(({ isExpanded }) => isExpanded),
+      [true, false],
+    );
   });
 
   it('say "only" about a backup only if all others were searched', () => {

@@ -72,4 +72,10 @@ describe('the notification after a restore', () => {
       isPartial: true,
     });
   });
+
+  it('does not sound like a restore of the whole cluster after one of a key', () => {
+    const only = [{ kind: 'kv', name: 'a' }];
+    const { text } = restoredMessage(itemisedPlan([change('kv/a')]), 'nightly', true, [], only);
+    assert.equal(text, 'Restored 1 object in "prod" from nightly.');
+  });
 });
