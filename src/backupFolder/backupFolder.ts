@@ -5,6 +5,7 @@ import { manifestSchema } from '../core/manifest';
 import type { BackupFile, Manifest } from '../core/model';
 import type { Clock, Log, BackupFolder } from '../core/ports';
 import type { Undelivered } from '../core/ports/backupFolder';
+import { VERSION } from '../core/version';
 import {
   readConfiguration,
   readOtherCluster,
@@ -13,7 +14,7 @@ import {
   writeOtherCluster,
 } from './clusterRecords';
 import { backupFolderError, backupFolderErrors } from './errors';
-import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
+import { FOLDER_MODE, assertFolderWritable, renameSynced, type StepHook } from './fs/files';
 import { lockCluster } from './locks/clusterLock';
 import {
   keepUnknownFields,
@@ -36,7 +37,7 @@ import { listClusterFolders, findAtLastLocation, scanBackupFolder, type FoundBac
 import { importUnmanagedFile, findUnmanagedFiles, findWaitingFiles } from './unmanagedFiles';
 import { readUndelivered, writeUndelivered } from './undelivered';
 import { FolderWatch } from './watch';
-import { FolderWriter } from './writer';
+import { FolderWriter, withReplacement } from './writer';
 import { withFileTimeout } from './fs/smallFile';
 
 export type { BackupFolderProblem } from './manifestFile';
@@ -77,6 +78,12 @@ export interface LocalBackupFolder extends BackupFolder {
    * @param id of the lost backup folder that a new one replaces
    */
   begin(id?: string): Promise<void>;
+  /**
+   * Replaces a backup's damaged file in one rename, and keeps its manifest.
+   *
+   * @param chunks throws unless the bytes have the manifest's checksum; nothing is changed then
+   */
+  replaceDamaged(id: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   undelivered(cluster: string): Promise<Undelivered[]>;
   writeUndelivered(cluster: string, senders: readonly Undelivered[]): Promise<void>;
   watch(listener: (isUnlisted: boolean) => void): FolderWatch;
@@ -183,6 +190,23 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     }
   }
 
+  async function replaceDamaged(id: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const found = await findOrThrow(id);
+    const { path } = found.backup;
+    const commit = (partial: string) =>
+      withManifestLock(path, async () => {
+        // A backup that was deleted during the download must not come back.
+        const { raw } = await readCurrentManifest(found);
+        await renameSynced(partial, path);
+        const at = clock.now().toISOString();
+        const verification = { at, by: VERSION, result: 'ok', of: 'stored' };
+        await replaceManifest(path, { ...raw, verification }, step);
+      });
+    await withReplacement(path, chunks, commit).catch((error: unknown) => {
+      throw backupFolderError(error, 'Replacing the backup', path, 'write');
+    });
+  }
+
   return {
     location: root,
     id: () => identity.read(),
@@ -221,6 +245,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     read: async (backup) => readBackupFile(backupPath(root, backup.manifest)),
     update,
+    replaceDamaged,
     remove: async (id, discard = deleteFile, shouldDelete) => {
       const found = await findOrThrow(id);
       const { path } = found.backup;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import type { WriteStream } from 'node:fs';
-import { lstat, type FileHandle } from 'node:fs/promises';
+import { lstat, writeFile, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { succeeds } from '../core/util/catchErrors';
@@ -187,6 +187,34 @@ export class FolderWriter implements BackupFolderWriter {
     throw backupFolderErrors.writerGone({
       message: `The backup ${this.path} is already ${this.state}.`,
     });
+  }
+}
+
+/**
+ * Writes new bytes for a backup's file under a temporary name. The caller has a lock that keeps other writers away.
+ *
+ * @param commit renames the synced file; if it does not, the file is deleted
+ */
+export async function withReplacement(
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+  commit: (partial: string) => Promise<void>,
+): Promise<void> {
+  const partial = path + PARTIAL_SUFFIX;
+  activePartials.add(partial);
+  try {
+    await rm(partial, { force: true });
+    const handle = await openNewFile(partial);
+    try {
+      await writeFile(handle, chunks);
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
+    await commit(partial);
+  } finally {
+    await rm(partial, { force: true }).catch(() => undefined);
+    activePartials.delete(partial);
   }
 }
 

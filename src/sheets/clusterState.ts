@@ -210,7 +210,11 @@ function policyProblem(
 ): ClusterProblem | undefined {
   const label = POLICY_LABELS[line.code];
   const code = line.code === 'missed' ? 'overdue' : line.code;
-  const isReason = reasons.some((one) => one.code === code && (one.id ?? line.id) === line.id);
+  const isReason = reasons.some((one) =>
+    one.code === 'onlyCopy'
+      ? code === 'damaged' && one.id !== undefined && one.id === line.id
+      : one.code === code && (one.id ?? line.id) === line.id,
+  );
   return label === undefined || isReason ? undefined : { ...localized(line), label };
 }
 

@@ -101,16 +101,20 @@ describe('The menus of the Clusters view', () => {
     );
   });
 
-  it('offer a refill for a backup that is only a copy, unless its file is only damaged', () => {
+  it('offer a refill for a backup that is only a copy, if the copy can get its file back', () => {
     const verdict = sampleVerdict('atRisk', 0);
     const backup = verdict.backup ?? assert.fail();
-    const buttons = [{ ...backup, missing: true }, backup].map((one) => {
+    const buttons = [
+      { ...backup, missing: true },
+      { ...backup, canReplace: true as const },
+      backup,
+    ].map((one) => {
       const row =
         remedyFor('onlyCopy', { ...verdict, backup: one }, { backups: [], vanished: [] })?.menu ??
         '';
       return entriesOf(row).map(({ command }) => lastPart(command));
     });
-    assert.deepEqual(buttons, [['refill'], ['create']]);
+    assert.deepEqual(buttons, [['refill'], ['refill'], ['create']]);
   });
 
   it('offer for a backup in the backup folder what its type and state allow', () => {

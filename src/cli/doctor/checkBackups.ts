@@ -1,4 +1,5 @@
 import { isStored } from '../../core/backups/backup';
+import { mayReplace } from '../../core/backups/policyBackup';
 import { hasAllData } from '../../core/backups/restorable';
 import { verdictReport } from '../../core/verdict/verdictReport';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -84,11 +85,14 @@ export function checkDamagedBackups({ list }: JudgedBackups): CheckFinding[] {
   );
   if (damaged.length === 0) return [];
   const ids = truncatedListText(damaged.map(({ id }) => id));
+  const step = damaged.some(mayReplace)
+    ? 'To replace a damaged backup from its copy, run "cluster-backup repair --refill".'
+    : 'To delete a damaged backup, run "cluster-backup manage delete ID".';
   return [
     {
       state: 'warning',
       message: `${counted(damaged.length, 'backup is', 'backups are')} damaged: ${ids}.`,
-      next: 'Check the disk of the backup folder. To delete a damaged backup, run "cluster-backup manage delete ID".',
+      next: `Check the disk of the backup folder. ${step}`,
     },
   ];
 }

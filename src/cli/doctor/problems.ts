@@ -2,7 +2,9 @@ import { dirname } from 'node:path';
 import { advise } from '../../core/advice';
 import { isStored } from '../../core/backups/backup';
 import { resumeCommand } from '../../core/backups/halfRestored';
+import { backupName, mayReplace } from '../../core/backups/policyBackup';
 import { hasIntactFile, isProtection } from '../../core/backups/restorable';
+import { locationsOf } from '../../core/copies/copyAddress';
 import { toErrorInfo } from '../../core/errors';
 import type { Activity } from '../../core/operations/activity';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
@@ -10,13 +12,15 @@ import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { backUpArguments } from '../../core/protection/reasons';
 import { applicableEntries, type Notice } from '../../core/sheet';
 import { reasonsByCause } from '../../core/verdict/reasonsByCause';
-import { ageText } from '../../text/figures';
+import { replaceAdvice } from '../../core/backups/replaceAdvice';
+import { ageText, counted } from '../../text/figures';
 import type { Cli } from '../cli';
 import type { ClusterReport } from './clusterReport';
 import {
   backUpStep,
   cleanUpStep,
   commandText,
+  replaceStep,
   stepsOfReason,
   wayOutSteps,
   type Step,
@@ -53,7 +57,32 @@ export async function problemsOf(cli: Cli, report: ClusterReport): Promise<Probl
     unfinished,
     await failedBackupProblem(cli, report),
     ...reasons,
+    damagedProblem(cli, report),
   ]);
+}
+
+/** The damaged backups that have a copy, and that the verdict does not name. */
+function damagedProblem(
+  { out }: Cli,
+  { config, list, verdict }: ClusterReport,
+): Problem | undefined {
+  const named = verdict.reasons.flatMap(({ code, id }) =>
+    code === 'damaged' || code === 'onlyCopy' ? [id] : [],
+  );
+  const [first, ...older] = list.backups.filter(
+    (one) => mayReplace(one) && !named.includes(one.id),
+  );
+  if (first === undefined || locationsOf(config).length === 0) return undefined;
+  const others =
+    older.length === 0
+      ? ''
+      : ` So ${older.length === 1 ? 'is' : 'are'} ${counted(older.length, 'older backup')}.`;
+  return {
+    code: 'damaged',
+    text: `The ${backupName(first)} is damaged.${others}`,
+    next: out.adviceText(replaceAdvice(config.name)),
+    steps: [replaceStep(config.name)],
+  };
 }
 
 export function problemNotice({ text, next }: Problem): Notice {

@@ -28,6 +28,10 @@ export function backUpStep({ name, policy }: ClusterConfig): Step {
   return step('Make a backup', ...backUpArguments(name, policy?.mode));
 }
 
+export function replaceStep(cluster: string): Step {
+  return step('Replace what is damaged from its copy', 'repair', cluster, '--refill');
+}
+
 export function cleanUpStep(cluster: string): Step {
   return step('Clean up, and start what was stopped', 'repair', cluster, '--clean-up');
 }
@@ -74,6 +78,7 @@ function fixesOf(
     case 'missing':
       return [refill, step('Accept the loss', 'repair', name, '--acknowledge')];
     case 'onlyCopy':
+      if (verdict.backup?.canReplace) return [replaceStep(name), backUp];
       return [verdict.backup && refillHelps(verdict.backup) && refill, backUp];
     case 'unreadable':
       return [list.unknown.some(({ error }) => error.code === 'vault.notMounted') && refill];

@@ -100,7 +100,7 @@ export class ClusterNotifier {
           ? `The backup of "${this.name}" made ${made} is damaged.`
           : `${count} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
       if (hosted) return what;
-      return `${what} This is reported until you run "cluster-backup manage delete ${id}". If it has an intact copy, "cluster-backup repair ${this.name} --refill --all" then gets it back.`;
+      return `${what} If it has an intact copy, "cluster-backup repair ${this.name} --refill" replaces it. Otherwise this is reported until you run "cluster-backup manage delete ${id}".`;
     };
     const [newest] = damaged;
     if (newest !== undefined) {

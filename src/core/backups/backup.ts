@@ -2,6 +2,7 @@ import type { BackupFile, HostedBackup, Manifest } from '../model';
 import { toPolicyBackup, isUsable, isVerified } from './policyBackup';
 import type { PolicyBackup } from './policyBackup';
 import { olderFirst } from './order';
+import { isDataDamage } from '../incremental/dataDamage';
 import { applicableEntries } from '../sheet';
 import { defined } from '../util/defined';
 
@@ -69,6 +70,37 @@ export function asCopyAt(
 /** Returns a backup's files in the backup folder. */
 export function filesInFolder({ files }: StoredBackup): BackupFile[] {
   return files.filter(({ location }) => location === undefined);
+}
+
+/**
+ * Whether a copy can replace a damaged file of the backup folder: it has the checksum that the file's own manifest
+ * records. An imported file is never replaced, because another program may have overwritten it on purpose.
+ */
+export function replacesFile(copy: BackupFile, file: BackupFile): boolean {
+  const { verification, sha256 } = file.manifest;
+  return (
+    file.location === undefined &&
+    file.state === 'present' &&
+    verification?.result === 'damaged' &&
+    !isDataDamage(verification) &&
+    !isImported(file) &&
+    copy.location !== undefined &&
+    isUsableFile(copy) &&
+    copy.manifest.sha256.stored === sha256.stored
+  );
+}
+
+/**
+ * Returns the backups that were made into this backup folder and deleted from it, as far as copies are left. Those of
+ * another backup folder, such as a lost machine's, are not among them.
+ */
+export function deletedFromFolder(backups: readonly StoredBackup[]): StoredBackup[] {
+  const foldersOf = ({ files }: StoredBackup) =>
+    files.flatMap(({ manifest }) => manifest.vault ?? []);
+  const own = new Set(backups.filter(({ copyOnly }) => copyOnly === undefined).flatMap(foldersOf));
+  return backups.filter(
+    (one) => one.copyOnly === 'deleted' && foldersOf(one).some((id) => own.has(id)),
+  );
 }
 
 /**
@@ -173,6 +205,9 @@ export function toBackup(files: Files): StoredBackup {
   const intactCopy = files.find(
     (file) => file.location !== undefined && isVerified(toPolicyBackup(file)),
   );
+  const canReplace = firstFacts.isDataDamaged
+    ? !isCopyOnly && !missing && intactCopy !== undefined
+    : files.some((copy) => replacesFile(copy, first));
   return {
     ...rest,
     id,
@@ -183,6 +218,7 @@ export function toBackup(files: Files): StoredBackup {
     ...defined({ checked, intactCopy: intactCopy?.location }),
     ...(copies.length > 0 && { copies }),
     ...(neededBy.length > 0 && { neededBy }),
+    ...(canReplace && { canReplace }),
     ...(isCopyOnly && { copyOnly: 'deleted' }),
     ids: [...new Set(files.flatMap(idsOf))],
     files,

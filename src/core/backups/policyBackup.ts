@@ -39,6 +39,8 @@ export interface PolicyBackup {
   check: 'ok' | 'damaged' | 'none';
   /** The damage is in a repository, and not in the backup's file. */
   isDataDamaged?: true;
+  /** It is damaged in the backup folder, and a listed copy can replace what is damaged. */
+  canReplace?: true;
   /** The time of the last verification, in milliseconds since 1970. */
   checked?: number;
   /** The IDs of requested objects that are missing. Such a backup never counts as the last good one. */
@@ -187,11 +189,18 @@ export function isVerified({ missing, check }: PolicyBackup): boolean {
 }
 
 /**
- * Whether a refill makes a backup with an intact copy intact in the backup folder. It gets back lost files and damaged
- * data of a repository, but replaces no damaged backup file, and leaves out what was deleted on purpose.
+ * Whether a refill makes a backup with an intact copy intact in the backup folder. It leaves out what was deleted
+ * on purpose.
  */
-export function refillHelps({ copyOnly, missing, isDataDamaged }: PolicyBackup): boolean {
-  return copyOnly === undefined ? missing || isDataDamaged === true : copyOnly === 'vanished';
+export function refillHelps({ copyOnly, missing, canReplace }: PolicyBackup): boolean {
+  return copyOnly === undefined ? missing || canReplace === true : copyOnly === 'vanished';
+}
+
+/** Like `canReplace`, but a copy that the manifest records also counts, because its location may not be listed. */
+export function mayReplace(backup: PolicyBackup): boolean {
+  const { check, missing, imported, copyOnly, intactCopy, copies = [] } = backup;
+  if (intactCopy !== undefined) return backup.canReplace === true;
+  return check === 'damaged' && !missing && !imported && !copyOnly && copies.length > 0;
 }
 
 /** Whether a backup is known to be from this time or earlier. */

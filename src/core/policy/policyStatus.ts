@@ -1,5 +1,6 @@
 import { utcTimeText } from '../../text/terminal';
 import { advise, cliOnly, commandPart, nextStep, pickNextStep, type NextStep } from '../advice';
+import { replaceAdvice } from '../backups/replaceAdvice';
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import { newestRestorable } from '../backups/restorable';
@@ -43,6 +44,8 @@ export interface LastRun {
   failure?: Pick<ErrorInfo, 'code' | 'message' | 'next' | 'advice'>;
   /** A backup is running, so none counts as missed yet. */
   running?: boolean;
+  /** Backups that were made and then deleted. Their scheduled times were not missed. */
+  deleted?: readonly PolicyBackup[];
 }
 
 /**
@@ -62,7 +65,7 @@ export function policyStatusOf(
 ): PolicyStatus {
   if (policy === undefined) return { state: 'none', lines: [] };
   const past = backups.filter(({ created }) => created <= now.getTime()).sort(newerFirst);
-  const due = backupDueOf(policy, key, past, now);
+  const due = backupDueOf(policy, key, [...past, ...(run.deleted ?? [])], now);
   const verified = lastSuccessOf(policy, past, now);
   const lines = [
     ...runLines(due, past, verified, run),
@@ -153,20 +156,22 @@ function fileLines(
   verified: PolicyBackup | undefined,
 ): PolicyStatusLine[] {
   const lastGood = verified?.created ?? -Infinity;
-  return past.flatMap(({ id, check, missing, created, failed }, index): PolicyStatusLine[] => {
-    if (check !== 'damaged' && !missing) return [];
-    if (failed && created < lastGood) return [];
-    const severity = index === 0 ? 'bad' : 'warning';
-    const which = `The${index === 0 ? ' newest' : ''} backup made ${utcTimeText(created)}`;
-    if (missing) {
-      const text = `${which} is missing: its file is not in the backup folder.`;
-      const next = 'Restore the file, or delete the backup from the list and make a new one.';
-      return [{ severity, code: 'missing', text, next, id }];
-    }
-    const text = `${which} ${failed ? 'failed on the platform' : 'is damaged'}.`;
-    const next = 'Make a new backup now, then delete this one.';
-    return [{ severity, code: 'damaged', text, next, id }];
-  });
+  return past.flatMap(
+    ({ id, check, missing, created, failed, canReplace }, index): PolicyStatusLine[] => {
+      if (check !== 'damaged' && !missing) return [];
+      if (failed && created < lastGood) return [];
+      const severity = index === 0 ? 'bad' : 'warning';
+      const which = `The${index === 0 ? ' newest' : ''} backup made ${utcTimeText(created)}`;
+      if (missing) {
+        const text = `${which} is missing: its file is not in the backup folder.`;
+        const next = 'Restore the file, or delete the backup from the list and make a new one.';
+        return [{ severity, code: 'missing', text, next, id }];
+      }
+      const text = `${which} ${failed ? 'failed on the platform' : 'is damaged'}.`;
+      const next = canReplace ? replaceAdvice() : 'Make a new backup now, then delete this one.';
+      return [{ severity, code: 'damaged', text, ...nextStep(next), id }];
+    },
+  );
 }
 
 function verificationLines(

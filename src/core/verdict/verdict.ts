@@ -14,6 +14,7 @@ import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
 import { MIN_RUN_MS } from '../schedule/scheduleRunner';
+import { replaceAdvice } from '../backups/replaceAdvice';
 import { keysChangedReason, unopenedReason } from './keyReasons';
 import { notRunningReason } from './notRunning';
 import { otherClusterReason } from './otherClusterReason';
@@ -276,6 +277,10 @@ function onlyCopyReason(
     text = `Only the copy at ${at} has ${backupName(backup)}. It is intact, and can be restored from there.`;
   else if (backup.check === 'damaged' && !backup.missing)
     text = `The ${backup.isDataDamaged ? 'data' : 'file'} of ${backupName(backup)} is damaged. Its copy at ${at} is intact, and is used.`;
+  if (backup.canReplace) {
+    const step = nextStep(replaceAdvice(name));
+    return { code: 'onlyCopy', id: backup.id, label: 'backup damaged', text, ...step };
+  }
   const next = refillHelps(backup)
     ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`
     : backUp;

@@ -105,6 +105,7 @@ export function createRefillOperations(runtime: Runtime) {
           backupFolder,
           cluster,
           open: (copy) => openCopy(copy.location, copy),
+          replace: (backupId, chunks) => backupFolder.replaceDamaged(backupId, chunks),
           verify: (backupId, inner) =>
             policyOperations
               .scheduledCheck({ backupFolder: folder, cluster, id: backupId, decryption }, inner)

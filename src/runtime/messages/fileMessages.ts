@@ -27,6 +27,8 @@ export interface FilePage {
   listed?: BackupFile | undefined;
   /** Where the file's backup has an intact copy. */
   intactCopy?: string | undefined;
+  /** The backup is damaged, and a copy can replace it. */
+  canReplace?: boolean | undefined;
   /** A slow action is running. */
   busy?: boolean;
 }
@@ -69,7 +71,7 @@ export interface ContentsRows {
 export type FileRequest =
   /** `ready`: the page's script is listening. Also sent when a hidden page is shown again. */
   | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
-  | { type: 'openDatabase' }
+  | { type: 'openDatabase' | 'replace' }
   /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
   | {
       type: 'json' | 'compose' | 'compare' | 'open' | 'history' | 'objectActions' | 'folderActions';

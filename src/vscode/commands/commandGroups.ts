@@ -57,7 +57,7 @@ export const COMMAND_GROUPS = {
     [
       commands.refillFolder,
       'Refill Backup Folder from Copies…',
-      'if backups were lost',
+      'if backups are lost or damaged',
       CAN.copies,
     ],
     [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if it denies access', hasBucket],

@@ -100,6 +100,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       ...this.#page,
       listed: listed?.file,
       intactCopy: intactCopy && locationText(intactCopy),
+      canReplace: listed?.backup.canReplace,
     };
   }
 

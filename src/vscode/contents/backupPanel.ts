@@ -62,6 +62,8 @@ export function connectPanel(
     showLog: () => services.log.show(true),
     verify: () => run(commands.verifyFile, () => document.runExclusive('verify')),
     restore: () => run(commands.restoreFile, () => document.runExclusive('restore')),
+    replace: () =>
+      vscode.commands.executeCommand(commands.refillFolder, { entry: document.owner?.entry }),
     restoreOnly: (selector) =>
       run(commands.restoreFile, () => document.restore(parseSelector(selector))),
     openDatabase: () =>

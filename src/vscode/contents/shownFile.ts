@@ -139,5 +139,5 @@ export class ShownFile implements vscode.Disposable {
 }
 
 function recordsOf(listed: ListedFile | undefined): string {
-  return JSON.stringify([listed?.file, listed?.backup.intactCopy]);
+  return JSON.stringify([listed?.file, listed?.backup.intactCopy, listed?.backup.canReplace]);
 }

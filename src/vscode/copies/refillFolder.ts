@@ -44,10 +44,13 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   ];
   if (wanted.length === 0) {
     if (unknown[0] !== undefined) throw fromErrorInfo(unknown[0].error);
-    notify(ui.info, gaps[0] ?? `No lost backup of ${name} has a copy.`, show);
+    notify(ui.info, gaps[0] ?? `No lost or damaged backup of ${name} has an intact copy.`, show);
     return;
   }
-  const question = `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`;
+  const isReplacing = wanted.every(({ canReplace }) => canReplace);
+  const accept = isReplacing ? 'Replace' : 'Download';
+  const noun = isReplacing ? 'damaged backup' : 'backup';
+  const question = `${accept} ${counted(wanted.length, noun)} of "${name}" (${bytesText(refillBytes(plan))})?`;
   const locations = wanted.flatMap((one) => intactCopiesOf(one)[0]?.location ?? []);
   const from = `From ${listText([...new Set(locations.map(locationText))])}.`;
   const mustRead = [
@@ -60,11 +63,12 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const whole = fitDialog(question, [...mustRead, from], more);
   const dialog =
     whole.unabridged === undefined ? whole : fitDialog(question, mustRead, [from, ...more]);
-  if (!(await ui.confirm({ ...dialog, accept: 'Download' }))) return;
+  if (!(await ui.confirm({ ...dialog, accept }))) return;
   const decryption = await configuredDecryption(services, entry);
   const { refilled, failed } = await store.refreshAfter(
     runOperation(services, title, 'refill', { cluster, plan, decryption }),
   );
   if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
-  notify(ui.info, `Downloaded ${counted(refilled.length, 'backup')} of ${name}.`, show);
+  const done = isReplacing ? 'Replaced' : 'Downloaded';
+  notify(ui.info, `${done} ${counted(refilled.length, noun)} of ${name}.`, show);
 }

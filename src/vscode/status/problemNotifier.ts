@@ -7,7 +7,8 @@ import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand'
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
-import { remedyFor } from '../ui/remedies';
+import { mayReplace } from '../../core/backups/policyBackup';
+import { REPLACE, remedyFor } from '../ui/remedies';
 import { CONFIG_FILE } from '../../runtime/environment/userFolders';
 import type { ConfigProblem } from '../../core/config/parse';
 import { messageFrom } from '../ui/messages/message';
@@ -98,6 +99,7 @@ export class ProblemNotifier extends Observable {
         keysChanged: `keys:${verdict?.backup?.id ?? ''}`,
         notOpened: !hasFailure && `notOpened:${verdict?.backup?.id ?? ''}`,
         damaged: `damaged:${id ?? ''}`,
+        onlyCopy: id && `damaged:${id}`,
         vanished: `vanished:${cluster}:${entry.vanished[0]?.id ?? ''}`,
         // A manual backup has its own notification.
         gap: verdict?.backup?.scheduled && `gap:${cluster}`,
@@ -118,12 +120,17 @@ export class ProblemNotifier extends Observable {
         return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
       }
       const show: Action = ['Show Overview', commands.showOverview, { entry }];
-      const remedy = remedyFor(code, verdict, entry);
+      const remedy = remedyFor(code, verdict, entry, id);
+      // The notification comes once, and often before the locations are listed.
+      const hasCopy =
+        code === 'damaged' && entry.backups.some((one) => one.id === id && mayReplace(one));
+      const replace: Action[] = hasCopy ? [[REPLACE.title, REPLACE.command, { entry }]] : [];
       if (!line.isReason || verdict === undefined || remedy === undefined) {
-        return { key, severity, message, actions: [show] };
+        return { key, severity, message, actions: [...replace, show] };
       }
       const state = VERDICT_TITLES[verdict.state];
       const actions: Action[] = [[remedy.title, remedy.command, { entry }], show];
+      if (remedy !== REPLACE) actions.unshift(...replace);
       return { key, severity, message: { text: `${name}: ${state} · ${label}.` }, actions };
     });
   }

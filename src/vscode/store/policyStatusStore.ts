@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import type { Activity } from '../../core/operations/activity';
+import { deletedFromFolder } from '../../core/backups/backup';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { policyStatusOf } from '../../core/policy/policyStatus';
 import type { LastRun } from '../../core/policy/policyStatus';
@@ -145,11 +146,12 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     if (policy !== undefined && backups !== undefined) {
       const last = toLastRun(run, running, backups);
       const { key } = entry.judged;
-      findings.policyStatus = policyStatusOf(policy, key, backups, now, last);
+      const deleted = prunesOnPlatform(entry) ? [] : deletedFromFolder(entry.backups);
+      findings.policyStatus = policyStatusOf(policy, key, backups, now, { ...last, deleted });
       const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
       findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
       if (findings.isRunnerUnknown && last.failure === undefined)
-        findings.idle = detectIdleSchedules(policy, key, backups, now);
+        findings.idle = detectIdleSchedules(policy, key, [...backups, ...deleted], now);
     }
     this.#cache.set(entry, findings);
     return findings;

@@ -11,7 +11,7 @@ import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
-import { remedyFor } from '../ui/remedies';
+import { REPLACE, remedyFor } from '../ui/remedies';
 
 /** Returns the rows above all clusters: the mistakes in the configuration files. */
 export function configProblemNodes({
@@ -93,14 +93,17 @@ function remedyNodes(
   const rows = new Map<string, SheetNode>();
   for (const problem of problems) {
     const { code, label, severity, text, id } = problem;
-    const remedy = remedyFor(code, verdict, entry);
-    if (remedy === undefined || rows.has(code) || !needsRow(entry, problem)) continue;
+    const remedy = remedyFor(code, verdict, entry, id);
+    // One click replaces all damaged backups.
+    const kind = remedy === REPLACE ? 'replace' : code;
+    if (remedy === undefined || rows.has(kind)) continue;
+    if (remedy !== REPLACE && !needsRow(entry, problem)) continue;
     const { command, hint, menu } = remedy;
     const backup = entry.backups.find((one) => one.id === id);
     const notice = { tone: severity, title: text, next: editorAdvice(problem) };
-    rows.set(code, {
+    rows.set(kind, {
       kind: 'warning',
-      id: `remedy:${entry.key}:${code}`,
+      id: `remedy:${entry.key}:${kind}`,
       entry,
       ...(backup && { backup }),
       command,

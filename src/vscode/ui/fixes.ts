@@ -49,10 +49,10 @@ export function fixesOf(
   if (code === 'unverified' && entry.dependsOnPlatform) return refresh;
   const backup = entry.backups.find((one) => one.id === id);
   // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
-  if (code === 'damaged' && !isReason && backup)
+  if (code === 'damaged' && !isReason && backup && !backup.canReplace)
     return [fix('Open Damaged Backup', commands.openBackup, { backup })];
   const { title, command } =
-    remedyFor(code === 'missed' ? 'overdue' : code, state.verdict, entry) ?? REVIEW;
+    remedyFor(code === 'missed' ? 'overdue' : code, state.verdict, entry, id) ?? REVIEW;
   const first = fix(title, command, { backup });
   // The backup confirms that this cluster replaces the other.
   return code === 'otherCluster' ? [first, fix(BACK_UP.title, BACK_UP.command)] : [first];

@@ -26,6 +26,11 @@ export const CHOOSE_FOLDERS = remedy(commands.chooseFolders, 'Choose Folders…'
 const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
 const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
 const REFILL = remedy(commands.refillFolder, 'Refill from Copies…', 'refill');
+export const REPLACE = {
+  ...REFILL,
+  title: 'Replace from Copy…',
+  hint: 'click to replace from copy',
+};
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
 /** The cluster's page explains the problem, and has its buttons. */
 export const REVIEW = {
@@ -83,12 +88,18 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   otherCluster: remedy(commands.restoreBackup, 'Restore…', 'restore'),
 };
 
-/** Returns the command that solves a problem, if one does. */
+/**
+ * Returns the command that solves a problem, if one does.
+ *
+ * @param id of the backup that has the problem
+ */
 export function remedyFor(
   code: string,
   verdict: Verdict | undefined,
   { backups, vanished }: Pick<ClusterEntry, 'backups' | 'vanished'>,
+  id?: string,
 ): Remedy | undefined {
+  if (code === 'damaged' && backups.some((one) => one.id === id && one.canReplace)) return REPLACE;
   if (code === 'missing' || code === 'vanished') {
     // Accepting a loss is the last resort.
     const lostIds = new Set(vanished.map(({ id }) => id));
@@ -96,6 +107,7 @@ export function remedyFor(
       code === 'missing' ? isMissingFromFolder(one) : one.ids.some((id) => lostIds.has(id));
     if (backups.some((one) => one.intactCopy !== undefined && isLost(one))) return REFILL;
   }
-  if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup)) return REFILL;
+  if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup))
+    return verdict.backup.canReplace ? REPLACE : REFILL;
   return REMEDIES[code];
 }

@@ -17,6 +17,13 @@ const readAction = (title: string): Action => ({
 
 const RESTORE: Action = { id: 'restore', title: 'Restore…', icon: 'history' };
 
+const REPLACE: Action = {
+  id: 'replace',
+  title: 'Replace from Copy…',
+  icon: 'cloud-download',
+  primary: true,
+};
+
 const OPEN_DATABASE: Action = { id: 'openDatabase', title: 'Open Database…', icon: 'database' };
 
 const HEADING_FACTS = ['Label', 'Cluster', 'Cluster type'];
@@ -48,7 +55,8 @@ const UNLOCK_TEXTS = {
 };
 
 /** The backup's sheet with its buttons, or why the backup can't be shown yet. */
-export function pageSheet({ name, state, file, busy, listed, intactCopy }: FilePage): Sheet {
+export function pageSheet(page: FilePage): Sheet {
+  const { name, state, file, busy, listed, intactCopy, canReplace = false } = page;
   if (state.kind === 'reading') {
     const { progress = { phase: 'Reading' } } = state;
     const actions = [{ id: 'cancel', title: 'Cancel', icon: 'close' }];
@@ -79,7 +87,7 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
   const slowAction = { busy: busy === true, disabled: file === 'deleted' };
   const hasCopy = state.shown.error !== undefined && intactCopy !== undefined;
   const restore =
-    notRestorable && !hasCopy ? { disabled: true, hint: notRestorable } : { primary: true };
+    notRestorable && !hasCopy ? { disabled: true, hint: notRestorable } : { primary: !canReplace };
   const copyAdvice = hasCopy && {
     next: `A restore uses the copy at ${intactCopy}, and verifies it first.`,
   };
@@ -96,6 +104,7 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
     verdict,
     notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
+      canReplace && { ...REPLACE, ...slowAction },
       { ...RESTORE, ...slowAction, ...restore },
       browsable && { id: 'browse', title: 'Browse Backup', icon: 'search' },
       listed?.manifest.databases && OPEN_DATABASE,

@@ -42,7 +42,7 @@ export function refillCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('refill')
     .description(
-      'download lost backups from their copies into the backup folder; replaces nothing that is intact',
+      'download lost and damaged backups from their copies into the backup folder; replaces nothing that is intact',
     )
     .argument('[cluster]', 'download only the backups of this cluster');
   withRefillOptions(command).action(
@@ -151,7 +151,7 @@ function planText(cluster: ListedCluster, plan: FolderRefillPlan): string {
   const from = listText(locationsOf(cluster).map(locationText));
   const summary =
     wanted.length === 0
-      ? `found no intact copy at ${from} that is missing in ${cluster.backupFolder}.`
+      ? `found no intact copy at ${from} of a backup that is missing or damaged in ${cluster.backupFolder}.`
       : `${counted(wanted.length, 'backup')} (${bytesText(refillBytes(plan))}) to download into ${cluster.backupFolder}.`;
   const leftOut =
     deleted.length === 0

@@ -40,7 +40,9 @@ const REPAIRS: readonly Repair[] = [
     heading: 'Lost backups or data:',
     flags: ['--refill'],
     withOptions: (command) =>
-      withRefillOptions(command.option('--refill', 'download lost backups from their copies')),
+      withRefillOptions(
+        command.option('--refill', 'download lost and damaged backups from their copies'),
+      ),
     run: refill,
   },
   {

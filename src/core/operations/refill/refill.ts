@@ -9,14 +9,17 @@ import type { ErrorInfo } from '../../errors';
 import type { BackupFile, Manifest, Verification } from '../../model';
 import type { BackupFolder, RunContext } from '../../ports';
 import { runWithLock } from '../optionalWrite';
-import { isDamageCode, verifyErrors } from '../verifySource';
-import { dataStateOf, intactCopiesOf, refillBytes } from './refillPlan';
+import { folderSource } from '../storedSource';
+import { findStoredDamage, isDamageCode, verifyErrors } from '../verifySource';
+import { dataStateOf, intactCopiesOf, refillBytes, replacementsOf } from './refillPlan';
 import type { Copy, RefillData, RefillPlan } from './refillPlan';
 
 export interface RefillDependencies {
   backupFolder: BackupFolder;
   cluster: string;
   open(copy: Copy): Promise<Readable>;
+  /** Replaces a damaged file in one step. If `chunks` throws, the file stays as it is. */
+  replace(id: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   data: RefillData;
   onDamage(copy: Copy, damage: ErrorInfo): Promise<void>;
   /** Verifies a file of the backup folder, and records the result. Undefined if that is not possible now. */
@@ -51,14 +54,17 @@ export async function refill(
     let failure: ErrorInfo | undefined;
     const onBytes = (bytes: number) =>
       context.progress({ phase: 'Downloading copies', done: done + bytes, total, unit: 'bytes' });
-    for (const copy of intactCopiesOf(backup)) {
+    const replacements = replacementsOf(backup);
+    const isReplaced = replacements.length > 0;
+    for (const copy of isReplaced ? replacements : intactCopiesOf(backup)) {
       let error = unreachable.get(copy.location);
       try {
         if (error === undefined) {
           const own = filesInFolder(backup).find(({ state }) => state === 'present');
           await withData(deps, backup, copy, context, async (inner) => {
-            if (own !== undefined) return;
-            await download(deps, backup, copy, onBytes, inner);
+            if (own === undefined) await download(deps, backup, copy, onBytes, inner);
+            else if (isReplaced) await replace(deps, own, copy, onBytes, inner);
+            else return;
             done += copy.manifest.bytes;
           });
           return await damageOf(deps, own ?? copy, context);
@@ -124,33 +130,64 @@ async function download(
   backup: StoredBackup,
   copy: Copy,
   onBytes: (bytes: number) => void,
-  { signal, clock }: RunContext,
+  context: RunContext,
 ): Promise<void> {
-  const manifest = manifestInFolder(deps.cluster, backup, copy, clock.now());
+  const manifest = manifestInFolder(deps.cluster, backup, copy, context.clock.now());
   const writer = await deps.backupFolder.create({
     cluster: deps.cluster,
     finalName: manifest.file,
   });
   try {
-    const hash = createHash('sha256');
-    let bytes = 0;
-    for await (const chunk of (await deps.open(copy)) as AsyncIterable<Buffer>) {
-      throwIfCancelled(signal);
-      bytes += chunk.length;
-      if (bytes > manifest.bytes) break;
-      hash.update(chunk);
+    for await (const chunk of checkedChunks(deps, copy, manifest, onBytes, context))
       await writer.write(chunk);
-      onBytes(bytes);
-    }
-    if (bytes !== manifest.bytes || hash.digest('hex') !== manifest.sha256.stored) {
-      throw verifyErrors.storedHash({
-        message: `The copy of ${manifest.file} at ${locationText(copy.location)} does not match its manifest.`,
-      });
-    }
     await writer.commit(manifest);
   } catch (error) {
     await writer.abort();
     throw error;
+  }
+}
+
+/** @throws `verify.storedHash` if the copy differs from the file's manifest; the file is unchanged then */
+async function replace(
+  deps: RefillDependencies,
+  file: BackupFile,
+  copy: Copy,
+  onBytes: (bytes: number) => void,
+  context: RunContext,
+): Promise<void> {
+  // Someone may have put the right file back since it was found damaged.
+  const source = folderSource(deps.backupFolder, file);
+  const isIntact = await findStoredDamage(source, 'Verifying the checksum', context).then(
+    (damage) => damage === undefined,
+    () => false,
+  );
+  throwIfCancelled(context.signal);
+  if (isIntact) return;
+  await deps.replace(file.manifest.id, checkedChunks(deps, copy, file.manifest, onBytes, context));
+}
+
+/** Yields a copy's bytes. @throws `verify.storedHash` at their end, if they differ from the manifest */
+async function* checkedChunks(
+  deps: RefillDependencies,
+  copy: Copy,
+  manifest: Manifest,
+  onBytes: (bytes: number) => void,
+  { signal }: RunContext,
+): AsyncGenerator<Buffer> {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  for await (const chunk of (await deps.open(copy)) as AsyncIterable<Buffer>) {
+    throwIfCancelled(signal);
+    bytes += chunk.length;
+    if (bytes > manifest.bytes) break;
+    hash.update(chunk);
+    yield chunk;
+    onBytes(bytes);
+  }
+  if (bytes !== manifest.bytes || hash.digest('hex') !== manifest.sha256.stored) {
+    throw verifyErrors.storedHash({
+      message: `The copy of ${manifest.file} at ${locationText(copy.location)} does not match its manifest.`,
+    });
   }
 }
 

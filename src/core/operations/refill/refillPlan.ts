@@ -1,11 +1,12 @@
 import { counted } from '../../../text/figures';
-import { filesInFolder, isUsableFile } from '../../backups/backup';
+import { filesInFolder, isUsableFile, replacesFile } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { hiddenTexts } from '../copy/copyText';
 import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../../errors';
 import { isDataDamage } from '../../incremental/dataDamage';
 import type { BackupFile } from '../../model';
 import type { RunContext } from '../../ports';
+import { applicableEntries } from '../../sheet';
 
 export type Copy = BackupFile & { location: string };
 
@@ -36,7 +37,7 @@ export interface RefillPlan {
 }
 
 /**
- * Selects the backups that have a copy, but no file in the backup folder.
+ * Selects the backups that have a copy, but no file in the backup folder, or a damaged one.
  *
  * @param folderId undefined if the backup folder is new or lost
  * @param all also selects backups that were deleted or pruned
@@ -51,6 +52,7 @@ export function planRefill(
     copyOnly === 'deleted' && files.some(({ manifest }) => manifest.vault === folderId);
   const plan: RefillPlan = { wanted: [], deleted: [], damaged: [] };
   for (const backup of backups) {
+    if (replacementsOf(backup).length > 0) plan.wanted.push(backup);
     if (hasFileInFolder(backup) || !backup.files.some(({ location }) => location)) continue;
     if (!all && !isEmpty && wasDeleted(backup)) plan.deleted.push(backup);
     else (intactCopiesOf(backup).length > 0 ? plan.wanted : plan.damaged).push(backup);
@@ -96,11 +98,21 @@ export function dataStateOf(backup: StoredBackup): DataState {
   return isDamaged ? 'damaged' : 'intact';
 }
 
-/** Says which backups only get files of their repositories back. */
+/** Says what is replaced in the backup folder. */
 export function repairsText({ wanted }: RefillPlan): string | undefined {
-  const { length } = wanted.filter(hasFileInFolder);
-  if (length === 0) return undefined;
-  return `Only lost or damaged repository files of ${counted(length, 'backup')} are replaced.`;
+  const files = wanted.filter((one) => replacementsOf(one).length > 0).length;
+  const data = wanted.filter(hasFileInFolder).length - files;
+  const texts = applicableEntries([
+    files > 0 && `${counted(files, 'damaged file is', 'damaged files are')} replaced.`,
+    data > 0 &&
+      `Only lost or damaged repository files of ${counted(data, files > 0 ? 'other backup' : 'backup')} are replaced.`,
+  ]);
+  return texts.join(' ') || undefined;
+}
+
+/** Returns the copies that can replace a backup's damaged file. */
+export function replacementsOf(backup: StoredBackup): Copy[] {
+  return intactCopiesOf(backup).filter((copy) => replacesFile(copy, backup.files[0]));
 }
 
 export function intactCopiesOf({ files }: StoredBackup): Copy[] {
@@ -112,7 +124,7 @@ export function intactCopiesOf({ files }: StoredBackup): Copy[] {
 /** Returns how many bytes a refill downloads. */
 export function refillBytes({ wanted, dataBytes = 0 }: RefillPlan): number {
   return wanted
-    .filter((one) => !hasFileInFolder(one))
+    .filter((one) => !hasFileInFolder(one) || replacementsOf(one).length > 0)
     .reduce((sum, one) => sum + (intactCopiesOf(one)[0]?.manifest.bytes ?? 0), dataBytes);
 }
 

@@ -93,7 +93,10 @@ describe('The backup commands in the editor @repeatable', function () {
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
     const rows = await services.activities.getChildren();
     assert.ok(rows.some((row) => services.activities.getTreeItem(row).label === 'Refill prod'));
-    assert.match((await refill(true)).told.join(), /^No lost backup of prod has a copy\./);
+    assert.match(
+      (await refill(true)).told.join(),
+      /^No lost or damaged backup of prod has an intact copy\./,
+    );
   });
 
   it('rehearse the newest backup of a cluster, or a selected backup', async () => {

@@ -167,6 +167,30 @@ describe('The backups of a cluster with copies', function () {
     assert.deepEqual((await list()).vanished, [{ id: older.manifest.id }]);
   });
 
+  it('replace their damaged file, but only with a copy that has its checksum', async () => {
+    const { at, there, older, newer } = await place('replaced', snapshotOf);
+    const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
+    const { id } = older.manifest;
+    await backupFolder.update(id, (one) => ({ ...one, label: 'kept', pin: true }));
+    const content = await readFile(older.path);
+    await writeFile(older.path, Buffer.from(content).fill(1, 100, 110));
+    await at.run(['verify', id]);
+    assert.match((await at.run(['status', '--offline'])).out, /is\s+damaged[^]*prod\s+--refill/);
+
+    await writeFile(newer.path, 'cut');
+    await writeFile(join(there, 'prod', newer.manifest.file), Buffer.alloc(newer.manifest.bytes));
+    const { code, out, err } = await at.run(['repair', 'prod', '--refill']);
+    assert.equal(code, 1);
+    assert.match(out, /2 damaged files are replaced[^]*1 backup downloaded/);
+    assert.match(err, new RegExp(`${newer.manifest.id} is not back`));
+    assert.equal(await readFile(newer.path, 'utf8'), 'cut');
+    assert.deepEqual(await readFile(older.path), content);
+    const { label, pin, verification } = (await backupFolder.get(id))?.manifest ?? assert.fail();
+    assert.deepEqual([label, pin, verification?.result], ['kept', true, 'ok']);
+    assert.notEqual(verification?.of, 'stored');
+    assert.doesNotMatch((await at.backupFolderFiles()).join(), /partial/);
+  });
+
   it('are copied again into an emptied location after the step that the error names', async () => {
     const { at, there } = await place('emptied');
     await rm(there, { recursive: true });

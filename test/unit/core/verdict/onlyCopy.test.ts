@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { stepsOfReason } from '../../../../src/cli/doctor/steps';
-import { backupsOf } from '../../../../src/core/backups/backup';
+import { backupsOf, deletedFromFolder } from '../../../../src/core/backups/backup';
 import { DATA_DAMAGE } from '../../../../src/core/incremental/dataDamage';
 import type { BackupFile } from '../../../../src/core/model';
+import { policyStatusOf } from '../../../../src/core/policy/policyStatus';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { commands } from '../../../../src/ids';
+import { clusterState } from '../../../../src/sheets/clusterState';
+import { fixesOf } from '../../../../src/vscode/ui/fixes';
 import { remedyFor } from '../../../../src/vscode/ui/remedies';
+import { sampleEntry } from '../../../support/editor/entries';
 import { backup, cluster } from '../../cli/mocks';
 
 const created = '2026-11-21T10:00:00.786Z';
@@ -36,11 +40,51 @@ describe('A backup that is only intact as a copy', () => {
     );
   });
 
-  it('gets a refill everywhere for a missing file or damaged data, and otherwise nowhere', () => {
+  it('gets a refill everywhere for what is missing or damaged, and otherwise nowhere', () => {
     const missing = { ...backup({ created }), state: 'missing' } as const;
     assert.deepEqual(judge(missing).refills, [true, true, true]);
     assert.deepEqual(judge(damaged(DATA_DAMAGE)).refills, [true, true, true]);
-    assert.deepEqual(judge(damaged('verify.storedHash')).refills, [false, false, false]);
+    assert.deepEqual(judge(damaged('verify.storedHash')).refills, [true, true, true]);
+    const { manifest } = damaged('verify.storedHash');
+    const other = backup({ ...manifest, sha256: { ...manifest.sha256, stored: 'f'.repeat(64) } });
+    assert.deepEqual(judge(other).refills, [false, false, false]);
+    const imported = backup({ ...manifest, origin: { kind: 'adopted' } });
+    assert.deepEqual(judge(imported).refills, [false, false, false]);
     assert.deepEqual(judge().refills, [false, false, false]);
+  });
+
+  const now = new Date('2026-11-21T12:00:00Z');
+  const policy = { schedules: [{ interval: '1d', count: 7 }] };
+  const copyOf = ({ manifest }: BackupFile, vault = 'own') => ({
+    ...backup({ ...manifest, verification: backup().manifest.verification, vault }),
+    location: '/copies',
+  });
+
+  it('is one problem with one button in the editor, also if a newer backup is intact', () => {
+    const file = damaged('snapshot.badGzip');
+    for (const newer of [[], [backup({ id: 'NEWER', created: '2026-11-21T11:00:00Z' })]]) {
+      const backups = backupsOf([file, copyOf(file), ...newer]);
+      const entry = { ...sampleEntry('consul'), backups };
+      const state = clusterState(entry, {
+        verdict: verdictOf({ backups, vanished: [], unknown: [] }, { name: 'prod', key: '' }, now),
+        policyStatus: policyStatusOf({}, '', backups, now),
+      });
+      assert.deepEqual(
+        state.lines.map((line) => [line.label, fixesOf({ entry, state }, line)[0]?.title]),
+        [['backup damaged', 'Replace from Copy…']],
+      );
+    }
+  });
+
+  it('has not missed its schedule because it was deleted, unless another backup folder made it', () => {
+    const origin = { kind: 'schedule', schedule: '1d' } as const;
+    const kept = backup({ id: 'KEPT', created: '2026-11-20T10:00:00Z', origin });
+    const isMissed = (vault: string) => {
+      const all = backupsOf([kept, copyOf(kept), copyOf(backup({ created, origin }), vault)]);
+      const run = { deleted: deletedFromFolder(all) };
+      const { lines } = policyStatusOf(policy, '', backupsOf([kept]), now, run);
+      return lines.some(({ code }) => code === 'missed');
+    };
+    assert.deepEqual([isMissed('own'), isMissed('other')], [false, true]);
   });
 });
