@@ -1,7 +1,7 @@
 // What the editor says after a restore, and about reverting it.
 import type { ChangeResult, ItemSelector } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
-import { countActions } from '../core/restoreChoices';
+import { countActions, isActiveChange } from '../core/restoreChoices';
 import { counted, truncatedListText } from '../text/figures';
 
 /** `, but 2 objects need attention`, or nothing if the check afterwards found no problem. */
@@ -50,7 +50,10 @@ export function restoredMessage(
       : '';
   const skipped = conflict + cannot;
   const rest = skipped > 0 ? `, except for ${counted(skipped, 'object')}` : attentionText(results);
-  const final = canRevert ? '' : "; this can't be reverted";
+  const hasOnlyCreated = plan.changes
+    ?.filter(isActiveChange)
+    .every(({ action, destructive }) => action === 'create' && !destructive);
+  const final = canRevert || hasOnlyCreated ? '' : "; this can't be reverted";
   return {
     text: `Restored ${part}"${plan.cluster}" from ${backup}${rest}${final}.`,
     isPartial: rest !== '',

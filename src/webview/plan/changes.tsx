@@ -19,6 +19,7 @@ import {
 import { useSavedState } from '../components/page';
 import { questionField } from '../components/sheet';
 import { ObjectName } from './objectName';
+import { isNodeMapping } from './planSheet';
 import type { PlanState } from './planState';
 
 /** Rows that are added in one frame, so that the page responds while thousands are drawn. */
@@ -202,10 +203,14 @@ function CachedRow(props: RowProps) {
   const { conflict, conflicts, rename } = state.choices;
   const content = useMemo(() => JSON.stringify(change), [change]);
   const choices = [state.isChosen(change), conflict, conflicts?.[change.id], rename?.[change.id]];
-  return useMemo(() => <ChangeRow {...props} />, [content, by, state.isEditable, ...choices]);
+  const hasOtherNode = state.shown.plan.items.some(isNodeMapping);
+  return useMemo(
+    () => <ChangeRow {...props} hasOtherNode={hasOtherNode} />,
+    [content, by, hasOtherNode, state.isEditable, ...choices],
+  );
 }
 
-function ChangeRow({ state, change, by }: RowProps) {
+function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNode: boolean }) {
   const { id, kind, name, target, bytes, asks, result, differences = [] } = change;
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
@@ -221,7 +226,7 @@ function ChangeRow({ state, change, by }: RowProps) {
   const detail =
     (by === 'kind' && change.group
       ? objects.groupTitle(objects.groupKindOf([change]), change.group)
-      : kind) + (node && ` on ${node}`);
+      : kind) + (node && ` ${hasOtherNode ? 'from' : 'on'} ${node}`);
   const ownPolicy = choices.conflicts?.[id];
   // Some objects, such as a folder in place of a file, are replaced only on request.
   const isSkipped = status === 'conflict' && !ownPolicy && !state.choices.conflict;

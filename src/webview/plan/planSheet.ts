@@ -87,6 +87,9 @@ function isChoice({ severity, questions = [] }: PlanLine): boolean {
 /** Notes on what a dry run could not check. The result of the restore replaces them. */
 const NOT_CHECKED = /\.(unchecked|newNamespace)$/;
 
+/** Whether a line says that objects go to another machine than they were backed up from. */
+export const isNodeMapping = ({ code }: PlanLine): boolean => code.endsWith('.nodeMapped');
+
 /** Sorts the lines of a plan by what the user has to do with them. */
 export function planSections(state: PlanState, isOver: boolean) {
   const { shown, choices, isEditable } = state;
@@ -108,8 +111,9 @@ export function planSections(state: PlanState, isOver: boolean) {
   const lines = applicableEntries([...plan.items, reverts?.stays]).filter(
     (line) => !losses.includes(line),
   );
-  const needsAttention = ({ severity, asks, afterwards }: PlanLine) =>
-    afterwards !== undefined || (!isOver && (severity !== 'info' || asks !== undefined));
+  const needsAttention = (line: PlanLine) =>
+    line.afterwards !== undefined ||
+    (!isOver && (line.severity !== 'info' || line.asks !== undefined || isNodeMapping(line)));
   const others = lines.filter((line) => !needsAttention(line));
   const isDone = shown.outcome?.kind === 'done';
   const notes = others

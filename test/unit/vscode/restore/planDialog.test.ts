@@ -65,8 +65,13 @@ describe('the dialog before a restore', () => {
 });
 
 describe('the notification after a restore', () => {
+  it('does not warn about reverting if objects were only created', () => {
+    const { text } = restoredMessage(itemisedPlan([change('kv/a')]), 'nightly', false);
+    assert.doesNotMatch(text, /reverted/);
+  });
+
   it('says in one sentence what was left out, and that there is no way to revert', () => {
-    const plan = itemisedPlan([change('kv/a'), change('kv/b', { action: 'conflict' })]);
+    const plan = itemisedPlan([replaced('kv/a'), change('kv/b', { action: 'conflict' })]);
     assert.deepEqual(restoredMessage(plan, 'nightly', false), {
       text: `Restored "prod" from nightly, except for 1 object; this can't be reverted.`,
       isPartial: true,

@@ -43,6 +43,12 @@ describe('The page of a plan', () => {
     assert.deepEqual([notesAfter('failed'), notesAfter('done')], ['2 notes', '1 note']);
   });
 
+  it('does not fold away that another machine replaces that of the backup', () => {
+    const items = [{ severity: 'info', code: 'swarm.nodeMapped', title: 'b replaces a' } as const];
+    const { state } = page(shown({ plan: itemisedPlan(CHANGES, { items }) }));
+    assert.match(JSON.stringify(planSections(state, false).attention), /b replaces a/);
+  });
+
   it('offers to restore only the plan that it currently shows', () => {
     const { state, sent } = page();
     assert.deepEqual([state.disabledReason], [undefined]);
