@@ -21,6 +21,7 @@ export const commands = {
   showProtection: 'clusterBackup.cluster.showProtection',
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
+  setUpSchedules: 'clusterBackup.schedules.setUp',
   startSchedules: 'clusterBackup.schedules.start',
   createBackup: 'clusterBackup.backup.create',
   restoreItem: 'clusterBackup.item.restore',

@@ -94,11 +94,12 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
  * row's sign shows the verdict, and the rows below it show all problems.
  */
 function rowWords(
-  { verdict }: ClusterState,
+  { verdict, isRestoring }: ClusterState,
   label: string,
   health: string | undefined,
   others: List<string>,
 ): List<string> {
+  if (isRestoring) return [label];
   const [reason] = verdict?.reasons ?? [];
   if (reason !== undefined) return [capitalised(reason.label), health];
   const problem = health ?? applicableEntries(others)[0];

@@ -30,6 +30,10 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   lines: ClusterProblem[];
   /** Nothing is known to run the schedules, so `next` is no promise. */
   isRunnerUnknown?: true;
+  /** Only an editor runs the schedules. */
+  needsEditor?: true;
+  /** This window restores the cluster. Its problems are left out until that has ended. */
+  isRestoring?: true;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */
@@ -69,10 +73,12 @@ export interface Findings {
   /** Absent if the schedules are running, or there are none. */
   idle?: IdleSchedules | undefined;
   isRunnerUnknown?: boolean;
+  needsEditor?: boolean;
+  isRestoring?: boolean;
 }
 
 export function clusterState(
-  { health }: Pick<ClusterEntry, 'health'>,
+  { health, backups = [] }: Pick<ClusterEntry, 'health'> & Partial<Pick<ClusterEntry, 'backups'>>,
   findings: Findings,
 ): ClusterState {
   const { policyStatus, idle } = findings;
@@ -80,6 +86,9 @@ export function clusterState(
     ...findings.verdict,
     reasons: findings.verdict.reasons.map(localized),
   };
+  if (findings.isRestoring) return { lines: [], ...defined({ verdict }), isRestoring: true };
+  // On a new machine, the schedules would back up a cluster that is not restored yet.
+  const hasOnlyCopies = backups.length > 0 && backups.every(({ copyOnly }) => copyOnly);
   const severity = verdict?.state === 'notRestorable' ? 'bad' : 'warning';
   const status = health.state === 'known' ? health.status : undefined;
   const unfinished = status?.unfinished && unfinishedProblem(status.unfinished);
@@ -96,7 +105,7 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
-    !reasons.some(isNotRunning) && idle && idleSchedulesProblem(idle),
+    !reasons.some(isNotRunning) && !hasOnlyCopies && idle && idleSchedulesProblem(idle),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.
       .filter(({ code }) => code !== 'missed' || idle?.since === undefined)
@@ -109,9 +118,14 @@ export function clusterState(
       }),
   ]).sort((a, b) => SEVERITY_RANKS[a.severity] - SEVERITY_RANKS[b.severity]);
   const lines = [...reasons, ...others];
-  const next = lines.some(isNotRunning) ? undefined : policyStatus?.next;
+  const next = idle || lines.some(isNotRunning) ? undefined : policyStatus?.next;
   const isUnsure = next !== undefined && findings.isRunnerUnknown === true;
-  return { lines, ...defined({ verdict, next }), ...(isUnsure && { isRunnerUnknown: true }) };
+  return {
+    lines,
+    ...defined({ verdict, next }),
+    ...(isUnsure && { isRunnerUnknown: true }),
+    ...(next !== undefined && findings.needsEditor && { needsEditor: true }),
+  };
 }
 
 const isNotRunning = ({ code }: ClusterProblem) => code === SCHEDULES_NOT_RUNNING;
@@ -133,10 +147,11 @@ export function needsAttention({
 
 /** Returns how every view shows a cluster's verdict. It is green only if there is no problem. */
 export function verdictDisplay(
-  state: Pick<ClusterState, 'verdict' | 'lines'>,
+  state: Pick<ClusterState, 'verdict' | 'lines' | 'isRestoring'>,
   now: Date,
 ): { label: string; tone: Tone; icon: string } {
   const { verdict } = state;
+  if (state.isRestoring) return { label: 'Being restored', tone: 'info', icon: 'sync' };
   if (verdict === undefined)
     return { label: 'Not checked', tone: 'info', icon: VERDICT_ICONS.unchecked };
   const label = verdictLabel(verdict, now);

@@ -7,7 +7,9 @@ import type { Notice, Sheet, Table } from '../core/sheet';
 import { formatIntervalText } from '../core/time/interval';
 import { pageText } from '../text/escape';
 import { counted } from '../text/figures';
+import { SET_UP_SCHEDULES } from './setup';
 
+export const AGENT_ACTION = { id: 'agent', title: SET_UP_SCHEDULES, icon: 'server' };
 export const TURN_ON_REHEARSALS = 'Turn On Rehearsals';
 
 /** Builds everything around the form fields of a cluster's policy or a platform's retention. */
@@ -100,19 +102,25 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   // A platform with settings runs its own schedules.
   const hasSchedules =
     !platform?.settings && (own?.schedules ?? inherited?.schedules ?? []).length > 0;
-  const needsRunner = hasSchedules && runs?.here === false;
+  const lacksAgent = hasSchedules && !runs?.byAgent;
+  const needsRunner = lacksAgent && runs?.here === false;
   const next = nextStep !== undefined && { id: 'next', title: nextStep, primary: !needsRunner };
   if (!needsRunner) {
-    const runner = hasSchedules ? ' This editor runs the schedules while it is open.' : '';
+    const runner = lacksAgent ? ' This editor runs the schedules while it is open.' : '';
     const text = `The new policy is in effect from now on.${runner}`;
-    return { tone: 'good', title, text, actions: [next] };
+    return {
+      tone: 'good',
+      title,
+      text,
+      actions: [next, lacksAgent && { ...AGENT_ACTION, primary: !next }],
+    };
   }
-  const run = { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play', primary: true };
+  const run = { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play' };
   return {
     tone: 'info',
     title,
     text: 'Backups are made only while an agent or this editor runs the schedules.',
-    actions: applicableEntries([run, next]),
+    actions: applicableEntries([{ ...AGENT_ACTION, primary: true }, run, next]),
   };
 }
 

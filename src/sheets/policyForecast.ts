@@ -10,6 +10,7 @@ import type { Cell, Fact, Section, Table } from '../core/sheet';
 import { pageText } from '../text/escape';
 import { ageText, bytesText, copiesText, counted, countText } from '../text/figures';
 import { timeText } from '../text/localTime';
+import { AGENT_ACTION } from './policy';
 import { capitalized, textColumns } from './retention';
 
 export type PolicyForecast = ReturnType<typeof forecastPolicy>;
@@ -90,12 +91,12 @@ export function forecastSection(
       ...(storage?.facts ?? []),
     ],
     notices: [
-      due && {
-        tone: 'info',
-        title,
-        text: 'To run them all the time, start an agent with "cluster-backup agent".',
-        actions: [{ id: 'setting', title: button, icon: 'settings-gear' }],
-      },
+      due &&
+        !shown.runs?.byAgent && {
+          tone: 'info',
+          title,
+          actions: [AGENT_ACTION, { id: 'setting', title: button, icon: 'settings-gear' }],
+        },
       stopped && { ...stopped, tone: 'warning', icon: 'shield', title: 'Pruning is paused' },
     ],
   };
@@ -155,7 +156,9 @@ export function policyChangeText(
     after.next !== before.next &&
       (after.next === undefined
         ? 'No more backups will be made automatically.'
-        : `The next one is made ${timeText(after.next)}.`),
+        : after.due?.due
+          ? `A backup is due at once, and the next one on ${timeText(after.due.next)}.`
+          : `The next one is made ${timeText(after.next)}.`),
     bytes > 0 &&
       bytes !== previousBytes &&
       `The backups will take ${bytesText(bytes)} at most${comparison}.`,

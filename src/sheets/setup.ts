@@ -4,6 +4,8 @@ import { applicableEntries } from '../core/sheet';
 /** Something that a cluster lacks. It may be intended, so it is no problem. */
 export type SetupLack = 'schedule' | 'copy' | 'encryption';
 
+export const SET_UP_SCHEDULES = 'Run Schedules with systemd or cron…';
+
 export const SETUP_REASONS: Readonly<Record<SetupLack, string>> = {
   schedule: 'Backups are only made by hand.',
   copy: 'If the backup folder is lost, so are the backups.',

@@ -14,6 +14,8 @@ export const editorErrors = errorTable('editor', {
     category: 'refused',
     next: 'Run “Back Up Now…” for this cluster once, and choose “Allow”.',
   },
+  /** The editor has stored different secrets that an agent would read from the same variable. */
+  secretsDiffer: { category: 'usage', next: 'Give each secret its own name in the configuration.' },
   /** The folder of a cluster at a time can't be added to the window or removed from it now. */
   folderNotChanged: { category: 'refused', next: 'Wait a moment, then try again.' },
   /** The editor's assistant called a tool with an input that can't be used. */

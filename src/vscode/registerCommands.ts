@@ -63,6 +63,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.removeCluster]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).removeCluster(s, a),
   ),
+  [commands.setUpSchedules]: clusterCommand(async (s, a) =>
+    (await import('./schedules/setUpSchedules')).setUpSchedules(s, a),
+  ),
   [commands.startSchedules]: async (s) => (await loadManageCluster()).startSchedules(s),
   [commands.openConfig]: async (s, argument) =>
     (await loadManageCluster()).openConfig(

@@ -52,6 +52,16 @@ export function scheduleRunnerOf(
     : { state: 'none', runner: last };
 }
 
+/** Whether an agent or cron runs a cluster's schedules, so that they need no open editor. */
+export function isRunByAgent(
+  cluster: Parameters<typeof scheduleRunnerOf>[0],
+  runners: readonly Runner[] | undefined,
+  now: Date,
+): boolean {
+  const agents = runners?.filter(({ kind }) => kind !== 'editor');
+  return scheduleRunnerOf(cluster, agents, [], now)?.state === 'active';
+}
+
 /** `the agent on backup1` */
 export function runnerName({ kind, host }: Runner): string {
   return `${RUNNER_NAMES[kind]} on ${host}`;

@@ -1,6 +1,6 @@
 import './setHome';
 import envPaths from 'env-paths';
-import { isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import { homeFolder } from '../../core/util/home';
 
 /** The name of every configuration file. */
@@ -42,6 +42,15 @@ export function userFolders(env: Environment): UserFolders {
     activities: join(paths.log, 'activities'),
     state: join(data, 'state'),
   };
+}
+
+/** The folder with the secrets of the agent's service. `%h` is the home folder in a unit file. */
+export function systemdSecretsFolder(user: boolean, home = '%h'): string {
+  return user ? `${home}/.config/cluster-backup` : '/etc/cluster-backup';
+}
+
+export function cronSecretsFile(userConfigFile: string): string {
+  return join(dirname(userConfigFile), 'secrets');
 }
 
 /** Matches folders like `~/snap/code/227/…`, which belong to one revision of a snap and are deleted with it. */

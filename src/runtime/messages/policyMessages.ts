@@ -58,8 +58,8 @@ export interface ShownPolicy {
   copies?: readonly CopyTarget[];
   /** Left out if they could not be read. */
   backups?: NamedBackup[];
-  /** Whether this editor runs the schedules, and the last scheduled run in the activity log. */
-  runs?: { here: boolean; last?: { started: string; state: string } };
+  /** Whether this editor or an agent runs the schedules, and the last scheduled run in the activity log. */
+  runs?: { here: boolean; byAgent?: boolean; last?: { started: string; state: string } };
 }
 
 /** From the page to the editor. */
@@ -73,6 +73,7 @@ export const policyRequestSchema = z.discriminatedUnion('type', [
       'back',
       'platform',
       'setting',
+      'agent',
       'next',
       'rehearse',
     ]),

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { systems } from '../../systems/registry';
@@ -279,17 +280,21 @@ interface TargetFile extends PickItem {
   file: string;
 }
 
-/** Lists the files that a cluster can be added to: those of the workspace folders, then the user's. */
+/** Lists the files that a cluster can be added to. A folder without a configuration comes after the user's file. */
 export function targetFiles(configFiles: readonly string[]): TargetFile[] {
   const folders = vscode.workspace.workspaceFolders ?? [];
-  return configFiles.map((file) => {
-    const folder = folders.find((f) => isInside(f.uri.fsPath, file));
-    return {
-      ...(folder === undefined
-        ? { icon: 'account', label: 'User configuration', description: 'for every window' }
-        : { icon: 'folder', label: folder.name, description: 'only while this folder is open' }),
-      detail: file,
-      file,
-    };
-  });
+  const folderOf = (file: string) => folders.find((f) => isInside(f.uri.fsPath, file));
+  const isNewInFolder = (file: string) => Number(folderOf(file) !== undefined && !existsSync(file));
+  return configFiles
+    .toSorted((a, b) => isNewInFolder(a) - isNewInFolder(b))
+    .map((file) => {
+      const folder = folderOf(file);
+      return {
+        ...(folder === undefined
+          ? { icon: 'account', label: 'User configuration', description: 'for every window' }
+          : { icon: 'folder', label: folder.name, description: 'only while this folder is open' }),
+        detail: file,
+        file,
+      };
+    });
 }

@@ -8,6 +8,7 @@ import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { commands, settings } from '../../ids';
+import { SET_UP_SCHEDULES } from '../../sheets/setup';
 import { timeText } from '../../text/localTime';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
@@ -76,10 +77,8 @@ export async function startSchedules({ ui }: Services): Promise<void> {
   await enableSchedules();
   notify(
     ui.info,
-    {
-      text: 'Schedules run while this editor is open.',
-      next: 'To run them all the time, start "cluster-backup agent" on a server. It can’t read the secrets that VS Code has stored, so give it each one as a variable.',
-    },
+    'Schedules run while this editor is open.',
+    [SET_UP_SCHEDULES, commands.setUpSchedules],
     ['Open Setting', 'workbench.action.openSettings', settings.runSchedules],
   );
 }

@@ -83,6 +83,12 @@ export const COMMAND_GROUPS = {
     [commands.chooseFolders, 'Choose Folders…', 'which mounted folders are backed up', CAN.mounts],
     [commands.dumpDatabases, 'Turn On Database Dumps…', 'for consistent backups', CAN.dumps],
     [
+      commands.setUpSchedules,
+      'Run Schedules with systemd or cron…',
+      'also while VS Code is closed',
+      CAN.cluster,
+    ],
+    [
       commands.startSchedules,
       'Run Schedules in This Editor',
       'while a window is open',

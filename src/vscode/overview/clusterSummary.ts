@@ -145,6 +145,7 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
   if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
   if (state.next !== undefined) {
     const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
+    if (state.needsEditor) return fact(`Next due ${time}, if VS Code is open`);
     return fact(`Next due ${time}${state.isRunnerUnknown ? ', if an agent runs' : ''}`);
   }
   // There is a schedule, but its next time depends on backups that are not known.

@@ -10,6 +10,7 @@ import { defined } from '../../core/util/defined';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { planPolicy } from '../../core/policy/policyPlan';
+import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
@@ -53,7 +54,10 @@ export class PolicyPanel extends FormPanel {
       ...((isHostedByDefault(entry.definition) || settings) && { platform: { settings } }),
       ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
     });
-    const subscription = services.store.onDidChange((changed) => this.#onExternalChange(changed));
+    const subscription = vscode.Disposable.from(
+      services.store.onDidChange((changed) => this.#onExternalChange(changed)),
+      services.policyStatus.onDidChange((changed) => this.#onExternalChange(changed)),
+    );
   }
 
   protected override async handleRequest(request: PolicyRequest): Promise<void> {
@@ -69,6 +73,8 @@ export class PolicyPanel extends FormPanel {
       await enableSchedules();
       // A refresh would remove "Saved", and with it the next step.
       if (this.isIdle) await this.read();
+    } else if (request.type === 'agent') {
+      await vscode.commands.executeCommand(commands.setUpSchedules, { entry });
     } else if (request.type === 'next') {
       const [, command, argument] = this.#nextStep() ?? [];
       if (command !== undefined) await vscode.commands.executeCommand(command, argument);
@@ -86,7 +92,10 @@ export class PolicyPanel extends FormPanel {
   }
 
   protected override async read(): Promise<void> {
-    const { config } = this.entry;
+    // A notification's button may have an entry from before the configuration was reloaded.
+    this.#updateEntry();
+    const { config, judged, observed } = this.entry;
+    const byAgent = isRunByAgent(judged, observed?.runners, new Date());
     const written = readPolicy(await readConfigText(config.file), config.name);
     const [own, inherited] = [written.own, written.inherited].map(
       (one) => one && editedFields(one),
@@ -100,7 +109,7 @@ export class PolicyPanel extends FormPanel {
       ...defined({ own, inherited, backups }),
       ...defined({ nextStep: this.#nextStep()?.[0], rehearsalsOff: rehearsalsOff(config)?.every }),
       fileSettings: fileSettingsOf(config, written),
-      runs: { here: areSchedulesEnabled(), ...defined({ last }) },
+      runs: { here: areSchedulesEnabled(), ...(byAgent && { byAgent }), ...defined({ last }) },
       // Backups that stay on a platform are not copied.
       copies: prunesOnPlatform(this.entry) ? [] : (config.policy?.copies ?? []),
     });
@@ -141,11 +150,15 @@ export class PolicyPanel extends FormPanel {
     return hasSchedule(this.entry) ? nextSetupStep(this.entry) : undefined;
   }
 
+  #updateEntry(): void {
+    const { key } = this.entry;
+    this.entry = this.services.store.entries.find((entry) => entry.key === key) ?? this.entry;
+  }
+
   /** Reloads after another window, the agent or the user changed the file or the backup folder. */
   #onExternalChange(changed: ClusterEntry | undefined): void {
-    const { key } = this.entry;
-    if (changed !== undefined && changed.key !== key) return;
-    this.entry = this.services.store.entries.find((entry) => entry.key === key) ?? this.entry;
+    if (changed !== undefined && changed.key !== this.entry.key) return;
+    this.#updateEntry();
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       if (!this.isIdle || this.page.isClosed) return;

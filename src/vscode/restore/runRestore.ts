@@ -55,7 +55,7 @@ export async function confirmAndRestore(
   const start = performance.now();
   try {
     const params = { ...target, plan, checkSecrets, payloads };
-    const result = await runOperation(
+    const running = runOperation(
       services,
       `Restore ${plan.cluster}`,
       'restore',
@@ -64,6 +64,7 @@ export async function confirmAndRestore(
       undefined,
       shown.askKey,
     );
+    const result = await services.policyStatus.whileRestoring(entry, running);
     void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
     if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
     return 'over';

@@ -87,7 +87,8 @@ function headline(
   if (worst === undefined || problems > 0)
     return { tone: 'warning', text: 'Backups: configuration problem' };
   const { label, tone, icon } = verdictDisplay(worst.state, now);
-  const areAllRestorable = sorted.length > 1 && worst.state.verdict !== undefined;
+  const areAllRestorable =
+    sorted.length > 1 && worst.state.verdict !== undefined && !worst.state.isRestoring;
   const text = areAllRestorable
     ? `${sorted.length} clusters: ${VERDICT_TITLES.restorable}`
     : `${worst.name}: ${label}`;

@@ -6,7 +6,7 @@ import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { policyStatusOf } from '../../core/policy/policyStatus';
 import type { LastRun } from '../../core/policy/policyStatus';
 import { backupDueOf } from '../../core/schedule/backupDue';
-import { scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
+import { isRunByAgent, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
 import { decideRetention } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { clusterState, hasFailed } from '../../sheets/clusterState';
@@ -39,6 +39,8 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   readonly #cache = new WeakMap<ClusterEntry, CachedFindings>();
   /** By the cluster's key: the state at the last event. */
   readonly #reported = new Map<string, string>();
+  /** The keys of the clusters that this window restores, once for each restore. */
+  readonly #restoring: string[] = [];
 
   constructor(
     private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange' | 'onDidCheck'>,
@@ -63,7 +65,20 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   }
 
   of(entry: ClusterEntry): ClusterState {
-    return clusterState(entry, this.#findingsOf(entry));
+    const isRestoring = this.#restoring.includes(entry.key);
+    return clusterState(entry, { ...this.#findingsOf(entry), isRestoring });
+  }
+
+  /** Shows a cluster as being restored until the restore has ended. Its records alone look like an interrupted one. */
+  async whileRestoring<T>(entry: ClusterEntry, restore: Promise<T>): Promise<T> {
+    this.#restoring.push(entry.key);
+    this.#fireIfChanged(entry);
+    try {
+      return await restore;
+    } finally {
+      this.#restoring.splice(this.#restoring.indexOf(entry.key), 1);
+      this.#fireIfChanged(entry);
+    }
   }
 
   /**
@@ -150,6 +165,9 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       findings.policyStatus = policyStatusOf(policy, key, backups, now, { ...last, deleted });
       const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
       findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
+      findings.needsEditor =
+        (runsInEditor || runner?.state === 'active') &&
+        !isRunByAgent({ policy, key }, entry.observed?.runners, now);
       if (findings.isRunnerUnknown && last.failure === undefined)
         findings.idle = detectIdleSchedules(policy, key, [...backups, ...deleted], now);
     }

@@ -25,7 +25,8 @@ export function clusterItem(
   return sheetTreeItem(clusterSheet(entry, state, now), now, {
     id: `cluster:${entry.key}`,
     contextValue: clusterMenu(entry),
-    ...(path && { resourceUri: vscode.Uri.from({ scheme: VERDICT_SCHEME, path }) }),
+    ...(path &&
+      !state.isRestoring && { resourceUri: vscode.Uri.from({ scheme: VERDICT_SCHEME, path }) }),
   });
 }
 

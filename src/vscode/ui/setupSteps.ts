@@ -3,7 +3,7 @@ import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import type { CommandButton } from './messages/notify';
-import { SETUP_REASONS, setupLacks, type SetupLack } from '../../sheets/setup';
+import { SET_UP_SCHEDULES, SETUP_REASONS, setupLacks, type SetupLack } from '../../sheets/setup';
 
 /** A `SetupLack` in words, with its button. */
 export interface SetupStep {
@@ -38,6 +38,15 @@ const BUTTONS: Readonly<Record<SetupLack, Omit<SetupStep, 'lack' | 'why'>>> = {
   },
 };
 
+const AGENT_STEP: SetupStep = {
+  lack: 'Schedules need VS Code open',
+  why: 'No scheduled backup is made while VS Code is closed.',
+  title: SET_UP_SCHEDULES,
+  hint: 'click to change',
+  icon: 'calendar',
+  command: commands.setUpSchedules,
+};
+
 /**
  * Returns the steps that are left to scheduled, encrypted backups with a copy.
  *
@@ -45,12 +54,12 @@ const BUTTONS: Readonly<Record<SetupLack, Omit<SetupStep, 'lack' | 'why'>>> = {
  */
 export function setupSteps(
   entry: ClusterEntry,
-  { verdict }: Pick<ClusterState, 'verdict'>,
+  { verdict, needsEditor }: Pick<ClusterState, 'verdict' | 'needsEditor'>,
   isAutomated: boolean,
 ): SetupStep[] {
   // Until its backups are listed, it is not known whether a platform makes them by itself.
   if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
-  return lackingSteps(entry, isAutomated);
+  return [...(needsEditor ? [AGENT_STEP] : []), ...lackingSteps(entry, isAutomated)];
 }
 
 /** Returns the button for the first step that is left. */

@@ -51,6 +51,16 @@ export const POLICY_FIELDS = {
 export type PolicyField = keyof typeof POLICY_FIELDS;
 const FIELD_NAMES = Object.keys(POLICY_FIELDS) as PolicyField[];
 
+export function fieldLabel(
+  line: PolicyField,
+  { lines }: PolicyDraft,
+  { inherited }: Pick<PolicySubject, 'inherited'>,
+): string {
+  const [label] = POLICY_FIELDS[line];
+  if (line !== 'at') return label;
+  return `${label} (${lines.timeZone || (inherited?.timeZone ?? POLICY_FIELDS.timeZone[1])})`;
+}
+
 export function toDraft({ own, storage }: Pick<PolicySubject, 'own' | 'storage'>): PolicyDraft {
   const values = { ...own, ...own?.verify };
   const rowOf = ({ interval, count }: RetentionSchedule): ScheduleRow => {

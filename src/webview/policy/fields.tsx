@@ -7,6 +7,7 @@ import {
   DURATIONS,
   FREQUENCIES,
   POLICY_FIELDS,
+  fieldLabel,
   PRESETS,
   effectiveRows,
   presetOf,
@@ -197,7 +198,13 @@ function PolicyFieldInput(props: Props & { line: PolicyField }) {
   const onChange = (text: string) =>
     props.onChange({ ...draft, lines: { ...draft.lines, [line]: text.trim() } }, line);
   const describedBy = subject.storage === 'backupFolder' ? `source-${line}` : 'locked';
-  const field = { name: line, label: POLICY_FIELDS[line][0], value, describedBy, onChange };
+  const field = {
+    name: line,
+    label: fieldLabel(line, draft, subject),
+    value,
+    describedBy,
+    onChange,
+  };
   const isFixed = !!(locked ?? shown.busy);
   const modes = [{ id: '', title: '(default)' }, ...(shown.modes ?? [])];
   const options = modes.map(({ id, title }) => ({ value: id, label: title }));

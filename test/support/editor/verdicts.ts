@@ -4,6 +4,7 @@ import type { PolicyBackup } from '../../../src/core/backups/policyBackup';
 const LABELS = {
   overdue: 'backup overdue',
   damaged: 'backup damaged',
+  unfinishedRestore: 'restore not finished',
   noBackup: 'no backup',
   unreadable: 'folder not mounted',
 };

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/sheet';
 import { policyFormSheet } from '../../../src/sheets/policy';
-import { forecastPolicy, prunedTable } from '../../../src/sheets/policyForecast';
+import { forecastPolicy, policyChangeText, prunedTable } from '../../../src/sheets/policyForecast';
 import {
   PRESETS,
+  fieldLabel,
   validateDraft,
   toDraft,
   isUnchanged,
@@ -70,6 +71,12 @@ describe('the fields of a cluster’s policy', () => {
     assert.equal(text('mode'), 'Default: Default');
   });
 
+  it('name the zone of the time of day', () => {
+    assert.equal(fieldLabel('at', toDraft(bare), bare), 'Time of day (UTC)');
+    const tokyo = { ...bare, inherited: { timeZone: 'Asia/Tokyo' } };
+    assert.equal(fieldLabel('at', toDraft(tokyo), tokyo), 'Time of day (Asia/Tokyo)');
+  });
+
   it('are filled by valid presets, which add a verification interval if none is set', () => {
     for (const preset of PRESETS) {
       const edited = validateDraft(withPreset(toDraft(bare), preset.rows, bare), bare).edited;
@@ -95,6 +102,8 @@ describe('the forecast of a cluster’s policy', () => {
     assert.equal(rows.length, 14);
     for (const row of rows) assert.match(JSON.stringify(row), /limit of 10 for 1h.*because of the/);
     assert.equal(after.next, from.getTime());
+    const unscheduled = forecastPolicy(shown, {}, from);
+    assert.match(policyChangeText(shown, unscheduled, after), /due at once, and the next one on /);
   });
 
   it('reports a guard that currently stops pruning', () => {
@@ -165,10 +174,12 @@ describe('the forecast of a cluster’s policy', () => {
     const { verdict } = policyFormSheet(saved);
     assert.match(verdict?.text ?? '', /only while .*agent or this editor/);
     assert.deepEqual(verdict?.actions, [
-      { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play', primary: true },
+      { id: 'agent', title: 'Run Schedules with systemd or cron…', icon: 'server', primary: true },
+      { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play' },
     ]);
     for (const change of [
       { runs: { here: true } },
+      { runs: { here: false, byAgent: true } },
       { platform: { settings: true } },
       { own: {} },
     ]) {
@@ -176,16 +187,20 @@ describe('the forecast of a cluster’s policy', () => {
     }
   });
 
-  it('offers the next step of the setup after saving, first as the second button', () => {
+  it('offers the next step of the setup after saving, and a way to run the schedules', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const buttons = (here: boolean) => {
       const saved = { ...shown, own, saved: 'cluster', runs: { here }, nextStep: 'Add Location…' };
       const actions = applicableEntries(policyFormSheet(saved).verdict?.actions);
       return actions.map(({ id, primary }) => [id, primary]);
     };
-    assert.deepEqual(buttons(true), [['next', true]]);
+    assert.deepEqual(buttons(true), [
+      ['next', true],
+      ['agent', false],
+    ]);
     assert.deepEqual(buttons(false), [
-      ['setting', true],
+      ['agent', true],
+      ['setting', undefined],
       ['next', false],
     ]);
   });

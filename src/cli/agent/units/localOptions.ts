@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { proxyVariables } from '../../../network/proxy';
+import { cronSecretsFile } from '../../../runtime/environment/userFolders';
 import type { Cli } from '../../cli';
 import { listenAddressText } from '../listenAddress';
 import type { ListenAddress } from '../listenAddress';
@@ -61,7 +62,7 @@ export async function readLocalOptions(
     runAs,
     isOtherUser: otherUser !== undefined,
     credentials: options.credentials === true,
-    secretsFile: join(dirname(folders.configFile), 'secrets'),
+    secretsFile: cronSecretsFile(folders.configFile),
   };
 }
 

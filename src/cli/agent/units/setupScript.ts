@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { systemdSecretsFolder } from '../../../runtime/environment/userFolders';
 import { capitalized } from '../../../sheets/retention';
 import { commentText, cronWord, shellWord } from '../../../text/escape';
 import { cliErrors } from '../../cliErrors';
@@ -6,7 +7,7 @@ import { agentArguments, cronLine, cronSecrets, onceCommand, proxySecrets } from
 import type { CronOptions } from './cron';
 import { environmentFileSecrets } from './requirements';
 import type { RequiredSecret } from './requirements';
-import { renderSystemdUnit, secretsFolder, SERVICE_NAME } from './systemd';
+import { renderSystemdUnit, SERVICE_NAME } from './systemd';
 import type { SystemdOptions } from './systemd';
 
 /**
@@ -112,7 +113,7 @@ export function renderSystemdSetup(options: SystemdOptions, home: string): strin
   const { needs, user, folders, proxyVariables } = options;
   const systemctl = user ? 'systemctl --user' : 'systemctl';
   const unitFolder = user ? join(home, '.config/systemd/user') : '/etc/systemd/system';
-  const inFolder = (name: string) => join(secretsFolder(user, home), name);
+  const inFolder = (name: string) => join(systemdSecretsFolder(user, home), name);
   const secrets = environmentFileSecrets(needs, false);
   const load = `set -a; . ${shellWord(inFolder('agent.env'))}; set +a`;
   return script([

@@ -1,3 +1,4 @@
+import { systemdSecretsFolder } from '../../../runtime/environment/userFolders';
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
 import { environmentFileSecrets, isAmongSecrets } from './requirements';
 import type { RequiredSecret } from './requirements';
@@ -102,10 +103,6 @@ function environmentLine([name, value]: readonly [string, string]): string {
   return `Environment=${systemdWord(`${name}=${value}`)}`;
 }
 
-export function secretsFolder(user: boolean, home = '%h'): string {
-  return user ? `${home}/.config/cluster-backup` : '/etc/cluster-backup';
-}
-
 export function hasProxyLogin([, proxy]: readonly [string, string]): boolean {
   return proxy.includes('@');
 }
@@ -118,7 +115,7 @@ function proxyLines({ proxyVariables, user }: SystemdOptions): string[] {
   return [
     ...lines,
     `# The proxy has a login. Set ${withLogin.join(', ')} as NAME=value lines in this file, mode 600.`,
-    `EnvironmentFile=${secretsFolder(user)}/proxy.env`,
+    `EnvironmentFile=${systemdSecretsFolder(user)}/proxy.env`,
   ];
 }
 
@@ -137,7 +134,7 @@ function variableLines({ needs, environment, credentials }: SystemdOptions): str
 }
 
 function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
-  const folder = secretsFolder(user);
+  const folder = systemdSecretsFolder(user);
   const describe = ({ variable, title }: RequiredSecret) =>
     `#   ${commentText(`${variable}: ${title}`)}`;
   const loaded = credentials ? needs.secrets : [];

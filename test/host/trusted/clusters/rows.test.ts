@@ -190,7 +190,7 @@ describe('Rows of the Clusters view @repeatable', () => {
         'they run',
         () => services.schedules.isRunning && !codes().includes('notRunning'),
       );
-      assert.match(ui.told.join(), /Schedules run while this editor is open/);
+      assert.match(ui.told.join(), /Schedules run while this editor is open.*systemd or cron/);
     } finally {
       const { Global } = vscode.ConfigurationTarget;
       await vscode.workspace.getConfiguration().update(settings.runSchedules, undefined, Global);

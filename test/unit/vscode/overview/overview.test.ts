@@ -175,6 +175,22 @@ describe('a cluster in the overview', () => {
     assert.equal(unknown.facts[1], 'Next due 4 May 02:00, if an agent runs');
   });
 
+  it('stays green, but says so and offers an agent, while only an editor runs the schedules', () => {
+    const policy = { schedules: [{ interval: '1y', count: 1 }] };
+    const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
+    const summary = summaryOf([backup()], policy, {}, { policyStatus, needsEditor: true });
+    assert.equal(summary.tone, 'good');
+    assert.equal(summary.facts[1], 'Next due 4 May 02:00, if VS Code is open');
+    assert.equal(summary.steps?.[0], 'clusterBackup.schedules.setUp');
+  });
+
+  it('does not offer to run the schedules while all backups are only copies', () => {
+    const copy = backup({ copyOnly: 'vanished' });
+    const offers = (backups: StoredBackup[]) =>
+      summaryOf(backups, {}, {}, { idle: {} }).buttons.some(([title]) => title === 'Run Schedules');
+    assert.deepEqual([offers([copy]), offers([backup({ id: 'b2' }), copy])], [false, true]);
+  });
+
   it('promises no next backup while nothing runs the schedules, and offers to run them', () => {
     const { facts, buttons } = summaryOf(
       [],

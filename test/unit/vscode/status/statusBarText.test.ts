@@ -35,6 +35,12 @@ describe('The status bar item', () => {
     assert.equal(statusBarContent([], 0, NOW), undefined);
   });
 
+  it('shows no problem while this window restores the cluster', () => {
+    const verdict = sampleVerdict('atRisk', MADE, 'unfinishedRestore');
+    const { tone, text } = statusFor([good, cluster('shop', { verdict, isRestoring: true })]);
+    assert.deepEqual([tone, text], ['info', 'shop: Being restored']);
+  });
+
   it('has an icon and a headline for each state', () => {
     const seen = [[good, unchecked], [good], [good, good], [failed], [warned], [bad]].map(
       (clusters) => {
