@@ -7,7 +7,9 @@ import type { Clock, Log, BackupFolder } from '../core/ports';
 import type { Undelivered } from '../core/ports/backupFolder';
 import { VERSION } from '../core/version';
 import {
+  addMovedPlaces,
   readConfiguration,
+  readMovedPlaces,
   readOtherCluster,
   readRenames,
   readTakeover,
@@ -228,6 +230,11 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     readConfiguration: async (cluster) => readConfiguration(clusterFolder(cluster)),
     takeover: async (cluster) => readTakeover(clusterFolder(cluster)),
+    movedPlaces: async (cluster) => readMovedPlaces(clusterFolder(cluster)),
+    addMovedPlaces: async (cluster, moves) => {
+      await identity.assertMounted(cluster);
+      await addMovedPlaces(clusterFolder(cluster), moves);
+    },
     otherCluster: async (cluster) => readOtherCluster(clusterFolder(cluster)),
     writeOtherCluster: async (cluster, record) => {
       await identity.assertMounted(cluster);

@@ -5,22 +5,28 @@ import { CONFIGURATION_FILE } from '../core/config/storedEntry';
 import type {
   ClusterRename,
   ClusterTakeover,
+  MovedPlace,
   OtherClusterRecord,
 } from '../core/ports/backupFolder';
 import { tryParse } from '../core/util/catchErrors';
 import { backupFolderError, unlessMissing } from './errors';
 import { rm } from './fs/retryingFs';
 import { readSmallText } from './fs/smallFile';
-import { OTHER_CLUSTER_FILE, RENAMES_FILE, TAKEOVER_FILE } from './names';
+import { MOVED_FILE, OTHER_CLUSTER_FILE, RENAMES_FILE, TAKEOVER_FILE } from './names';
 import { replaceFile } from './replaceFile';
 import { makeClusterFolder } from './writer';
 
 const takeoverSchema = z.object({
   awaitsRestore: z.boolean(),
   refilledFrom: z.array(z.string()).optional(),
+  restored: z.string().optional(),
   at: z.iso.datetime().optional(),
   renames: renamesSchema.optional(),
 });
+
+const movedSchema = z.array(z.object({ from: z.string(), to: z.string(), at: z.iso.datetime() }));
+/** As many as a manifest's inventory has. */
+const MAX_MOVED = 1500;
 
 const otherClusterSchema = z.object({
   confirmed: z.iso.datetime().optional(),
@@ -58,6 +64,18 @@ export async function addRefilledFolders(folder: string, ids: readonly string[])
   if (takeover === undefined) return;
   const refilledFrom = [...new Set([...(takeover.refilledFrom ?? []), ...ids])];
   await writeTakeover(folder, { ...takeover, refilledFrom });
+}
+
+/** With a record that can't be read, the places are reported as lost. */
+export async function readMovedPlaces(folder: string): Promise<MovedPlace[]> {
+  const text = await readText(join(folder, MOVED_FILE)).catch(() => undefined);
+  return movedSchema.safeParse(parsed(text)).data ?? [];
+}
+
+export async function addMovedPlaces(folder: string, moves: readonly MovedPlace[]): Promise<void> {
+  const all = [...(await readMovedPlaces(folder)), ...moves];
+  const newest = [...new Map(all.map((one) => [one.from, one])).values()].slice(-MAX_MOVED);
+  await writeRecord(folder, MOVED_FILE, `${JSON.stringify(newest)}\n`);
 }
 
 /** A damaged record confirms nothing, and the next comparison writes it again. */

@@ -37,6 +37,8 @@ export const UNDELIVERED_FILE = '.undelivered.json';
 export const TAKEOVER_FILE = '.takeover.json';
 /** Records that a location has copies of another cluster, or that the user has confirmed the new one. */
 export const OTHER_CLUSTER_FILE = '.other-cluster.json';
+/** Records the places that restores have written to another node or path. */
+export const MOVED_FILE = '.moved.json';
 export { RENAMES_FILE } from '../core/backups/renamedClusters';
 /** The index of a cluster's backups. */
 export const INDEX_FILE = '.notes';

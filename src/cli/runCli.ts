@@ -45,7 +45,10 @@ export async function runCli(
       error instanceof CommanderError && program !== undefined
         ? (await import('./usageError')).usageError(error, program)
         : error;
-    out.error(toErrorInfo(shown));
+    const info = toErrorInfo(shown);
+    const { LACKS_SECRET, loadSecretsStep } = await import('./loadSecrets');
+    const next = LACKS_SECRET.test(info.code) && (await loadSecretsStep({ services, terminal }));
+    out.error(next ? { ...info, next, advice: undefined } : info);
     return code;
   } finally {
     cli?.out.clearProgress();

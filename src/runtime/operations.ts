@@ -280,7 +280,7 @@ export function createOperations(options: OperationsOptions) {
       const reading = { only: plan.readFrom, hasOutput: () => true };
       const result = await readSource(source, context, read, reading);
       if (plan.choices?.only === undefined)
-        await stopAwaitingRestore(restoreOptions.cluster, context);
+        await stopAwaitingRestore(restoreOptions.cluster, context, plan.backupId);
       return result;
     },
   };

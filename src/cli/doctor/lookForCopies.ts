@@ -1,22 +1,25 @@
 import { filesInFolder, isStored, isUsableFile, type Backup } from '../../core/backups/backup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationsOf } from '../../core/copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { defined } from '../../core/util/defined';
 import { untilCancelled } from '../../core/util/untilCancelled';
+import { LACKS_SECRET, loadSecretsStep } from '../loadSecrets';
 import type { Cli } from '../cli';
 
 /** What a location has just answered about a recorded copy. */
 export type SeenCopy = { at: string } & (
-  { state: 'present' | 'gone' } | { state: 'notKnown'; reason: string }
+  { state: 'present' | 'gone' } | { state: 'notKnown'; reason: string; next?: string | undefined }
 );
 
 /** Looks whether the recorded copies of a backup still exist. Only locations of the configuration are asked. */
 export async function lookForCopies(
-  { context }: Cli,
+  cli: Cli,
   config: ClusterConfig,
   backup: Backup | undefined,
   timeoutSeconds: number,
 ): Promise<SeenCopy[]> {
+  const { context } = cli;
   if (backup === undefined || !isStored(backup)) return [];
   // Without a file in the backup folder, the locations were just listed.
   const file = filesInFolder(backup).find(isUsableFile);
@@ -40,7 +43,8 @@ export async function lookForCopies(
         const reason = timeout.aborted
           ? `The location did not respond within ${timeoutSeconds} s.`
           : toErrorInfo(error).message;
-        return { at, state: 'notKnown', reason };
+        const next = hasCode(error, LACKS_SECRET) ? await loadSecretsStep(cli) : undefined;
+        return { at, state: 'notKnown', reason, ...defined({ next }) };
       }
     }),
   );

@@ -14,6 +14,7 @@ import { applicableEntries, type Notice } from '../../core/sheet';
 import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import { replaceAdvice } from '../../core/backups/replaceAdvice';
 import { ageText, counted } from '../../text/figures';
+import { LACKS_SECRET, loadSecretsStep } from '../loadSecrets';
 import type { Cli } from '../cli';
 import type { ClusterReport } from './clusterReport';
 import {
@@ -52,13 +53,18 @@ export async function problemsOf(cli: Cli, report: ClusterReport): Promise<Probl
     });
   // The verdict of a platform that does not respond already has this error.
   const health = healthProblem(report);
-  return applicableEntries([
+  const problems = applicableEntries([
     !reasons.some(({ text }) => text === health?.text) && health,
     unfinished,
     await failedBackupProblem(cli, report),
     ...reasons,
     damagedProblem(cli, report),
   ]);
+  const lacking = [report.document.error, ...report.list.unknown.map(({ error }) => error)].flatMap(
+    (error) => (error && LACKS_SECRET.test(error.code) ? error.message : []),
+  );
+  const next = lacking.length > 0 && (await loadSecretsStep(cli));
+  return problems.map((one) => (next && lacking.includes(one.text) ? { ...one, next } : one));
 }
 
 /** The damaged backups that have a copy, and that the verdict does not name. */

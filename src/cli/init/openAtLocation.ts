@@ -7,10 +7,12 @@ import { passphraseSecretName, secretVariable } from '../../core/config/secrets'
 import { coreErrors, hasCode } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
+import { openpgpErrors } from '../../openpgp/errors';
 import type { Cli } from '../cli';
 import type { DecryptionOptions } from '../lookup/source';
 import { readSecretVariable, rememberPassphrase } from '../secrets';
 import { promptLine } from '../terminal/prompt';
+import { askYesOrNo } from '../terminal/questions';
 import { absolutePath } from '../terminal/terminal';
 
 /** `encryption` is for new backups. It follows from the user's secret, and never from what the location says. */
@@ -26,12 +28,28 @@ export async function openAtLocation(
   cli: Cli,
   at: string,
   cluster: ClusterAtLocation,
-  { passphraseEnv: env, privateKey, typed }: DecryptionOptions & { typed: string[] },
+  {
+    passphraseEnv: env,
+    privateKey,
+    typed,
+    canAsk,
+  }: DecryptionOptions & { typed: string[]; canAsk: boolean },
 ): Promise<Opened> {
   const { name } = cluster;
   const operations = await cli.operations();
-  const open = (decryption: DecryptionSecrets) =>
-    operations.openClusterAt({ at, cluster, decryption }, cli.context);
+  const open = async (decryption: DecryptionSecrets) => {
+    const opened = await operations.openClusterAt({ at, cluster, decryption }, cli.context);
+    if (opened.onlyOlder === undefined) return opened;
+    const { text } = opened.onlyOlder;
+    if (canAsk) {
+      cli.out.alert(text);
+      if (await askYesOrNo(cli, 'Continue with the older backup?', 'no')) return opened;
+    }
+    throw openpgpErrors.wrongPassphrase({
+      message: text,
+      next: 'Use the passphrase of the newer backups. To continue with the older backup, run this in a terminal, without --yes.',
+    });
+  };
   const given = env === undefined ? undefined : readSecretVariable(cli, env, '--passphrase-env');
   if (cluster.encryption === 'openpgp') {
     if (privateKey === undefined) {

@@ -27,7 +27,10 @@ export function otherSpelling(path: string): string {
 export function collectPaths(text: string, previous: ItemSelector[] = []): ItemSelector[] {
   const selector = parsePath(text);
   if (selector !== undefined) return [...previous, selector];
-  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db.');
+  const example = text.startsWith('/')
+    ? `folder/MACHINE${text} for a mounted folder`
+    : 'kv/app/db or volume/MACHINE/NAME';
+  throw new InvalidArgumentError(`Write a path as "ls" shows it, e.g. ${example}.`);
 }
 
 /** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */

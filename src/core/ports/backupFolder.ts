@@ -64,10 +64,20 @@ export interface ClusterTakeover {
   awaitsRestore: boolean;
   /** The IDs of lost backup folders whose backups were downloaded, so that their copies are now ours. */
   refilledFrom?: string[] | undefined;
+  /** The ID of the backup whose restore has ended the wait. */
+  restored?: string | undefined;
   /** When the cluster was added, in ISO 8601. */
   at?: string | undefined;
   /** As the location has recorded them. They only say where to look, and never allow a deletion. */
   renames?: ClusterRename[] | undefined;
+}
+
+/** A place of a backup that a restore has written under another ID, such as that of another node. */
+export interface MovedPlace {
+  from: string;
+  to: string;
+  /** ISO 8601. */
+  at: string;
 }
 
 /** The newest restorable copy at a location whose copies are of another cluster. */
@@ -126,6 +136,8 @@ export interface BackupFolder {
   /** Returns the cluster's stored configuration, as an armored OpenPGP message. */
   readConfiguration?(cluster: string): Promise<string | undefined>;
   takeover?(cluster: string): Promise<ClusterTakeover | undefined>;
+  movedPlaces?(cluster: string): Promise<MovedPlace[]>;
+  addMovedPlaces?(cluster: string, moves: readonly MovedPlace[]): Promise<void>;
   otherCluster?(cluster: string): Promise<OtherClusterRecord>;
   writeOtherCluster?(cluster: string, record: OtherClusterRecord): Promise<void>;
   /** Oldest first. */

@@ -11,6 +11,8 @@ interface Comparison {
   isUnread(id: string): boolean;
   /** Whether a place has lost the labels that selected it. */
   isUnlabelled?(id: string): boolean;
+  /** The ID under which a restore has written a place since. */
+  movedTo?(was: State): string | undefined;
   /** Whether a restore may have run after this time. */
   isRestoredSince(time: string): boolean;
 }
@@ -22,7 +24,9 @@ const NOTABLE = { files: 10, bytes: 10_000 };
 export function findLosses(states: readonly State[], comparison: Comparison): Loss[] {
   const { now } = comparison;
   const data = states.filter(({ cause, bytes }) => cause === undefined && bytes > 0);
-  const isAllGone = data.length > 0 && data.every(({ id }) => !now[id] && !comparison.isUnread(id));
+  const idNow = (was: State) => (now[was.id] ? was.id : (comparison.movedTo?.(was) ?? was.id));
+  const isAllGone =
+    data.length > 0 && data.map(idNow).every((id) => !now[id] && !comparison.isUnread(id));
   const moved = states.filter(({ cause }) => cause === 'moved');
   const usedDisks = new Set(Object.values(now).map(({ mount }) => mount));
   const absenceOf = ({ id, cause, mount = '/' }: State): string => {
@@ -32,12 +36,19 @@ export function findLosses(states: readonly State[], comparison: Comparison): Lo
     return mount === '/' || usedDisks.has(mount) ? 'gone' : 'unmounted';
   };
   return states.flatMap((was): Loss[] => {
-    const amount = now[was.id];
-    if (amount === undefined) return [{ ...was, cause: absenceOf(was) }];
+    const currentId = idNow(was);
+    const amount = now[currentId];
+    if (amount === undefined) return [{ ...was, cause: absenceOf({ ...was, id: currentId }) }];
     // A place that is back on its first node does not miss the other node's files.
     const isBack = moved.some(({ id, node }) => id === was.id && node === amount.node);
     if (isBack && was.node !== amount.node) return [];
-    const cause = causeOf(was, amount, comparison);
+    // A moved place has other disks, so only its contents are compared.
+    const { mount: _mount, inner: _inner, node: _node, instance: _instance, ...contents } = was;
+    const cause = causeOf(
+      currentId === was.id ? was : { ...contents, id: currentId },
+      amount,
+      comparison,
+    );
     if (cause === undefined) return [];
     return [{ ...was, cause, left: Math.min(was.left ?? Infinity, sizeOf(amount, was)) }];
   });

@@ -1,6 +1,7 @@
 import { isPartialScope } from '../backups/policyBackup';
 import type { Amount, FoundInventory, Inventory, Loss } from '../inventory';
 import type { Manifest } from '../model';
+import type { MovedPlace } from '../ports/backupFolder';
 import { defined } from '../util/defined';
 import { findLosses, type State } from './losses';
 import { UNDUMPED } from './reasons';
@@ -28,12 +29,12 @@ type Earlier = Pick<
  * between may be pruned, and a slow change would then look like a sudden one.
  *
  * @param earlier the cluster's manifests, newest first
- * @param made what the new backup has not read
+ * @param made what the new backup has not read, and the places that restores have moved
  */
 export function nextInventory(
   found: FoundInventory,
   earlier: readonly Earlier[],
-  made: Pick<Manifest, 'scope' | 'incomplete'> = {},
+  made: Pick<Manifest, 'scope' | 'incomplete'> & { moves?: readonly MovedPlace[] | undefined } = {},
 ): Inventory {
   const compared = earlier.filter(isCompared);
   const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
@@ -55,6 +56,8 @@ export function nextInventory(
   const comparison = {
     before,
     isUnlabelled,
+    movedTo: ({ id, at }: State) =>
+      made.moves?.find((one) => one.from === id && Date.parse(one.at) > Date.parse(at))?.to,
     isRestoredSince: (time: string) =>
       // A copy does not record its restores.
       previous?.vault !== undefined ||

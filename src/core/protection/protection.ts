@@ -47,6 +47,8 @@ interface Judged {
   newer?: PolicyBackup | undefined;
   /** The step that makes a backup. */
   backUp: Advice;
+  /** As `KeptLoss.hasUnlisted`. */
+  hasUnlisted?: boolean;
 }
 
 export const CLUSTER_ID = 'cluster';
@@ -66,7 +68,7 @@ export function protectionOf(
   const latest = newer?.incomplete === undefined ? backup : newer;
   const { stored = {}, excluded = [] } = backup.inventory ?? {};
   const { acknowledged = [] } = newestInventoried(backups)?.inventory ?? {};
-  const losses = lostPlaces(backups, cluster, backup);
+  const losses = lostPlaces(backups, cluster, judged);
   const gapsWith = (code: 'gap' | 'stopped') =>
     (latest.gaps ?? [])
       .filter(({ cause }) => (cause === 'stopped' ? cause : 'gap') === code)
@@ -144,9 +146,13 @@ function unprotected(ids: readonly string[], reason: ProtectionReason): Protecti
 function lostPlaces(
   backups: readonly PolicyBackup[],
   cluster: ProtectedCluster,
-  { inventory }: PolicyBackup,
+  { backup: { inventory }, hasUnlisted }: Judged,
 ): Protection[] {
-  const losses = lossesOf(backups).map(({ loss, backup }) => ({ loss, keptIn: backup?.id }));
+  const losses = lossesOf(backups).map(({ loss, backup }) => ({
+    loss,
+    keptIn: backup?.id,
+    hasUnlisted,
+  }));
   const gone = losses
     .filter(({ loss, keptIn }) => loss.cause === 'gone' && keptIn !== undefined)
     .filter(({ loss }) => inventory?.stored[loss.id] === undefined)

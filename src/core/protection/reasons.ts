@@ -212,6 +212,8 @@ const LOSS_WORDS = {
 export interface KeptLoss {
   loss: Loss;
   keptIn: string | undefined;
+  /** There may be backups that could not be listed. */
+  hasUnlisted?: boolean | undefined;
 }
 
 export function lossReason(
@@ -233,7 +235,9 @@ export function lossReason(
   const backups = [...new Set(losses.flatMap(({ keptIn }) => keptIn ?? []))];
   const kept =
     backups.length === 0
-      ? 'No backup with the earlier contents is left.'
+      ? losses.some(({ hasUnlisted }) => hasUnlisted)
+        ? 'It is not known whether a backup with the earlier contents is left.'
+        : 'No backup with the earlier contents is left.'
       : `The earlier contents are kept in backup ${truncatedListText(backups, 3)}.`;
   const { label, text, fix } = LOSS_WORDS[cause];
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];

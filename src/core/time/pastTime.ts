@@ -56,7 +56,7 @@ export function parsePastTime(
     latestPastTime(words, used, now.getTime()) ?? {
       problem: {
         message: `${text} is in the future: it is now ${zonedTimeText(now.getTime(), used)}.`,
-        next: 'Use an earlier time. For the newest backup, use "now".',
+        next: 'Use an earlier time, or add its time zone, like "14:00 (Europe/Berlin)". For the newest backup, use "now".',
       },
     }
   );

@@ -117,7 +117,8 @@ export function verdictOf<B extends PolicyBackup>(
   const newer = newest === backup || newest?.undated ? undefined : newest;
   const { observed = {} } = list;
   const judged: JudgedCluster = { existing: observed.existing, ...cluster };
-  const protection = protectionOf(list.backups, judged, { backup, newer, backUp });
+  const hasUnlisted = list.unknown.length > 0;
+  const protection = protectionOf(list.backups, judged, { backup, newer, backUp, hasUnlisted });
   const unprotected = reasonsOf(protection);
   const reasons = applicableEntries<VerdictReason>([
     unfinished,

@@ -23,12 +23,18 @@ export async function assertNoRestoreAwaited(cluster: ResolvedCluster): Promise<
 }
 
 /** Lets the schedules run. A failure is only a warning, because the restore or backup is done. */
-export async function stopAwaitingRestore(cluster: ResolvedCluster, { log }: RunContext) {
+export async function stopAwaitingRestore(
+  cluster: ResolvedCluster,
+  { log }: RunContext,
+  restored?: string,
+) {
   const folder = folderOf(cluster);
   const takeover = await readTakeover(folder).catch(() => undefined);
   if (takeover?.awaitsRestore !== true) return;
-  await writeTakeover(folder, { ...takeover, awaitsRestore: false }).catch((error: unknown) => {
-    const { message, next } = toErrorInfo(error);
-    log.warn(`The schedules of "${cluster.connected.name}" still wait. ${message} ${next}`);
-  });
+  await writeTakeover(folder, { ...takeover, awaitsRestore: false, restored }).catch(
+    (error: unknown) => {
+      const { message, next } = toErrorInfo(error);
+      log.warn(`The schedules of "${cluster.connected.name}" still wait. ${message} ${next}`);
+    },
+  );
 }

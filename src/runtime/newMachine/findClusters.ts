@@ -3,12 +3,18 @@ import { openCopies } from '../../backupFolder/copies/openCopies';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { backupsOf, factsOfBackup } from '../../core/backups/backup';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
-import { newestRestorable } from '../../core/backups/restorable';
+import { isProtection, newestRestorable } from '../../core/backups/restorable';
 import { clusterOfCopy, previousNamesOf, renamesTo } from '../../core/backups/renamedClusters';
 import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import type { StoredConfiguration } from '../../core/config/storedEntry';
 import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddress';
-import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../core/errors';
+import {
+  coreErrors,
+  hasCode,
+  messageOf,
+  throwIfCancelled,
+  unlessCancelled,
+} from '../../core/errors';
 import { CLUSTER_NAME_PATTERN } from '../../core/model';
 import type { Manifest } from '../../core/model';
 import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
@@ -16,6 +22,8 @@ import { readRenamesAt } from '../../core/operations/copy/copyRenames';
 import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';
 import type { CopyStore, DecryptionSecrets, RunContext, StoredCopy } from '../../core/ports';
 import type { ClusterRename } from '../../core/ports/backupFolder';
+import { counted } from '../../text/figures';
+import { utcTimeText } from '../../text/terminal';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
 import { readStoredConfiguration } from './readConfiguration';
 
@@ -33,6 +41,8 @@ export interface ClusterAtLocation {
   renames: ClusterRename[];
   /** The intact file of that backup, or else the newest. A passphrase is tested on it. */
   sample: StoredCopy;
+  /** The intact files of the older backups that have a passphrase, newest first. */
+  older: StoredCopy[];
   encryption: Manifest['encryption']['kind'];
   /** The location was the cluster's backup folder, and not a folder for its copies. */
   isBackupFolder: boolean;
@@ -53,6 +63,8 @@ export interface OpenedCluster {
   stored: StoredConfiguration | undefined;
   /** Armored: the public part of the private key that has opened the backup. */
   publicKey: string | undefined;
+  /** Set if the passphrase opens only older backups: the newest of them, and sentences that say so. */
+  onlyOlder?: { id: string; text: string };
 }
 
 async function withStore<T>(at: string, work: (store: CopyStore) => Promise<T>): Promise<T> {
@@ -101,6 +113,13 @@ export async function findClustersAt(
     const hasEncrypted = copies.some(({ backup }) => backup.manifest.encryption.kind !== 'none');
     if (encryption.kind === 'none' && hasEncrypted)
       log.warn(`${sample.name} is not encrypted, unlike other backups. Check that it is yours.`);
+    const copyOf = new Map(copies.filter(isIntactCopy).map((one) => [one.backup, one]));
+    const older = backups
+      .filter(
+        (one) => isProtection(one) && one.created < Date.parse(sample.backup.manifest.created),
+      )
+      .flatMap(({ files }) => copyOf.get(files[0]) ?? [])
+      .filter(({ backup }) => backup.manifest.encryption.kind === 'passphrase');
     return [
       {
         name,
@@ -110,6 +129,7 @@ export async function findClustersAt(
         rivals: rivalsText(name, rivals),
         renames: renamesTo(renames, name),
         sample,
+        older,
         encryption: encryption.kind,
         isBackupFolder: !isRemote(at) && copies.every(({ backup }) => !backup.manifest.vault),
       },
@@ -124,7 +144,9 @@ export async function findClustersAt(
       message: `No cluster with backups was found at ${locationText(at)}.`,
       next: folders.includes('')
         ? 'This is the folder of one cluster. Use the folder above it.'
-        : 'Check the address. If it is on a disk or share, mount that.',
+        : isRemote(at)
+          ? 'Check the path in the address. To search everywhere, leave the path out.'
+          : 'Check the address. If it is on a disk or share, mount that.',
     });
   }
   if (second === undefined) return findClustersAt({ at: first }, context);
@@ -145,22 +167,57 @@ export function openClusterAt(
   progress({ phase: `Reading the configuration of "${cluster.name}"` });
   return withStore(at, async (store) => {
     const encryptor = await loadEncryptor();
-    const encryption = await readCopy(store, cluster.sample, signal)
-      .then((file) => encryptor.encryptionOf(file, decryption))
-      .catch((error: unknown) => {
-        // Other backups may be intact, or not archived.
-        if (hasCode(error, /^(openpgp\.(wrong|bad)|core\.)/)) throw error;
-        log.warn(`${cluster.sample.name} could not be opened. ${messageOf(error)}`);
-      });
+    const open = async (copy: StoredCopy) =>
+      encryptor.encryptionOf(await readCopy(store, copy, signal), decryption);
+    const opens = (copy: StoredCopy) =>
+      open(copy).then(
+        () => true,
+        unlessCancelled(() => false),
+      );
+    let older: StoredCopy | undefined;
+    const encryption = await open(cluster.sample).catch(async (error: unknown) => {
+      if (cluster.encryption === 'passphrase' && hasCode(error, 'openpgp.wrongPassphrase'))
+        older = await newestThatOpens(cluster.older, opens);
+      if (older !== undefined) return undefined;
+      // Other backups may be intact, or not archived.
+      if (hasCode(error, /^(openpgp\.(wrong|bad)|core\.)/)) throw error;
+      log.warn(`${cluster.sample.name} could not be opened. ${messageOf(error)}`);
+      return undefined;
+    });
     const [key] = encryption?.kind === 'openpgp' ? encryption.publicKeys : [];
     const names = [
       cluster.name,
       ...previousNamesOf(cluster.renames, cluster.name).reverse(),
     ] as const;
-    const { vault } = cluster.sample.backup.manifest;
+    const { vault } = (older ?? cluster.sample).backup.manifest;
     return {
       stored: await readStoredConfiguration(store, { names, vault, decryption }, context),
       publicKey: typeof key === 'string' ? key : undefined,
+      ...(older && { onlyOlder: describeOlder(cluster, older) }),
     };
   });
+}
+
+/** Each attempt is slow. So the steps double until a copy opens, and the skipped ones are then searched alike. */
+async function newestThatOpens(
+  copies: readonly StoredCopy[],
+  opens: (copy: StoredCopy) => Promise<boolean>,
+): Promise<StoredCopy | undefined> {
+  for (let start = 0; start < copies.length; start = start * 2 + 1) {
+    const skipped = copies.slice(start, start * 2 + 1);
+    const copy = skipped.pop();
+    if (copy && (await opens(copy))) return (await newestThatOpens(skipped, opens)) ?? copy;
+  }
+  return undefined;
+}
+
+function describeOlder({ backups, sample }: ClusterAtLocation, { backup }: StoredCopy) {
+  const { id, created } = backup.manifest;
+  const newer = backups.filter((one) => isProtection(one) && one.created > Date.parse(created));
+  const need = `${counted(newer.length, 'newer backup')} ${newer.length === 1 ? 'needs' : 'need'}`;
+  const opened = `backup ${id} from ${utcTimeText(Date.parse(created))}`;
+  return {
+    id,
+    text: `${need} another passphrase, such as ${sample.name}. This passphrase opens the older ${opened}, which lacks the later changes.`,
+  };
 }

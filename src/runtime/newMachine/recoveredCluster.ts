@@ -47,7 +47,16 @@ export function proposeCluster(
   }
   const { backupFolder } = entry;
   const previousFolder = typeof backupFolder === 'string' ? backupFolder : undefined;
-  return { at, found, system, previousFolder, ...opened, ...sortEntry(entry, system, at) };
+  // With rivals, the user chooses the backup.
+  const restorable = found.restorable && (opened.onlyOlder?.id ?? found.restorable);
+  return {
+    at,
+    found: { ...found, restorable },
+    system,
+    previousFolder,
+    ...opened,
+    ...sortEntry(entry, system, at),
+  };
 }
 
 /** New backups are encrypted for the user's own key only, because a location could name any recipient. */

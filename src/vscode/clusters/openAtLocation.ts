@@ -21,6 +21,7 @@ interface Opened {
   secrets: TypedSecrets;
 }
 
+const USE_OLDER = 'Use Older Backup';
 const NEEDS_PASSPHRASE = /^(core\.needsPassphrase|openpgp\.wrongPassphrase)$/;
 
 /** Asks for the passphrase or the private key until it opens a cluster at a location. Undefined if the user cancels. */
@@ -42,7 +43,16 @@ export async function openAtLocation(
       const typed = await ui.input({ title: RECOVER_TITLE, prompt, password: true });
       if (typed === undefined) return undefined;
       const content = await open(secretsOf(typed));
-      if (content) return { content, typed };
+      if (content === undefined) continue;
+      if (content.onlyOlder === undefined) return { content, typed };
+      const answer = await ui.decide({
+        message: 'This passphrase opens only an older backup.',
+        detail: 'The newer backups need another passphrase.',
+        more: content.onlyOlder.text,
+        buttons: ['Enter Again', USE_OLDER],
+      });
+      if (answer === undefined) return undefined;
+      if (answer === USE_OLDER) return { content, typed };
     }
   };
   if (cluster.encryption === 'none') {

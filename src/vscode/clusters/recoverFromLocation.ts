@@ -65,7 +65,7 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   const entry = store.entries.find((one) => one.config.name === found.name);
   if (entry === undefined) return;
   await services.reveal(entry);
-  await showPlan(services, entry, found);
+  await showPlan(services, entry, proposed.found);
   offerSettingsThatAreOff(services, currentEntry(services, entry));
 }
 

@@ -5,6 +5,7 @@ import { commentText, cronWord, shellWord } from '../../../text/escape';
 import { cliErrors } from '../../cliErrors';
 import { agentArguments, cronLine, cronSecrets, onceCommand, proxySecrets } from './cron';
 import type { CronOptions } from './cron';
+import { loadCronSecrets, loadServiceSecrets } from '../../loadSecrets';
 import { environmentFileSecrets } from './requirements';
 import type { RequiredSecret } from './requirements';
 import { renderSystemdUnit, SERVICE_NAME } from './systemd';
@@ -87,6 +88,7 @@ export function renderCronSetup(options: CronOptions): string {
   const { secretsFile, config } = options;
   const secrets = cronSecrets(options);
   const hints = (text: string) => (secrets.length > 0 ? [text] : []);
+  const ownLine = shellWord(agentArguments(config, cronWord));
   const failure = [
     'Cron has the schedules, but their first run had the problem above.',
     ...hints(`To correct a secret, edit ${secretsFile}`),
@@ -97,14 +99,17 @@ export function renderCronSetup(options: CronOptions): string {
     `jobs=$(crontab -l 2>/dev/null) || LC_ALL=C crontab -l 2>&1 | grep -Eqi 'no crontab|no such file' ||`,
     `  fail 'Your crontab could not be read, and is unchanged. To see why, run "crontab -l".'`,
     '{',
-    `  [ -z "$jobs" ] || printf '%s\\n' "$jobs" | grep -avF -e ${shellWord(agentArguments(config, cronWord))} || true`,
+    `  [ -z "$jobs" ] || printf '%s\\n' "$jobs" | grep -avF -e ${ownLine} || true`,
     `  ${say(cronLine(options))}`,
     '} | crontab -',
-    say('Added a line to your crontab. Running what is due now.'),
+    `case $jobs in *${ownLine}*)`,
+    `  ${say("Replaced the agent's line in your crontab. Running what is due now.")};;`,
+    `*) ${say('Added a line to your crontab. Running what is due now.')};;`,
+    'esac',
     `env -i HOME="$HOME" /bin/sh -c ${shellWord(onceCommand(options, shellWord))} ||`,
     `  fail ${shellWord(failure.join(' '))}`,
     say('Cron now runs the schedules.'),
-    ...hints(say(`To use the secrets in a shell, run:\n  . ${shellWord(secretsFile)}`)),
+    ...hints(say(`To use the secrets in a shell, run:\n  ${loadCronSecrets(secretsFile)}`)),
   ]);
 }
 
@@ -115,7 +120,7 @@ export function renderSystemdSetup(options: SystemdOptions, home: string): strin
   const unitFolder = user ? join(home, '.config/systemd/user') : '/etc/systemd/system';
   const inFolder = (name: string) => join(systemdSecretsFolder(user, home), name);
   const secrets = environmentFileSecrets(needs, false);
-  const load = `set -a; . ${shellWord(inFolder('agent.env'))}; set +a`;
+  const load = loadServiceSecrets(inFolder('agent.env'));
   return script([
     `unit=${shellWord(join(unitFolder, `${SERVICE_NAME}.service`))}`,
     `text=${shellWord(renderSystemdUnit(options).trimEnd())}`,

@@ -214,6 +214,7 @@ export async function backUpCluster(
         newBackupFolder,
         newCluster,
         knownPassphrase,
+        ...(knownPassphrase && options.newPassphrase !== true && { isOnlyTyped: true }),
         origin: { kind: 'manual' },
         ...choices,
       },

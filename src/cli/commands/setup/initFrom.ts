@@ -68,11 +68,11 @@ export async function initFrom(
     for (const one of canAsk(cli, options) ? added : []) {
       const question = `Show the plan to restore "${one.cluster}" now?`;
       if (one.restorable === undefined || !(await askYesOrNo(cli, question))) continue;
-      await runRestore(cli, one.cluster);
+      await runRestore(cli, backupArgument(one));
       waiting.delete(one);
     }
   } finally {
-    for (const { cluster, restorable } of waiting) noteRestore(cli, cluster, restorable);
+    for (const one of waiting) noteRestore(cli, one);
     const { clusters } = await readExistingClusters(cli);
     await noteSchedules(
       cli,
@@ -82,19 +82,30 @@ export async function initFrom(
   }
 }
 
+interface Added {
+  cluster: string;
+  restorable: string | undefined;
+  isOlder?: boolean;
+}
+
+/** A cluster's name stands for its newest restorable backup. */
+const backupArgument = ({ cluster, restorable, isOlder }: Added) =>
+  (isOlder === true ? restorable : undefined) ?? cluster;
+
 /** Runs the command `restore` in this process, which has the secrets that were typed. */
-async function runRestore(cli: Cli, cluster: string): Promise<void> {
+async function runRestore(cli: Cli, backup: string): Promise<void> {
   const file = await cli.configurationFile();
   const isDefault = file === (await cli.services.folders()).configFile;
-  const argv = ['restore', cluster, ...(isDefault ? [] : ['--config', file])];
+  const argv = ['restore', backup, ...(isDefault ? [] : ['--config', file])];
   const { createProgram } = await import('../../program');
   const write = (text: string) => cli.out.text(text);
   const hooks = { cli: () => ({ ...cli, argv }), writeOut: write, writeErr: write };
   await (await createProgram(hooks, argv)).parseAsync(argv, { from: 'user' });
 }
 
-function noteRestore({ out }: Cli, cluster: string, restorable: string | undefined): void {
-  const command = `cluster-backup ${restorable === undefined ? 'list' : 'restore'} ${cluster}`;
+function noteRestore({ out }: Cli, added: Added): void {
+  const { cluster, restorable } = added;
+  const command = `cluster-backup ${restorable === undefined ? 'list' : 'restore'} ${backupArgument(added)}`;
   const text = restorable === undefined ? 'choose a backup of' : 'restore';
   const part = { text: command, isCommand: true, needs: 'config' } as const;
   out.text(`${out.adviceText([{ text: `To ${text} "${cluster}", run ` }, part])}.\n`);
@@ -150,8 +161,12 @@ async function addFoundCluster(
   found: ClusterAtLocation,
   options: InitOptions,
 ) {
-  const { name, backups, restorable, renames } = found;
-  const { encryption, ...opened } = await openAtLocation(cli, at, found, { ...options, typed });
+  const { name, backups, renames } = found;
+  const { encryption, ...opened } = await openAtLocation(cli, at, found, {
+    ...options,
+    typed,
+    canAsk: canAsk(cli, options),
+  });
   const stored = proposeCluster(at, found, opened);
   // The user's answer decides on the rehearsals, so they leave no comment in the file.
   const rehearsals = canAsk(cli, options) ? rehearsalsOff(stored) : undefined;
@@ -194,7 +209,8 @@ async function addFoundCluster(
     system: system.id,
     vault: config.backupFolder,
     backups: backups.length,
-    restorable,
+    restorable: proposed.found.restorable,
+    ...(opened.onlyOlder && { isOlder: true }),
     storedAt: proposed.stored?.written,
     off: [...new Set(off.map(settingName))],
   };

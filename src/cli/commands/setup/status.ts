@@ -184,11 +184,14 @@ function noteMissingSetup({ out }: Cli, all: readonly Status[], file: string): v
 function warningNotices({ document, seenCopies = [] }: Status): Notice[] {
   const copies = seenCopies.flatMap((one) =>
     one.state === 'notKnown'
-      ? `It is not known whether the copy at ${locationText(one.at)} still exists. ${one.reason}`
+      ? {
+          title: `It is not known whether the copy at ${locationText(one.at)} still exists. ${one.reason}`,
+          ...defined({ next: one.next }),
+        }
       : [],
   );
-  const titles = [...(document.status?.warnings ?? []), ...copies];
-  return titles.map((title) => ({ tone: 'warning', title }));
+  const warnings = (document.status?.warnings ?? []).map((title) => ({ title }));
+  return [...warnings, ...copies].map((one) => ({ tone: 'warning', ...one }));
 }
 
 function statusTable(all: readonly Status[], now: Date): Table {

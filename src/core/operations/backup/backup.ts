@@ -24,7 +24,11 @@ import { hostedAction, hostedBackupsOf } from '../backupStorage';
 import { lockAfterScheduled } from '../afterScheduled';
 import { confirmNewCluster, guardClusterChange } from './clusterCheck';
 import type { ClusterCheckOptions } from './clusterCheck';
-import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './passphraseCheck';
+import {
+  assertPassphraseFollowsRule,
+  assertPassphraseOpensNewest,
+  assertPassphraseOpensRecovered,
+} from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
 import { writePlain, writePreEncrypted } from './writeContent';
@@ -66,6 +70,8 @@ export async function backUp(
     await finishInterrupted(deps, c);
     if (inBackupFolder && options.knownPassphrase === true) await assertPassphraseFollowsRule(deps);
     else if (inBackupFolder) await assertPassphraseOpensNewest(deps);
+    if (inBackupFolder && (options.knownPassphrase !== true || options.isOnlyTyped === true))
+      await assertPassphraseOpensRecovered(deps, c);
     return backUpLocked(deps, options, c);
   });
 }
@@ -179,7 +185,12 @@ async function writeAndCommit(
     const found = isCompared({ origin, scope }) && (await source.inventory?.(report));
     const { incomplete } = source;
     const inventory =
-      found && nextInventory(found, await earlierManifests(deps, context), { scope, incomplete });
+      found &&
+      nextInventory(found, await earlierManifests(deps, context), {
+        scope,
+        incomplete,
+        moves: await backupFolder.movedPlaces?.(deps.name),
+      });
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
     const backup = await writer.commit({

@@ -20,6 +20,8 @@ type Context = Pick<RunContext, 'signal' | 'clock'>;
 export interface ClusterCheckOptions {
   /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
   knownPassphrase?: boolean | undefined;
+  /** A known passphrase was only entered, and the prompt has not tried it on the copies. */
+  isOnlyTyped?: boolean | undefined;
   /** The user has confirmed that this is another cluster than that of the previous backup. */
   newCluster?: boolean | undefined;
   /** Default: manual. */

@@ -4,7 +4,7 @@ import { configErrors } from '../../config/configErrors';
 import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
-import type { DecryptionSecrets, ClusterDependencies } from '../../ports';
+import type { DecryptionSecrets, ClusterDependencies, RunContext } from '../../ports';
 
 type Dependencies = Pick<
   ClusterDependencies,
@@ -26,19 +26,52 @@ export async function assertPassphraseOpensNewest(
   if (newest !== undefined) throw otherPassphraseError(deps, newest, outcome);
 }
 
-/** The same for a backup folder without backups. A copy that can't be read refuses nothing. */
+/**
+ * The same for a backup folder without backups. A copy that can't be read refuses nothing.
+ *
+ * @param restoredId an older backup whose passphrase is also accepted
+ */
 export async function assertPassphraseOpensCopy(
   deps: Dependencies & Pick<ClusterDependencies, 'withLocation'>,
   copies: readonly BackupFile[],
+  restoredId?: string,
 ): Promise<void> {
-  const newest = backupsOf(copies.filter(provesPassphrase))[0]?.files[0];
-  if (deps.encryption.kind !== 'passphrase' || newest?.location === undefined) return;
-  const isWrong = await deps
-    .withLocation?.(newest.location, (backupFolder) =>
-      isWrongPassphrase({ ...deps, backupFolder }, newest, deps.decryption),
-    )
-    .catch(() => false);
-  if (isWrong === true) throw otherPassphraseError(deps, newest, 'Nothing was backed up.');
+  const backups = backupsOf(copies.filter(provesPassphrase));
+  const newest = backups[0]?.files[0];
+  if (deps.encryption.kind !== 'passphrase' || newest === undefined) return;
+  const isWrongFor = async (copy: BackupFile) =>
+    copy.location !== undefined &&
+    (await deps
+      .withLocation?.(copy.location, (backupFolder) =>
+        isWrongPassphrase({ ...deps, backupFolder }, copy, deps.decryption),
+      )
+      .catch(() => false)) === true;
+  if (!(await isWrongFor(newest))) return;
+  const restored = backups.slice(1).find(({ id }) => id === restoredId)?.files[0];
+  if (restored === undefined || (await isWrongFor(restored)))
+    throw otherPassphraseError(deps, newest, 'Nothing was backed up.');
+}
+
+/**
+ * The same for the first backup of a cluster that was added from a location. If that can't be listed, only the safety
+ * backup of the restore shows the passphrase.
+ */
+export async function assertPassphraseOpensRecovered(
+  deps: ClusterDependencies,
+  { signal }: Pick<RunContext, 'signal'>,
+): Promise<void> {
+  const { backupFolder, name, encryption, decryption } = deps;
+  if (encryption.kind !== 'passphrase') return;
+  const takeover = await backupFolder.takeover?.(name);
+  if (takeover === undefined) return;
+  const inFolder = await backupFolder.list(name);
+  if (inFolder.some(provesPassphrase)) return;
+  const { files = [], unknown = [] } = (await deps.listCopies?.(signal)) ?? {};
+  if (unknown.length === 0 || files.some(provesPassphrase))
+    return assertPassphraseOpensCopy(deps, files, takeover.restored);
+  const safety = inFolder.find(hasPassphrase);
+  if (safety !== undefined && (await isWrongPassphrase(deps, safety, decryption)))
+    throw otherPassphraseError(deps, safety, 'Nothing was backed up.');
 }
 
 function otherPassphraseError(deps: Dependencies, newest: BackupFile, outcome: string) {
@@ -79,12 +112,12 @@ export async function assertPassphraseFollowsRule(deps: Dependencies): Promise<v
 }
 
 /** A safety backup does not count: its passphrase was not checked, or is that of the backup that was restored. */
-function provesPassphrase({ manifest, state }: BackupFile): boolean {
-  return (
-    state === 'present' &&
-    manifest.encryption.kind === 'passphrase' &&
-    manifest.origin.kind !== 'safety'
-  );
+function provesPassphrase(file: BackupFile): boolean {
+  return hasPassphrase(file) && file.manifest.origin.kind !== 'safety';
+}
+
+function hasPassphrase({ manifest, state }: BackupFile): boolean {
+  return state === 'present' && manifest.encryption.kind === 'passphrase';
 }
 
 async function newestWithPassphrase({

@@ -12,6 +12,7 @@ import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
   ItemisedAdapter,
+  Place,
   RunContext,
   RestoreCheck,
   Replacement,
@@ -19,6 +20,7 @@ import type {
   ClusterDependencies,
 } from '../../ports';
 import { notableResults } from '../../restoreChoices';
+import { writeIfPossible } from '../optionalWrite';
 import { assertRestorable, assertSameClusterId } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
@@ -102,9 +104,32 @@ export async function prepareItemisedRestore(
       write: (replacement) => apply(made?.previous, replacement),
       keepBackups: (ids) => keepNeededBackups(deps, ids, context),
     };
-    return replaceData(adapter.site, replacing, context);
+    const result = await replaceData(adapter.site, replacing, context);
+    await recordMovedPlaces(deps, places, result, context);
+    return result;
   };
   return { safety: { scope: now.safety }, run };
+}
+
+/** Without this record, the next backup misses these places under their old IDs. */
+async function recordMovedPlaces(
+  { backupFolder, name }: ClusterDependencies,
+  places: readonly Place[],
+  { changes = [] }: RestoreResult,
+  { clock, log }: RunContext,
+): Promise<void> {
+  const done = new Set(
+    changes.flatMap((one) => (one.result === 'done' && !one.problem ? one.id : [])),
+  );
+  const at = clock.now().toISOString();
+  const moves = places.flatMap(({ id: to, change: from = to }) =>
+    from !== to && done.has(from) ? { from, to, at } : [],
+  );
+  if (moves.length === 0 || backupFolder.addMovedPlaces === undefined) return;
+  const consequence = 'The next backup may report the restored data as gone.';
+  await writeIfPossible(backupFolder.addMovedPlaces(name, moves), consequence, log).catch(
+    (error: unknown) => log.warn(`${toErrorInfo(error).message} ${consequence}`),
+  );
 }
 
 /** For the activity log, which must not call such a restore done. */

@@ -277,6 +277,32 @@ describe('init --from', function () {
     assert.equal((await second.run(['status', 'prod'])).code, 0);
   });
 
+  it('refuses a mistyped passphrase for the first backup, and offers the last backup that opens', async () => {
+    const id = await create(await backedUp(ENCRYPTED));
+    const second = await machine('second');
+    await addTo(second, ...OPEN);
+    await second.json(['restore', 'prod', '--yes']);
+    const mistyped = { PASSPHRASE: 'correct horse batterz' };
+    assert.match((await second.run(['create', 'prod'], mistyped)).err, /config\.otherPassphrase/);
+    await second.json(['create', 'prod', '--new-passphrase'], mistyped);
+
+    const at = await machine('new');
+    const older = new RegExp(`1 newer backup needs another passphrase.* backup ${id}`);
+    assert.match(await said(at, ...init(...OPEN)), older);
+    assert.equal(existsSync(at.config), false);
+    const { code, text } = await onTerminal(at, `cluster-backup init --from ${location}`, [
+      [/Passphrase of/, PASSPHRASE],
+      [/Continue with the older backup/, 'y'],
+      [new RegExp(`${id} .*to restore[^]*Connect as the lost`), 'y'],
+      [/Backup folder \(it was/, ''],
+      [/Add "prod" to/, 'y'],
+      [/Show the plan.*: /, 'y'],
+      [/to confirm: /, 'prod'],
+    ]);
+    assert.equal(code, 0, text);
+    await at.json(['create', 'prod'], { CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: PASSPHRASE });
+  });
+
   it('asks once for the passphrase of several clusters', async () => {
     const names = ['one', 'three', 'two', 'zero'];
     const old = await machine('old');

@@ -45,8 +45,11 @@ if (process.platform !== 'win32') {
 
     it("keeps the user's jobs, and adds its line and each secret once", async () => {
       await writeFile(path('crontab'), '0 1 * * * mine\n');
-      for (const round of [1, 2])
-        assert.equal(run(renderCronSetup(options())).stderr, '', `${round}`);
+      for (const said of [/Added a line/, /Replaced the agent's line/]) {
+        const { stdout, stderr } = run(renderCronSetup(options()));
+        assert.equal(stderr, '');
+        assert.match(stdout, said);
+      }
       assert.equal(await read('crontab'), `0 1 * * * mine\n${cronLine(options())}\n`);
       assert.doesNotMatch(cronLine(options()), /[^\\]%/);
       assert.equal(await read('seen'), `${SECRET}\n${options().config}\n`);

@@ -137,7 +137,10 @@ describe('--at', () => {
       ['label', /Missing required argument 'backup'/],
       ['verify prod --due --at 2026-11-20', /cannot be used with/],
       ['show prod --at banana', /not a valid time.*\nNext: Write it like/],
-      ['show prod --at 2062-11-20', /in the future.*\nNext: Use an earlier time/],
+      [
+        'show prod --at 2062-11-20',
+        /in the future.*\nNext: Use an earlier time.*\(Europe\/Berlin\)/,
+      ],
       ['show prod --at 2026-11-01', /no backup of "prod".*\nNext: Use 2026-11-18 12:00:00Z or/],
     ] as const) {
       const { code, err } = await call(line, world);

@@ -137,6 +137,36 @@ describe('The backup of a new machine that is still empty', () => {
     assert.ok(dependsOnCopies(listOf(backupsOf([empty])), {}, NOW));
     assert.equal(newestRestorable(backupsOf([empty, copied(good)]), {}, NOW)?.id, good.manifest.id);
   });
+
+  it('does not say that no backup is left while a location is not readable', () => {
+    const good = made(2, { inventory: { stored: { [ID]: { files: 1, bytes: 1 } } } });
+    const inventory = nextInventory({ stored: {}, isExcluded: () => false }, [good.manifest]);
+    const list = listOf(backupsOf([made(1, { inventory })]));
+    const textOf = () => verdictOf(list, { name: 'prod', key: 'prod' }, NOW).reasons[0]?.text ?? '';
+    assert.match(textOf(), /No backup with the earlier contents is left/);
+    const error = { code: 'copies.denied', category: 'failed', message: '', next: '' } as const;
+    list.unknown.push({ what: 'location', where: 's3://bucket', error });
+    assert.match(textOf(), /not known whether a backup with the earlier contents/);
+  });
+});
+
+describe('A place that a restore has written to another node', () => {
+  const to = 'folder/b/photos';
+  const full = { files: 30, bytes: 30_000 };
+  const { manifest } = made(1, { inventory: { stored: { [ID]: { ...full, mount: '/data' } } } });
+  const lostWith = (amount?: Amount, at = NOW.toISOString()) => {
+    const stored = amount ? { [to]: { ...amount, mount: '/' } } : {};
+    const moves = [{ from: ID, to, at }];
+    const { lost = [] } = nextInventory({ stored, isExcluded: () => false }, [manifest], { moves });
+    return lost.map(({ id, cause }) => `${id} ${cause}`).join();
+  };
+
+  it('is lost only if its contents are not there, or the restore was before its backup', () => {
+    assert.equal(lostWith(full), '');
+    assert.equal(lostWith({ files: 1, bytes: 2 }), `${ID} emptied`);
+    assert.equal(lostWith(), `${ID} allGone`);
+    assert.equal(lostWith(full, '2020-01-01T00:00:00Z'), `${ID} allGone`);
+  });
 });
 
 describe('A place that still has files', () => {

@@ -84,6 +84,8 @@ describe('the paths of a restore', () => {
     const { err, code } = await run(restore('--yes', '--only', 'kv/apq/bd'), world());
     assert.equal(code, 2);
     assert.match(err, /does not contain "kv\/apq\/bd".*\nNext: Did you mean "kv\/app\/db"\?/);
+    const absolute = await run(restore('--only', '/srv/shop/'), world());
+    assert.match(absolute.err, /folder\/MACHINE\/srv\/shop\//);
     assert.match((await run(['ls', ID, 'kv/apq/'], world())).err, /Did you mean "kv\/app\/"\?/);
     for (const argv of [['ls'], ['backup'], ['show', '--at', 'now']])
       assert.match((await run([...argv, 'prdo'], world())).err, /Did you mean "prod"\?/);

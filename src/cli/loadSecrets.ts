@@ -1,0 +1,31 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { readSmallText } from '../backupFolder/fs/smallFile';
+import { cronSecretsFile, systemdSecretsFolder } from '../runtime/environment/userFolders';
+import { shellWord } from '../text/escape';
+import type { Cli } from './cli';
+
+/** The errors that the secrets of the agent may end. */
+export const LACKS_SECRET = /^(copies\.denied|config\.secretMissing)$/;
+
+export const loadCronSecrets = (file: string): string => `. ${shellWord(file)}`;
+export const loadServiceSecrets = (file: string): string => `set -a; . ${shellWord(file)}; set +a`;
+
+/** Returns the step that loads a file of "agent setup", if that has a variable which this shell lacks. */
+export async function loadSecretsStep({
+  services,
+  terminal: { env },
+}: Pick<Cli, 'services' | 'terminal'>): Promise<string | undefined> {
+  const ofService = (user: boolean) =>
+    join(systemdSecretsFolder(user, env['HOME'] ?? homedir()), 'agent.env');
+  for (const [file, load] of [
+    [cronSecretsFile((await services.folders()).configFile), loadCronSecrets],
+    [ofService(true), loadServiceSecrets],
+    [ofService(false), loadServiceSecrets],
+  ] as const) {
+    const text = await readSmallText(file).catch(() => '');
+    if ([...text.matchAll(/^(?:export )?(\w+)=/gm)].some(([, name = '']) => !env[name]))
+      return `To load the agent's secrets into this shell, run: ${load(file)}`;
+  }
+  return undefined;
+}
