@@ -115,7 +115,7 @@ describe('Docker Swarm: undo', function () {
     const now = { ...after, services: { ...after.services, ...later, web } };
     await swarm.write(now);
 
-    const plan = await at.run(['undo', from, to, '--dry-run']);
+    const plan = await at.run(['undo', from, to, '--dry-run', '--verbose']);
     const text = plan.out.replace(/\s+/g, ' ');
     const [, site = ''] = /config\/site \(as (site-[0-9a-f]{8})/.exec(text) ?? [];
     assert.ok(text.includes(`The service web restarts and uses ${site}.`), plan.out);
