@@ -129,6 +129,7 @@ const pages = {
   },
   outdir: 'dist/webview',
   target: 'es2022',
+  define,
   loader: { '.ttf': 'file' },
   assetNames: '[name]',
 };
