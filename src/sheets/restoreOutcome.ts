@@ -44,8 +44,9 @@ export function restoredMessage(
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };
   const { create, update, conflict, cannot } = countActions(plan.changes ?? []);
+  const isSelection = only.length > 0 || plan.changes?.some(({ chosen }) => !chosen) === true;
   const part =
-    only.length > 0 && create + update > 0
+    isSelection && create + update > 0
       ? `${counted(create + update + conflict + cannot, 'object')} in `
       : '';
   const skipped = conflict + cannot;

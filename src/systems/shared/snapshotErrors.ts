@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { errorTable } from '../../core/errors';
 
 const DAMAGED_ADVICE =
-  'Do not restore it. Make a new backup, or use an older one that passes verification.';
+  'Do not restore this file. Use its copy if it has one, or an older backup that passes verification.';
 const HOSTILE_ADVICE =
   'Do not restore this volume, and find out where the file came from: Docker does not write files like this.';
 

@@ -7,7 +7,8 @@ import {
   refillWarnings,
   repairsText,
 } from '../../core/operations/refill/refillPlan';
-import { bytesText, counted, listText } from '../../text/figures';
+import { backupTimeText } from '../../sheets/rows/backupTime';
+import { bytesText, counted, listText, truncatedListText } from '../../text/figures';
 import { copyTargets } from '../store/copyLocations';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
@@ -53,13 +54,21 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const question = `${accept} ${counted(wanted.length, noun)} of "${name}" (${bytesText(refillBytes(plan))})?`;
   const locations = wanted.flatMap((one) => intactCopiesOf(one)[0]?.location ?? []);
   const from = `From ${listText([...new Set(locations.map(locationText))])}.`;
+  const times = wanted.map((one) => backupTimeText(one, one.created));
   const mustRead = [
+    isReplacing && `Failed verification: ${truncatedListText(times, 2)}.`,
     notMounted
       ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
       : (repairsText(plan) ?? 'Nothing in the backup folder is replaced.'),
     gaps.length > 0 && 'Some backups may stay lost: see Details.',
   ];
-  const more = [`Backup folder: ${backupFolder}`, ...gaps, ...refillWarnings(plan)];
+  const damage = wanted.flatMap(({ files: [file] }) => file.manifest.verification?.message ?? []);
+  const more = [
+    `Backup folder: ${backupFolder}`,
+    ...new Set(damage),
+    ...gaps,
+    ...refillWarnings(plan),
+  ];
   const whole = fitDialog(question, [...mustRead, from], more);
   const dialog =
     whole.unabridged === undefined ? whole : fitDialog(question, mustRead, [from, ...more]);

@@ -140,8 +140,8 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB   3272  consistent 
       out,
       `NAME  SYSTEM  VERDICT                 HEALTH                 VERSION  LEADER         RESTORE FROM                BACKUPS
 up    consul  Restorable · 1 day old  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300  01M7ZEBK3TDFBQDZW6BKEAYA38        1
-down  consul  No backup               vault.ioFailed         -        -              -                                 0
-slow  consul  No backup               cli.noAnswer           -        -              -                                 0
+down  consul  No backup               unreachable            -        -              -                                 0
+slow  consul  No backup               unreachable            -        -              -                                 0
 `,
     );
     assert.match(

@@ -82,5 +82,7 @@ describe('the notification after a restore', () => {
     const only = [{ kind: 'kv', name: 'a' }];
     const { text } = restoredMessage(itemisedPlan([change('kv/a')]), 'nightly', true, [], only);
     assert.equal(text, 'Restored 1 object in "prod" from nightly.');
+    const unticked = itemisedPlan([change('kv/a'), change('kv/b', { chosen: false })]);
+    assert.equal(restoredMessage(unticked, 'nightly', true).text, text);
   });
 });
