@@ -60,6 +60,7 @@ describe('A new fact about a backup that is defined in one place @repeatable', f
       absWorkingDir: repositoryRoot,
       bundle: true,
       plugins: [withNewFact],
+      define: { __VERSION__: '"1.0.0"' },
       outfile,
       ...options,
     });
@@ -79,7 +80,6 @@ describe('A new fact about a backup that is defined in one place @repeatable', f
       platform: 'node',
       packages: 'external',
       alias: { vscode },
-      define: { __VERSION__: '"1.0.0"' },
       logLevel: 'error',
     } as const;
     const cli = await bundle('cli.js', { ...node, entryPoints: ['src/cli/main.ts'] });

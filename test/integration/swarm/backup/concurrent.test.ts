@@ -46,7 +46,11 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
       assert.ok(bytes.length > 24 << 20);
       assert.equal(/Read live: volume data/.test(notes.join()), readLive.length > 0);
     }
-    assert.ok(results.some(({ readLive }) => readLive.length === 0));
+    const reasons = results.flatMap(({ notes }) => notes).join('\n');
+    assert.ok(
+      results.some(({ readLive }) => readLive.length === 0),
+      reasons,
+    );
     assert.deepEqual(await listPausedContainers(engine.socket), []);
     assert.deepEqual(await containerStartTimes(engine.socket), started);
   });
