@@ -65,7 +65,7 @@ export function stepsOfReason(reason: VerdictReason, report: ClusterReport): Ste
 }
 
 function fixesOf(
-  { code, id = '' }: VerdictReason,
+  { code, id = '', awaitsRestore }: VerdictReason,
   { config, list, verdict }: ClusterReport,
 ): List<Step> {
   const { name } = config;
@@ -78,6 +78,7 @@ function fixesOf(
     case 'missing':
       return [refill, step('Accept the loss', 'repair', name, '--acknowledge')];
     case 'onlyCopy':
+      if (awaitsRestore) return [step('Restore the cluster', 'restore', name), backUp];
       if (verdict.backup?.canReplace) return [replaceStep(name), backUp];
       return [verdict.backup && refillHelps(verdict.backup) && refill, backUp];
     case 'unreadable':

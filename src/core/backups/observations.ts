@@ -12,6 +12,8 @@ export interface Observations {
   unopened?: UnopenedBackup | undefined;
   /** Set until the user confirms the new cluster. */
   otherCluster?: OtherClusterCopy | undefined;
+  /** The cluster was added from a location, and may still be empty. */
+  awaitsRestore?: boolean | undefined;
 }
 
 export interface Runner {

@@ -66,6 +66,8 @@ export interface VerdictReason {
     | 'notCopied';
   /** The backup whose file is damaged, missing or not verified, or whose copy is gone. */
   id?: string;
+  /** With `onlyCopy`: the cluster was added from a location, so a restore comes first. */
+  awaitsRestore?: true;
   /** A few words for a row. */
   label: string;
   /** Times are in UTC. */
@@ -126,7 +128,7 @@ export function verdictOf<B extends PolicyBackup>(
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
-    other === undefined && onlyCopyReason(backup, cluster, backUp),
+    other === undefined && onlyCopyReason(backup, cluster, backUp, observed.awaitsRestore),
     unopenedReason(backup, observed),
     keysChangedReason(backup, observed, backUp),
     rehearsalReason(backup, cluster),
@@ -268,6 +270,7 @@ function onlyCopyReason(
   backup: PolicyBackup,
   { name }: JudgedCluster,
   backUp: Advice,
+  awaitsRestore = false,
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
@@ -281,6 +284,12 @@ function onlyCopyReason(
   if (backup.canReplace) {
     const step = nextStep(replaceAdvice(name));
     return { code: 'onlyCopy', id: backup.id, label: 'backup damaged', text, ...step };
+  }
+  // A backup of the empty cluster would become the newest.
+  if (awaitsRestore) {
+    const restore = cliOnly(` with "cluster-backup restore ${name}"`);
+    const step = advise`Restore the cluster${restore}. If it already has its data, run ${commandPart('backUp', `backup ${name}`)}.`;
+    return { code: 'onlyCopy', label: 'not restored yet', text, awaitsRestore, ...nextStep(step) };
   }
   const next = refillHelps(backup)
     ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`

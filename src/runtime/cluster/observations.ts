@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { readOtherCluster } from '../../backupFolder/clusterRecords';
+import { readOtherCluster, readTakeover } from '../../backupFolder/clusterRecords';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import type { LastStatus } from '../../backupFolder/lastStatus';
@@ -28,18 +28,20 @@ export async function readObservations(
 ): Promise<Observations> {
   const folder = join(cluster.backupFolder, cluster.name);
   const backup = newestRestorable(backups, cluster, now);
-  const [runners, last, other] = await Promise.all([
+  const [runners, last, other, takeover] = await Promise.all([
     cluster.policy?.schedules && readRunners(folder, now).catch(() => undefined),
     backup && readLastStatus(folder),
     readOtherCluster(folder).then(
       ({ unconfirmed }) => unconfirmed,
       () => undefined,
     ),
+    readTakeover(folder).catch(() => undefined),
   ]);
   const otherCluster = other && locationsOf(cluster).includes(other.location) ? other : undefined;
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
   const keys = backup && ((await rekeyOf(backup, folder)) ?? keysOf(backup, status));
-  return defined({ runners, keys, otherCluster, existing: status?.existing });
+  const awaitsRestore = takeover?.awaitsRestore === true || undefined;
+  return defined({ runners, keys, otherCluster, awaitsRestore, existing: status?.existing });
 }
 
 /** Finds new keys whose numbers are those of the backup's keys. */

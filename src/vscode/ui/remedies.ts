@@ -37,6 +37,7 @@ export const REVIEW = {
   ...remedy(commands.showProtection, 'Review and Fix…', 'fix'),
   menu: 'problem',
 };
+const RESTORE = remedy(commands.restoreBackup, 'Restore…', 'restore');
 const RESOLVE = remedy(commands.resolveRestore, 'Resolve…', 'resolve');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
@@ -85,7 +86,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   halfRestored: BACK_UP,
   unfinishedRestore: RESOLVE,
   stopped: RESOLVE,
-  otherCluster: remedy(commands.restoreBackup, 'Restore…', 'restore'),
+  otherCluster: RESTORE,
 };
 
 /**
@@ -107,6 +108,7 @@ export function remedyFor(
       code === 'missing' ? isMissingFromFolder(one) : one.ids.some((id) => lostIds.has(id));
     if (backups.some((one) => one.intactCopy !== undefined && isLost(one))) return REFILL;
   }
+  if (code === 'onlyCopy' && verdict?.reasons.some((one) => one.awaitsRestore)) return RESTORE;
   if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup))
     return verdict.backup.canReplace ? REPLACE : REFILL;
   return REMEDIES[code];

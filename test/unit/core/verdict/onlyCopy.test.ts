@@ -53,6 +53,17 @@ describe('A backup that is only intact as a copy', () => {
     assert.deepEqual(judge().refills, [false, false, false]);
   });
 
+  it('leads to a restore, not to a backup, while a recovered cluster may be empty', () => {
+    const backups = backupsOf([{ ...backup({ created }), location: '/copies' }]);
+    const list = { backups, vanished: [], unknown: [], observed: { awaitsRestore: true } };
+    const verdict = verdictOf(list, { name: 'prod', key: '' }, new Date('2026-11-21T11:00:00Z'));
+    const [reason = assert.fail()] = verdict.reasons;
+    const [step] = stepsOfReason(reason, { config: cluster(), list, verdict } as never);
+    assert.match(reason.next, /^Restore the cluster with "cluster-backup restore prod"/);
+    assert.deepEqual(step?.args, ['restore', 'prod']);
+    assert.equal(remedyFor('onlyCopy', verdict, list)?.command, commands.restoreBackup);
+  });
+
   const now = new Date('2026-11-21T12:00:00Z');
   const policy = { schedules: [{ interval: '1d', count: 7 }] };
   const copyOf = ({ manifest }: BackupFile, vault = 'own') => ({
