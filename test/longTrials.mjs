@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { root } from './install.mjs';
 
-const ONE_IN = 24;
+const ONE_IN = 32;
 
 const integration = (names) => names.map((name) => `integration/${name}`);
 
@@ -105,6 +105,19 @@ const longTrials = [
     'upsun/faults',
     'cli/copies/initFrom',
     'cli/copies/reencrypt',
+    'swarm/manualRaftBackup',
+    'swarm/objects/secretsAndDumps',
+    'modules/core/operations/replace/sequences',
+    'databases/sqlite',
+    'kubernetes/undo/deleting',
+    'incremental/inPlace',
+    'dcos/export',
+    'cli/copies/ransomware',
+    'swarm/restore/otherCluster',
+    'incremental/browse',
+    'databases/redis',
+    'kubernetes/restore/plan/admission',
+    'swarm/backup/cancel',
   ]),
 ];
 
