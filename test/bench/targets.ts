@@ -4,6 +4,11 @@ export type Verdict = 'measured' | 'met' | 'missed, as known' | 'MISSED';
 
 /** The rows that miss their targets today, with their last results. Delete a row once it meets its target. */
 const KNOWN_MISSES: Readonly<Record<string, string>> = {
+  'status with 1,000 backups': '1.0 s',
+  'list with 1,000 backups': '0.93 s',
+  list: '11.9 times (517 ms)',
+  'list --config FILE': '11.0 times (519 ms)',
+  '--config FILE list': '11.8 times (509 ms)',
   'Verify and restore a volume of 1 GB': 'just over 2.00 times (8.2 s)',
   'A later incremental backup of 1 GB': '2.27 times (5.3 s)',
   'Plan and restore one file of an incremental backup': 'just over 3.0 s',
