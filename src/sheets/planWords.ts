@@ -1,5 +1,6 @@
 import { isUndoPlan } from '../core/plan';
 import type { AnyPlan } from '../core/plan';
+import type { ShownPlan } from '../runtime/messages/planMessages';
 
 const RESTORE_WORDS = {
   name: 'restore',
@@ -32,4 +33,10 @@ const UNDO_WORDS = {
 /** The words in which the texts of a restore and of an undo differ. */
 export function wordsOf(plan: AnyPlan) {
   return isUndoPlan(plan) ? UNDO_WORDS : RESTORE_WORDS;
+}
+
+/** The title of a plan's page and of its tab. */
+export function planPageTitle({ plan, outcome }: Pick<ShownPlan, 'plan' | 'outcome'>): string {
+  const isOver = ['done', 'failed', 'cancelled'].includes(outcome?.kind ?? '');
+  return `${wordsOf(plan).title} ${isOver ? 'result' : 'plan'}: ${plan.cluster}`;
 }

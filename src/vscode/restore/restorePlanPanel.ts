@@ -4,7 +4,7 @@ import type { ItemSelector } from '../../core/model';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
-import { wordsOf } from '../../sheets/planWords';
+import { planPageTitle } from '../../sheets/planWords';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
 import { PlanSession } from './planSession';
@@ -92,7 +92,7 @@ export function showRestorePlan<Plan extends AnyPlan>(
     { replan, onChange: () => postPlan(key) },
   );
   const key = pageKey(session);
-  const title = `${wordsOf(plan).title} plan: ${plan.cluster}`;
+  const title = planPageTitle(session.shown);
   pages.get(key)?.session.end();
   const panel = pages.get(key)?.panel ?? openPanel(context.extensionUri, key, title);
   pages.set(key, { ...options, panel, session });
@@ -132,7 +132,11 @@ export function shownPlanOf(key: string): ShownPlan | undefined {
 
 /** A hidden page loses messages, and sends `ready` when it becomes visible again. */
 function postPlan(key: string): void {
-  void pages.get(key)?.panel.webview.postMessage({ shown: shownPlanOf(key) });
+  const page = pages.get(key);
+  if (page === undefined) return;
+  const { shown } = page.session;
+  page.panel.title = planPageTitle(shown);
+  void page.panel.webview.postMessage({ shown });
 }
 
 export function handlePlanRequest(key: string, request: PlanRequest): void {

@@ -2,6 +2,7 @@ import type { ComponentChildren, InputHTMLAttributes } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../core/sheet';
 import { ageText, countText } from '../../text/figures';
+import { withUnbrokenCounts } from './counts';
 import { useSavedState } from './page';
 
 /** Hidden from screen readers: the words next to an icon say the same. */
@@ -227,7 +228,7 @@ export function CollapsibleLines({ lines, first }: { lines: readonly string[]; f
   const list = (some: readonly string[]) => (
     <ul class="lines">
       {some.map((line) => (
-        <li>{line}</li>
+        <li>{withUnbrokenCounts(line)}</li>
       ))}
     </ul>
   );

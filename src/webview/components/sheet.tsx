@@ -27,6 +27,7 @@ import {
   Select,
   TextField,
 } from './controls';
+import { withUnbrokenCounts } from './counts';
 import { announceToScreenReader } from './page';
 import { TableView } from './table';
 
@@ -37,6 +38,8 @@ interface Handlers {
 }
 
 const HandlerContext = createContext<Handlers>({});
+
+const prose = (text: string) => withUnbrokenCounts(withLocalTimes(text));
 
 /** Renders a sheet. Children are for content that a sheet can't describe, and come before the details. */
 export function SheetView(props: Handlers & { sheet: Sheet; children?: ComponentChildren }) {
@@ -97,7 +100,7 @@ export function SectionView(section: Section) {
   if (text === undefined && parts.flat().length === 0) return null;
   return (
     <Frame id={id} title={title}>
-      {text && <p class="lead">{text}</p>}
+      {text && <p class="lead">{withUnbrokenCounts(text)}</p>}
       <Facts facts={facts} />
       <ul class="items">
         {applicableEntries(notices).map((notice) => (
@@ -130,7 +133,7 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
   const Frame = notice.collapsed === undefined || notice.current ? 'div' : 'details';
   const heading = (
     <Heading tabIndex={-1}>
-      {badge && <span class="badge">{badge}</span>} {withLocalTimes(title)}
+      {badge && <span class="badge">{badge}</span>} {prose(title)}
     </Heading>
   );
   return (
@@ -138,8 +141,8 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
       <Icon name={icon} class={tone} />
       <Frame open={notice.collapsed === false}>
         {Frame === 'details' ? <summary>{heading}</summary> : heading}
-        {text && <p>{withLocalTimes(text)}</p>}
-        {next && <p>{withLocalTimes(next)}</p>}
+        {text && <p>{prose(text)}</p>}
+        {next && <p>{prose(next)}</p>}
         {applicableEntries(notice.groups).map((group) => [
           group.title && <h4>{group.title}</h4>,
           <CollapsibleLines lines={group.lines} first={6} />,
@@ -212,14 +215,14 @@ function valueLines(value: string | number, as: FactOptions['as']) {
       ? [bytesText(value), value >= 1000 && counted(value, 'byte')]
       : [countText(value)];
   }
-  if (as !== 'time') return [withLocalTimes(value)];
+  if (as !== 'time') return [prose(value)];
   return [<time dateTime={value}>{fullTimeText(value)}</time>, <Age time={value} />];
 }
 
 export const questionField = (question: Question) => (
   <Fragment key={question.key}>
     <QuestionField question={question} />
-    {question.effect && <p class="second effect">{question.effect}</p>}
+    {question.effect && <p class="second effect">{withUnbrokenCounts(question.effect)}</p>}
   </Fragment>
 );
 

@@ -16,6 +16,7 @@ import {
   Select,
   TextField,
 } from '../components/controls';
+import { withUnbrokenCounts } from '../components/counts';
 import { useSavedState } from '../components/page';
 import { questionField } from '../components/sheet';
 import { ObjectName } from './objectName';
@@ -259,7 +260,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
         <Icon name={icon} class={`inline ${tone}`} /> {badge}
       </td>
       <td>
-        <p>{objects.changeReasonText(change)}</p>
+        <p>{withUnbrokenCounts(objects.changeReasonText(change) ?? '')}</p>
         {objects.sideEffectGroups(change).map(({ title, lines }) => (
           <CollapsibleLines
             key={title}

@@ -2,6 +2,7 @@ import type { RestorePlan } from '../../core/plan';
 import { comparisonFacts } from '../../sheets/restore';
 import { countText } from '../../text/figures';
 import { Icon, Region } from '../components/controls';
+import { withUnbrokenCounts } from '../components/counts';
 import { Facts } from '../components/sheet';
 import { ObjectName } from './objectName';
 import type { PlanState } from './planState';
@@ -28,7 +29,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       <li key={change} class="item">
         <Icon name={icon} class={tone} />
         <div>
-          <h3>{`${word}: ${text}`}</h3>
+          <h3>{withUnbrokenCounts(`${word}: ${text}`)}</h3>
           {list(paths.slice(0, first))}
           {total > first && (
             <details>

@@ -2,7 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
-import { wordsOf } from '../../sheets/planWords';
+import { planPageTitle, wordsOf } from '../../sheets/planWords';
 import { contentsTable } from '../../sheets/restore';
 import { statusCountsText, withResults } from '../../sheets/restoreChanges';
 import { Expander } from '../components/controls';
@@ -84,7 +84,7 @@ function Plan({ state }: { state: PlanState }) {
   const conflicts = !isOver && conflictsSection(state);
   const counts = contentsTable(plan, isDone);
   const sheet = {
-    title: `${words.title} ${isOver ? 'result' : 'plan'}: ${plan.cluster}`,
+    title: planPageTitle(shown),
     subtitle: applicableEntries([originText(shown), status]).join(' '),
     verdict,
     actions,

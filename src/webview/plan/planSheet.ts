@@ -16,7 +16,7 @@ import { attentionText, problemNotice } from '../../sheets/restoreOutcome';
 import { stoppedUndoText, undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
-import { counted } from '../../text/figures';
+import { capitalised, counted } from '../../text/figures';
 import type { PlanState } from './planState';
 
 const outcomeNotices = ({ name, done }: ReturnType<typeof wordsOf>) =>
@@ -181,6 +181,7 @@ function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: Plan
   const answers = Object.entries(choices.answers ?? {}).filter(([answer]) => !isListed(answer));
   const file = choices.patch?.file;
   const policy = conflictPolicyChoice(plan, choices);
+  const chosen = policy.options.find(({ value }) => value === policy.value);
   const hasConflict = (plan.changes ?? []).some((change) =>
     canChooseConflictPolicy(change, { ...choices, conflict: policy.value }),
   );
@@ -225,7 +226,10 @@ function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: Plan
         (hasConflict || choices.conflict !== undefined) && {
           key: 'conflict',
           title: 'If an object already exists and differs',
-          ...policy,
+          value: policy.value,
+          // A drop-down can't wrap, so the explanation is below it.
+          options: policy.options.map(({ value, label }) => ({ value, label })),
+          effect: chosen && `${capitalised(chosen.detail)}.`,
         },
     ],
   };

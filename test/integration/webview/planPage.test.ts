@@ -111,6 +111,53 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     }
   });
 
+  it('shows the whole text of each drop-down at 300 pixels', async () => {
+    await page.page.setViewportSize({ width: 300, height: 800 });
+    const conflict = change('service/web', { action: 'conflict', differences: ['Image'] });
+    await page.show({ plan: itemisedPlan([conflict]) });
+    await page.page.getByLabel('If an object already exists').selectOption('replace');
+    const cutOff = await page.page.locator('select').evaluateAll((all) =>
+      all.flatMap((select) => {
+        const { width, right } = select.getBoundingClientRect();
+        select.style.cssText = 'max-width: none; flex: none';
+        return right > 300 || select.getBoundingClientRect().width > width
+          ? select.textContent
+          : [];
+      }),
+    );
+    assert.deepEqual(cutOff, []);
+    assert.match(await page.page.locator('#choices').innerText(), /version from the backup/);
+  });
+
+  it('keeps a count on the line of its noun, at any width', async () => {
+    const plan = itemisedPlan(created(3));
+    const message = 'Restored 3 objects, and then 1,200 files in 2 volumes and 14 folders.';
+    for (const shown of [{ plan }, { plan, outcome: { kind: 'done', message } as const }]) {
+      await page.show(shown);
+      const { found, split } = await page.page.locator('.banner').evaluate((banner) => {
+        const counts: Range[] = [];
+        const texts = document.createTreeWalker(banner, NodeFilter.SHOW_TEXT);
+        for (let text = texts.nextNode(); text; text = texts.nextNode()) {
+          for (const { 0: count, index } of text.textContent?.matchAll(/\d [a-z]/g) ?? []) {
+            const range = new Range();
+            range.setStart(text, index);
+            range.setEnd(text, index + count.length);
+            counts.push(range);
+          }
+        }
+        const wrapped = new Set<string>();
+        for (let width = 200; width < 600; width += 4) {
+          banner.style.width = `${width}px`;
+          for (const one of counts)
+            if (one.getClientRects().length > 1) wrapped.add(one.toString());
+        }
+        return { found: counts.length, split: [...wrapped] };
+      });
+      assert.ok(found > 0);
+      assert.deepEqual(split, []);
+    }
+  });
+
   it('names what is deleted and changed on the first screen of 300 pixels', async () => {
     await page.page.setViewportSize({ width: 300, height: 700 });
     const { changes: _, ...whole } = itemisedPlan([], {

@@ -37,10 +37,10 @@ function itemised(cluster: string): RestorePlan {
   });
 }
 
-function tabs(cluster: string): vscode.Tab[] {
+function tabs(cluster: string, shows = 'plan'): vscode.Tab[] {
   return vscode.window.tabGroups.all
     .flatMap((group) => group.tabs)
-    .filter((tab) => tab.label === `Restore plan: ${cluster}`);
+    .filter((tab) => tab.label === `Restore ${shows}: ${cluster}`);
 }
 
 async function eventually(what: () => boolean): Promise<void> {
@@ -85,6 +85,14 @@ describe('The panel of a restore plan @repeatable', () => {
     const closing = second.waitForConfirmation();
     await vscode.window.tabGroups.close(tabs('two'));
     assert.equal(await closing, undefined);
+  });
+
+  it('has the title of what it shows: the result, and then the next plan', async () => {
+    const page = showRestorePlan(services, plan('titled'), only);
+    page.setOutcome({ kind: 'done' });
+    await eventually(() => tabs('titled', 'result').length === 1);
+    showRestorePlan(services, plan('titled'), only);
+    await eventually(() => tabs('titled').length === 1);
   });
 
   it('returns exactly the plan that the page showed, with the entered secret values', async () => {
