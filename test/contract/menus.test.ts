@@ -5,6 +5,7 @@ import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
 import type { HostedBackup } from '../../src/core/model';
 import { views } from '../../src/ids';
 import { commandsOf } from '../../src/vscode/commands/commandGroups';
+import { paletteCapabilitiesOf } from '../../src/vscode/commands/paletteCapabilities';
 import { systems } from '../../src/systems/registry';
 import { backupMenu, backupsMenu, clusterMenu, hostedMenu } from '../../src/vscode/tree/menus';
 import { remedyFor } from '../../src/vscode/ui/remedies';
@@ -101,6 +102,14 @@ describe('The menus of the Clusters view', () => {
     );
   });
 
+  it('offer a backup in the row of a missed one', () => {
+    const row = remedyFor('missed', undefined, { backups: [], vanished: [] })?.menu ?? '';
+    assert.deepEqual(
+      entriesOf(row).map(({ command }) => lastPart(command)),
+      ['create'],
+    );
+  });
+
   it('offer a refill for a backup that is only a copy, if the copy can get its file back', () => {
     const verdict = sampleVerdict('atRisk', 0);
     const backup = verdict.backup ?? assert.fail();
@@ -164,6 +173,28 @@ describe('The menus of the Clusters view', () => {
         assert.doesNotMatch(menuOf(row), /\(\)/, `${id}: ${row}`);
       }
     }
+  });
+});
+
+describe('The menus outside the views', () => {
+  const whenOf = (menu: string, command: string) =>
+    menus[menu]?.find((one) => one.command === `clusterBackup.${command}`)?.when ?? assert.fail();
+
+  it('offer to compare any two files in the Explorer that can be opened as backups', () => {
+    assert.equal(
+      whenOf('explorer/context', 'file.compare'),
+      `listDoubleSelection && isWorkspaceTrusted && ${whenOf('explorer/context', 'file.open')}`,
+    );
+  });
+
+  it('have an entry for "revert", also if the clusters can only be restored', () => {
+    const [, pattern = '$^'] = /\/(.+)\//.exec(whenOf('commandPalette', 'palette.undo')) ?? [];
+    for (const { id } of systems)
+      assert.match(paletteCapabilitiesOf([withBackup(id)]), new RegExp(pattern), id);
+  });
+
+  it('open the configuration from the entry that names it, also if it has no valid cluster', () => {
+    assert.ok(commandsOf('open', []).some(({ label }) => label === 'Open Configuration'));
   });
 });
 

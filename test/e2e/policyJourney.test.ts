@@ -183,6 +183,8 @@ describe('A person with a policy @repeatable', function () {
       await workbench.typeIntoPick(`>${word}`);
       await workbench.quickPickItem(new RegExp(`Cluster Backup: .*${word}`, 'i')).waitFor();
     }
+    await workbench.typeIntoPick('>Open Configuration');
+    await workbench.quickPickItem(/Cluster Backup: Open .*Configuration/).waitFor();
     await key('Escape');
   });
 

@@ -17,6 +17,12 @@ const hasPassphrase = ({ config: { encryption } }: ClusterEntry) =>
 
 const hasBucket = (entry: ClusterEntry) => bucketsOf(entry).length > 0;
 
+const OPEN_CONFIGURATION: Member = [
+  commands.openConfig,
+  'Open Configuration',
+  'cluster-backup.jsonc',
+];
+
 /** The commands behind one entry of the palette, the common one first. */
 export const COMMAND_GROUPS = {
   open: [
@@ -24,6 +30,7 @@ export const COMMAND_GROUPS = {
     [commands.openFile, 'Open a File…', 'a snapshot or another backup file on disk'],
     [commands.openDatabase, 'Open Database…', 'query a dump in a temporary server', CAN.query],
     [commands.openAtTime, 'Open Cluster at a Time…', 'as a folder in the Explorer', CAN.browse],
+    OPEN_CONFIGURATION,
   ],
   verify: [
     [commands.verifyBackup, 'Verify Backup', 'read it to see that it is intact', CAN.backupFolder],
@@ -118,7 +125,7 @@ export const COMMAND_GROUPS = {
     [commands.pinBackup, 'Pin Backup', 'keep it permanently', CAN.backupFolder],
     [commands.unpinBackup, 'Unpin Backup', 'let the policy prune it', CAN.backupFolder],
     [commands.refreshClusters, 'Refresh', 'check the health and the backups again', CAN.cluster],
-    [commands.openConfig, 'Open Configuration', 'cluster-backup.jsonc'],
+    OPEN_CONFIGURATION,
     [commands.deleteBackup, 'Delete Backup…', 'select one to delete', CAN.cluster],
     [commands.removeCluster, 'Remove Cluster…', 'and keep its backups', CAN.cluster],
   ],

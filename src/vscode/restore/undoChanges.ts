@@ -23,9 +23,17 @@ import { compareBackupObjectWithLive } from '../documents/compareObject';
 import { openPlanObject } from './planObjects';
 import { runWhenStarted } from './planRun';
 import { confirmAndUndo, undoReplanner } from './runUndo';
+import { filterOf } from '../commands/filters';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import type { ClusterEntry } from '../store/clusterStore';
 import { runCommand } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import { chooseBackupByTime } from './chooseTime';
+
+const canUndo = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.undo, {
+  text: 'To revert changes in your clusters, restore a backup.',
+  next: { button: 'Restore…', command: commands.restoreBackup },
+});
 
 interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<ShownPlan, 'reverts'> {
   /** Set if exactly these objects are meant, and none below them. */
@@ -52,7 +60,7 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
     services,
     undefined,
     'Select a cluster to undo changes in',
-    ({ definition }) => definition.capabilities.undo !== undefined,
+    canUndo,
   );
   if (entry === undefined) return undefined;
   const from = await chooseBackupByTime(services, entry, 'Undo Changes Since');

@@ -51,8 +51,7 @@ export function fixesOf(
   // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
   if (code === 'damaged' && !isReason && backup && !backup.canReplace)
     return [fix('Open Damaged Backup', commands.openBackup, { backup })];
-  const { title, command } =
-    remedyFor(code === 'missed' ? 'overdue' : code, state.verdict, entry, id) ?? REVIEW;
+  const { title, command } = remedyFor(code, state.verdict, entry, id) ?? REVIEW;
   const first = fix(title, command, { backup });
   // The backup confirms that this cluster replaces the other.
   return code === 'otherCluster' ? [first, fix(BACK_UP.title, BACK_UP.command)] : [first];

@@ -75,6 +75,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   settingsOff: { ...remedy(commands.openConfig, 'Open Configuration', 'open'), menu: 'problem' },
   notOpened: remedy(commands.enterSecrets, 'Enter Secrets…', 'enter'),
   overdue: BACK_UP,
+  missed: BACK_UP,
   copyDamaged: COPY,
   notCopied: COPY,
   undelivered: remedy(commands.testNotification, 'Send Test Notification', 'test'),

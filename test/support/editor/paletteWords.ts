@@ -13,6 +13,7 @@ export const PALETTE_WORDS = {
   'dry run': commands.verify,
   snapshot: commands.open,
   database: commands.open,
+  config: commands.open,
   retention: commands.editPolicy,
   schedule: commands.editPolicy,
   policy: commands.editPolicy,
