@@ -192,7 +192,7 @@ export function nextBackupText(next: number, now: Date): string {
 /** The code of the problem that a button can fix. */
 export const SCHEDULES_NOT_RUNNING = 'notRunning';
 const RUN_SCHEDULES =
-  'Run them in this editor, or start an agent on a server (cluster-backup agent).';
+  'Run them in this editor, or with systemd or cron, which also work while VS Code is closed.';
 
 function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
   const evidence =

@@ -119,7 +119,7 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   return {
     tone: 'info',
     title,
-    text: 'Backups are made only while an agent or this editor runs the schedules.',
+    text: 'Backups are made only while VS Code, systemd or cron runs the schedules.',
     actions: applicableEntries([{ ...AGENT_ACTION, primary: true }, run, next]),
   };
 }

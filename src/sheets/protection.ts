@@ -1,11 +1,10 @@
 import { pickNextStep } from '../core/advice';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
 import type { Notice, Row, Sheet, Table, Tone } from '../core/sheet';
-import { applicableEntries } from '../core/sheet';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
-import { protectionCounts, verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
-import { bytesText, counted } from '../text/figures';
+import { verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
+import { bytesText, counted, listText, pluralOf } from '../text/figures';
 import { startedTexts } from './databases';
 import { verdictTone } from './verdict';
 
@@ -15,13 +14,26 @@ const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>
   leftOut: { text: 'left out', tone: 'info' },
 };
 
-/** `12 protected, 1 left out`. */
+/** `1 stack and 12 volumes protected; 1 folder left out`. */
 export function protectionSummary(protection: readonly Protection[]): string {
-  const counts = protectionCounts(protection);
+  // It stands for all other objects, so it is no figure.
+  const places = protection.filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected');
   const states = ['unprotected', 'protected', 'leftOut'] as const;
-  return applicableEntries(
-    states.map((state) => counts[state] > 0 && `${counts[state]} ${STATES[state].text}`),
-  ).join(', ');
+  return states
+    .flatMap((state) => {
+      const ids = new Set(places.filter((one) => one.state === state).map(({ id }) => id));
+      return ids.size === 0 ? [] : `${countsByKindText([...ids])} ${STATES[state].text}`;
+    })
+    .join('; ');
+}
+
+function countsByKindText(ids: readonly string[]): string {
+  const kinds = ids.map((id) => id.split('/', 1).join());
+  return listText(
+    [...new Set(kinds)].map((kind) =>
+      counted(kinds.filter((one) => one === kind).length, kind, pluralOf(kind)),
+    ),
+  );
 }
 
 /** The page of a cluster, and `status`: the verdict, each reason with its step, and all that the cluster has. */

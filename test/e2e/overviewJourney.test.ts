@@ -49,7 +49,7 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
     assert.match(
       await lane('prod').innerText(),
-      /Restorable.*Next due \d.*1 copy.*Not encrypted.*Not rehearsed.*7 backups/s,
+      /Restorable.*Next backup due \d.*1 copy.*Not encrypted.*Not rehearsed.*7 backups/s,
     );
     await track()
       .getByRole('option', { name: /restorable · 2 added/ })

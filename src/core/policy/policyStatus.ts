@@ -9,6 +9,7 @@ import type { ErrorInfo } from '../errors';
 import { decideRetention } from '../retention/decide';
 import { formatIntervalText } from '../time/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
+import { AGENT_IS_RUNNING } from '../schedule/scheduleRunner';
 import { backupDueOf } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
@@ -126,7 +127,9 @@ function runLines(
       severity: 'bad',
       code: 'missed',
       text: `The backup scheduled for ${utcTimeText(due.missedSince)} was not made (${due.schedule}).`,
-      next: 'Make sure that an agent is running and check its log, or make a backup now.',
+      ...nextStep(
+        advise`Make sure that ${AGENT_IS_RUNNING}${cliOnly(' and check its log')}, or make a backup now.`,
+      ),
     });
   }
   if (past.length === 0) {
@@ -187,7 +190,7 @@ function verificationLines(
       severity: 'warning',
       code: 'unverified',
       text: 'The newest backup was never verified. Pruning is stopped until it is verified.',
-      next: 'Verify it now, or add "verify" to the policy, so that the agent does it.',
+      next: 'Verify it now, or add "verify" to the policy, so that each backup is verified.',
       id: newest.id,
     });
   }
@@ -199,7 +202,7 @@ function verificationLines(
       severity: 'warning',
       code: 'checkOverdue',
       text: `${overdue.length === 1 ? '1 backup was' : `${overdue.length} backups were`} not verified in time. The policy requires it ${formatIntervalText(verify.every)}.`,
-      next: 'Make sure that an agent is running, or verify the backups now.',
+      ...nextStep(advise`Make sure that ${AGENT_IS_RUNNING}, or verify the backups now.`),
       ...(overdue.length === 1 && { id: first.id }),
     });
   }
@@ -237,7 +240,7 @@ function rehearsalLines(
   }
   if (!isOverdue) return [];
   const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
-  const next = advise`Make sure that an agent is running, or run ${commandPart('repair', 'verify CLUSTER --restore')}.`;
+  const next = advise`Make sure that ${AGENT_IS_RUNNING}, or run ${commandPart('repair', 'verify CLUSTER --restore')}.`;
   return [{ severity: 'warning', code: 'rehearsalOverdue', text, ...nextStep(next) }];
 }
 

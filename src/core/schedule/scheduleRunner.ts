@@ -1,3 +1,4 @@
+import { cliOnly } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { Runner } from '../backups/observations';
 import { backupDueOf } from './backupDue';
@@ -10,6 +11,12 @@ export const MIN_RUN_MS = 60_000;
 
 export const START_AGENT =
   'Run "cluster-backup agent setup | sh", or keep "cluster-backup agent" running.';
+
+/** Follows "Make sure that". */
+export const AGENT_IS_RUNNING = cliOnly(
+  'an agent is running',
+  'VS Code, systemd or cron runs the schedules',
+);
 
 const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 

@@ -13,7 +13,7 @@ import type { PolicyBackup } from '../backups/policyBackup';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
-import { MIN_RUN_MS } from '../schedule/scheduleRunner';
+import { AGENT_IS_RUNNING, MIN_RUN_MS } from '../schedule/scheduleRunner';
 import { replaceAdvice } from '../backups/replaceAdvice';
 import { keysChangedReason, unopenedReason } from './keyReasons';
 import { notRunningReason } from './notRunning';
@@ -333,7 +333,9 @@ function ageReason(
     code: 'overdue',
     label: 'backup overdue',
     text: `A backup was due at ${utcTimeText(due.missedSince)} (${due.schedule}).`,
-    ...nextStep(advise`${next} Then make sure that an agent is running, and check its log.`),
+    ...nextStep(
+      advise`${next} Then make sure that ${AGENT_IS_RUNNING}${cliOnly(', and check its log')}.`,
+    ),
   };
 }
 

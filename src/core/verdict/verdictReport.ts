@@ -44,7 +44,7 @@ export function verdictReport(verdict: Verdict, now: Date): VerdictReport {
   };
 }
 
-export function protectionCounts(protection: readonly Protection[]) {
+function protectionCounts(protection: readonly Protection[]) {
   const count = (state: Protection['state']) =>
     new Set(protection.filter((one) => one.state === state).map(({ id }) => id)).size;
   return {

@@ -24,7 +24,8 @@ export function isRefill({ kind, subject }: Activity): boolean {
 /** "Back up prod". */
 export function activityTitle(activity: Activity): string {
   const { kind, cluster, subject = '' } = activity;
-  if (isRefill(activity)) return `Refill ${cluster}`;
+  // The log does not record whether the backups were lost or damaged.
+  if (isRefill(activity)) return `Replace from copies in ${cluster}`;
   const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
   return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${cluster}`;
 }

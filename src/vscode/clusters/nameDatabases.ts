@@ -25,7 +25,9 @@ export async function nameDatabases(
   }
   const problems = [dumpsObstacle(config, definition) ?? [], databaseProblems(found)].flat();
   const names = foundDatabasesText(found);
-  const rehearsal = setsRehearsal ? ' The agent rehearses a restore each week.' : '';
+  const rehearsal = setsRehearsal
+    ? ' While the schedules run, a restore is rehearsed each week.'
+    : '';
   const message = {
     text: `Found ${found.length === 1 ? names : counted(found.length, 'database')}.`,
     more:

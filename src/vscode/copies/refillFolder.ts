@@ -33,8 +33,9 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const { name, system, backupFolder, connection } = entry.config;
   const bucket = incrementalSettingsIn(connection)?.bucket;
   const cluster = { name, system, backupFolder, bucket, policy: { copies: copyTargets(entry) } };
-  const title = `Refill the backup folder of ${name}`;
-  const plan = await runOperation(services, title, 'planRefill', { cluster });
+  const plan = await runOperation(services, `List the copies of ${name}`, 'planRefill', {
+    cluster,
+  });
   const { wanted, damaged, unknown, notMounted } = plan;
   const show = ['Show Overview', commands.showOverview, { entry }] as const;
   const gaps = [
@@ -74,6 +75,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     whole.unabridged === undefined ? whole : fitDialog(question, mustRead, [from, ...more]);
   if (!(await ui.confirm({ ...dialog, accept }))) return;
   const decryption = await configuredDecryption(services, entry);
+  const title = `${accept} ${counted(wanted.length, noun)} of ${name}`;
   const { refilled, failed } = await store.refreshAfter(
     runOperation(services, title, 'refill', { cluster, plan, decryption }),
   );

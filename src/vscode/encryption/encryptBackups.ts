@@ -53,7 +53,7 @@ export async function encryptBackups(
     entry = { ...entry, config: { ...entry.config, encryption } };
     if (passphraseNeedOf(entry) && (entry.config.policy?.schedules ?? []).length > 0) {
       const variable = secretVariable(passphraseSecretName(name));
-      warnings.push(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
+      warnings.push(`If systemd or cron backs up ${name}, give it the passphrase in ${variable}.`);
     }
   }
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;

@@ -145,11 +145,13 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
   if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
   if (state.next !== undefined) {
     const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
-    if (state.needsEditor) return fact(`Next due ${time}, if VS Code is open`);
-    return fact(`Next due ${time}${state.isRunnerUnknown ? ', if an agent runs' : ''}`);
+    if (state.needsEditor) return fact(`Next backup due ${time}, if VS Code is open`);
+    return fact(
+      `Next backup due ${time}${state.isRunnerUnknown ? ', if VS Code, systemd or cron starts it' : ''}`,
+    );
   }
   // There is a schedule, but its next time depends on backups that are not known.
-  if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
+  if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next backup not known');
   return fact(isAutomated(findings) ? 'Scheduled by the platform' : 'No schedule');
 }
 

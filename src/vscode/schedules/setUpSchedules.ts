@@ -123,7 +123,7 @@ function setupDialog(file: string, userConfigFile: string) {
       ],
       [
         `With systemd: ${join(systemd, 'agent.env')}\nWith cron: ${cronSecretsFile(userConfigFile)}`,
-        `The agent runs all policies and hooks of ${file}, and does not ask again if that file changes.`,
+        `All policies and hooks of ${file} are run, and you are not asked again if that file changes.`,
       ],
     ),
     accept: 'Run Schedules',

@@ -143,7 +143,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     assert.equal(await kept(1).inputValue(), '30');
     await kept(1).fill('31');
     assert.equal(await often.inputValue(), 'custom');
-    await screen.page.getByText('An agent or this editor must run the schedules.').waitFor();
+    await screen.page.getByText('VS Code, systemd or cron must run the schedules.').waitFor();
   });
 
   it('turns off the file’s schedules for "only by hand"', async () => {

@@ -172,7 +172,7 @@ describe('the forecast of a cluster’s policy', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const saved = { ...shown, own, saved: 'cluster', runs: { here: false } };
     const { verdict } = policyFormSheet(saved);
-    assert.match(verdict?.text ?? '', /only while .*agent or this editor/);
+    assert.match(verdict?.text ?? '', /only while VS Code, systemd or cron runs/);
     assert.deepEqual(verdict?.actions, [
       { id: 'agent', title: 'Run Schedules with systemd or cron…', icon: 'server', primary: true },
       { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play' },

@@ -1,5 +1,20 @@
 import assert from 'node:assert/strict';
-import { protectionTable } from '../../../src/sheets/protection';
+import { protectionSummary, protectionTable } from '../../../src/sheets/protection';
+
+describe('The summary of what is protected', () => {
+  it('names what it counts', () => {
+    const kept = ['cluster', 'stack/shop', 'volume/a/db', 'volume/a/files'];
+    const summary = protectionSummary([
+      ...['folder/a/srv', 'folder/a/srv'].map((id) => ({ id, state: 'unprotected' as const })),
+      ...kept.map((id) => ({ id, state: 'protected' as const })),
+      { id: 'volume/a/cache', state: 'leftOut' },
+    ]);
+    assert.equal(
+      summary,
+      '1 folder not protected; 1 stack and 2 volumes protected; 1 volume left out',
+    );
+  });
+});
 
 describe('The table of what is protected', () => {
   it('says what it counts, because a restore plan counts more', () => {

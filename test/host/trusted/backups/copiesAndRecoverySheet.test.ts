@@ -92,7 +92,8 @@ describe('The backup commands in the editor @repeatable', function () {
     const names = await readdir(join(backupFolder, 'prod'));
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
     const rows = await services.activities.getChildren();
-    assert.ok(rows.some((row) => services.activities.getTreeItem(row).label === 'Refill prod'));
+    const labels = rows.map((row) => services.activities.getTreeItem(row).label);
+    assert.ok(labels.includes('Replace from copies in prod'));
     assert.match(
       (await refill(true)).told.join(),
       /^No lost or damaged backup of prod has an intact copy\./,

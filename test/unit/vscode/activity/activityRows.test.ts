@@ -50,7 +50,10 @@ describe('The rows of the Activity view', () => {
   });
 
   it('tell a refill from an import', () => {
-    assert.equal(activityTitle(at(0, 'adopt', { subject: 'copies' })), 'Refill prod');
+    assert.equal(
+      activityTitle(at(0, 'adopt', { subject: 'copies' })),
+      'Replace from copies in prod',
+    );
     assert.equal(activityTitle(at(0, 'adopt', { subject: 'a.snap' })), 'Import into prod');
   });
 });

@@ -106,7 +106,7 @@ describe('a cluster in the overview', () => {
     );
     assert.deepEqual(facts, [
       'Restore to 3 May 10:00',
-      'Next due 4 May 02:00',
+      'Next backup due 4 May 02:00',
       '1 of 2 copies',
       'Not encrypted',
       'Rehearsed 2 hours ago, took 14 s',
@@ -172,7 +172,10 @@ describe('a cluster in the overview', () => {
       ['At risk · schedules off', 'Schedules off', [['Run Schedules', commands.startSchedules]]],
     );
     const unknown = summaryOf([backup()], policy, {}, { policyStatus, isRunnerUnknown: true });
-    assert.equal(unknown.facts[1], 'Next due 4 May 02:00, if an agent runs');
+    assert.equal(
+      unknown.facts[1],
+      'Next backup due 4 May 02:00, if VS Code, systemd or cron starts it',
+    );
   });
 
   it('stays green, but says so and offers an agent, while only an editor runs the schedules', () => {
@@ -180,7 +183,7 @@ describe('a cluster in the overview', () => {
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
     const summary = summaryOf([backup()], policy, {}, { policyStatus, needsEditor: true });
     assert.equal(summary.tone, 'good');
-    assert.equal(summary.facts[1], 'Next due 4 May 02:00, if VS Code is open');
+    assert.equal(summary.facts[1], 'Next backup due 4 May 02:00, if VS Code is open');
     assert.equal(summary.steps?.[0], 'clusterBackup.schedules.setUp');
   });
 

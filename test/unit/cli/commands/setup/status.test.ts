@@ -92,7 +92,7 @@ describe('status', () => {
     const stored = Object.fromEntries(ids.map((id) => [id, { files: 1, bytes: 1 }]));
     const many = world({}, { backups: [backup({ inventory: { stored } })] });
     const { out } = await run(['status'], many);
-    assert.match(out, /^31 protected\. To list all, add --verbose\.$/m);
+    assert.match(out, /^30 volumes protected\. To list all, add --verbose\.$/m);
     assert.doesNotMatch(out, /data29/);
     assert.match((await run(['status', '--verbose'], many)).out, /data29/);
   });
