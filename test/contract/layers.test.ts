@@ -202,6 +202,36 @@ describe('the layers', () => {
     }
   });
 
+  it('load little more for `list` and `status` than they use', () => {
+    // Nearly each file is a chunk of its own, and loading takes most of the time of these commands.
+    const entries = [
+      'cli/commands/backup/list.ts',
+      'cli/commands/backup/onPlatform.ts',
+      'cli/commands/setup/status.ts',
+      'runtime/calls/statusOperation.ts',
+      'runtime/cluster/clusterBackups.ts',
+      'systems/consul/adapter.ts',
+      'systems/registry.ts',
+    ];
+    const unused = [
+      'core/index/',
+      'core/operations/replace/replaceData.ts',
+      'openpgp/',
+      'runtime/operations.ts',
+      'sheets/result.ts',
+      'systems/consul/restore/',
+      'systems/consul/snapshot/reader.ts',
+      'systems/kubernetes/cluster/',
+      'systems/kubernetes/restore/',
+    ];
+    const found = entries.flatMap((entry) => {
+      const files = [...transitiveImports(entry).files];
+      const loaded = unused.filter((start) => files.some((file) => file.startsWith(start)));
+      return loaded.map((start) => `${entry} loads ${start}`);
+    });
+    assert.deepEqual(found, []);
+  });
+
   it('load a CommonJS package late only through a file that names its exports', () => {
     // Otherwise a bundle exports only `default`, which tests of unbundled files would not notice.
     for (const file of all) {

@@ -1,17 +1,11 @@
-import { adviceOf } from '../../core/advice';
 import { defined } from '../../core/util/defined';
 import { backupOfFile } from '../../core/backups/backup';
 import type { StoredBackup } from '../../core/backups/backup';
 import { toPolicyBackup } from '../../core/backups/policyBackup';
 import type { BackupFile, Manifest } from '../../core/model';
 import type { BackupFolderProblem } from '../../core/ports';
-import { applicableEntries } from '../../core/sheet';
 import type { PolicyFacts } from '../../sheets/backup';
-import { inventoryReasons } from '../../core/protection/protection';
-import { newBackupSheet } from '../../sheets/result';
 import type { FoundBackup, ListedBackup } from './lookupTypes';
-import type { Cli } from '../cli';
-import { EXIT } from '../cliErrors';
 import { addedBytesOf, sizeOf } from '../../core/backups/sizes';
 
 /** A backup in the `--json` output. Fields may be added, never changed. */
@@ -89,32 +83,4 @@ export function unreadableDocument(problems: readonly BackupFolderProblem[]) {
     error: { code, category, message, next },
   }));
   return unreadable.length === 0 ? {} : { unreadable };
-}
-
-/**
- * Prints the facts and the path of a backup that was added to the backup folder. If it has a warning, such as missing
- * objects or folders, prints that even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
- */
-export function printNewBackup(
-  cli: Cli,
-  title: string,
-  backup: BackupFile,
-  backupFolder: string,
-): void {
-  const { out } = cli;
-  const sheet = newBackupSheet(title, backup);
-  // A configuration that has asked for no dumps keeps its exit code.
-  const advisory = inventoryReasons(backup.manifest, '').find(
-    ({ code }) => code === 'liveDatabase',
-  );
-  for (const { tone, title: warning, next, advice } of applicableEntries(sheet.notices)) {
-    if (tone !== 'warning') continue;
-    if (warning !== advisory?.text) cli.outcome.exit = EXIT.incomplete;
-    out.alert(
-      next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
-    );
-  }
-  out.document({ backup: backupDocument({ backup, backupFolder }) });
-  if (out.options.quiet) out.text(`${backup.manifest.id}\n`);
-  else out.result(sheet);
 }

@@ -1,5 +1,4 @@
-import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
-import type { ClusterStatus } from '../../core/model';
+import { coreErrors } from '../../core/errors';
 import { listHosted } from '../../core/operations/backupStorage';
 import {
   hasRestoreRecords,
@@ -10,19 +9,9 @@ import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/p
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
-import { recordStatus, recordKeyId } from '../cluster/observations';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
-
-interface StatusParams {
-  cluster: ResolvedCluster;
-  /** Also fails if the credentials do not allow a backup. */
-  testAccess?: boolean;
-  /** The backup mode to test. */
-  mode?: string | undefined;
-  /** Also reads `Capabilities.keyId`, if the last answer is older than this. */
-  keysMaxAgeMs?: number | undefined;
-}
+import { createStatusOperation } from './statusOperation';
 
 interface ResumeParams extends ActivityParams {
   cluster: ResolvedCluster;
@@ -33,7 +22,7 @@ interface ResumeParams extends ActivityParams {
 }
 
 /** Operations that query a cluster or its platform, or repair it. */
-export function createClusterOperations({ onCluster, asActivity }: Runtime) {
+export function createClusterOperations({ options, onCluster, asActivity }: Runtime) {
   const hasLeftovers = onCluster(
     async (deps, p: ResumeParams, c) =>
       (await interruptedWork(deps.adapter)).length > 0 ||
@@ -44,31 +33,7 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     () => ({ kind: 'resume' }),
   );
   return {
-    status: onCluster(async (deps, p: StatusParams, c): Promise<ClusterStatus> => {
-      const { adapter, encryptor, encryption } = deps;
-      const asked = c.clock.now();
-      const status = await adapter.status(c);
-      const cluster = { name: deps.name, backupFolder: p.cluster.backupFolder };
-      await recordStatus(cluster, status, asked, c.log);
-      const { capabilities } = deps.definition;
-      if (capabilities.keyId && p.keysMaxAgeMs !== undefined && status.origin !== undefined) {
-        const read = async () => capabilities.keyId?.(adapter.connections, c);
-        await recordKeyId(cluster, status, { maxAgeMs: p.keysMaxAgeMs, read }, c);
-      }
-      // Without a leader, a cluster can't look up permissions.
-      if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
-      const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
-      const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
-      const warnings = [...status.warnings, ...warningTexts];
-      if (status.health === 'noLeader') return { ...status, warnings };
-      // An account that only makes backups may not read the records. `status --deep` reports that.
-      const unfinished = await listUnfinished(deps, c).catch((error: unknown) => {
-        throwIfCancelled(c.signal);
-        c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
-        return [];
-      });
-      return { ...status, warnings, ...(unfinished.length > 0 && { unfinished }) };
-    }),
+    status: createStatusOperation(options),
 
     /** Lists the cluster's objects. Empty if its system can't list them. */
     contents: onCluster(

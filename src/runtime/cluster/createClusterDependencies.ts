@@ -2,14 +2,12 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { systemById } from '../../systems/registry';
 import { configErrors } from '../../core/config/configErrors';
 import { openWalker } from '../../core/contents/checkedWalk';
 import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { HostedRef } from '../../core/model';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type {
-  AdapterFolders,
   Encryptor,
   Log,
   SnapshotFormat,
@@ -24,6 +22,8 @@ import { dataNextTo } from '../storage/dataOfSource';
 import { STDIN, stdinSource } from '../storage/stdinSource';
 import { withPreviousPassphrases } from '../secrets/previousPassphrases';
 import type { ResolvedCluster } from './resolvedCluster';
+import { withAdapter } from './withAdapter';
+import type { AdapterEnvironment } from './withAdapter';
 import { openEncryptedTempFile } from '../state/encryptedTempFile';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { autoDetectingFormat } from '../../systems/formatDetection';
@@ -57,35 +57,16 @@ export async function loadEncryptor(): Promise<Encryptor> {
   return withPreviousPassphrases(createEncryptor());
 }
 
-/** The folders and environment variables that an adapter gets. */
-export interface AdapterEnvironment extends AdapterFolders {
-  env: Readonly<Record<string, string | undefined>>;
-}
-
 /** Runs work with a cluster's parts, and closes its connections afterwards. */
-export async function withClusterDependencies<T>(
+export function withClusterDependencies<T>(
   cluster: ResolvedCluster,
   { env, state }: AdapterEnvironment,
   log: Log,
   run: (deps: ClusterDependencies) => Promise<T>,
 ): Promise<T> {
-  const { connected } = cluster;
-  const definition = systemById(connected.system);
-  if (definition === undefined) {
-    throw coreErrors.unknownSystem({
-      message: `Cluster "${connected.name}" has an unknown cluster type: "${connected.system}".`,
-    });
-  }
-  const create = await definition.load();
-  const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
-  const adapter = create(connected, env, {
-    state,
-    backupFolder: cluster.backupFolder,
-    openTempFile,
-  });
-  try {
+  return withAdapter(cluster, { env, state }, async (adapter, definition) => {
     const deps: ClusterDependencies = {
-      name: connected.name,
+      name: cluster.connected.name,
       definition,
       adapter,
       backupFolder: openBackupFolder(backupFolderOptions(cluster.backupFolder, log)),
@@ -101,10 +82,8 @@ export async function withClusterDependencies<T>(
       const { ClusterRepositories } = await import('../../restic/clusterRepositories');
       deps.repositories = new ClusterRepositories(deps, state);
     }
-    return await run(deps);
-  } finally {
-    await adapter.close();
-  }
+    return run(deps);
+  });
 }
 
 async function listAllCopies({ config }: ResolvedCluster, log: Log, signal: AbortSignal) {

@@ -1,9 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
-import { truncatedListText } from '../../text/figures';
-import { startBackup } from './backup';
-import { compareRestored } from './restore/checkRestored';
 import {
   loadHttpSettings,
   resolveTarget,
@@ -13,12 +10,10 @@ import {
 import { ConsulClient } from './api/client';
 import type { ConsulConnections } from './connections';
 import { countClusterObjects, toInventory } from './inventory';
-import { KeyValueDigests } from './restore/keyValueDigests';
-import { servicesWithoutAgent, sendRestore } from './restore/restoreSnapshot';
-import { restorePlanItems, readTargetState, tokenForCheck } from './restore/restorePlan';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
-import { ObjectRestore } from './restore/restoreObjects';
+import type { ObjectRestore } from './restore/restoreObjects';
+import type { WholeRestore } from './restore/wholeRestore';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>
@@ -28,11 +23,8 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly connections: ConsulConnections;
   readonly #clients: Promise<ConsulClient>[] = [];
   #client: Promise<ConsulClient> | undefined;
-  /** Services without an agent: the planned restore brings them back for a few minutes only. */
-  #servicesWithoutAgent: readonly string[] = [];
+  #wholeRestore: WholeRestore | undefined;
   #objectRestore: ObjectRestore | undefined;
-  /** Digests of the restored keys, for the check after the restore. */
-  #keyDigests: KeyValueDigests | undefined;
 
   constructor(
     private readonly cluster: ConnectedCluster,
@@ -51,7 +43,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     testSnapshotAccess(await this.#defaultClient(), signal);
 
   readonly backup: WholeAdapter['backup'] = async (request, context) =>
-    startBackup(await this.#defaultClient(), request, context);
+    (await import('./backup')).startBackup(await this.#defaultClient(), request, context);
 
   readonly inventory: WholeAdapter['inventory'] = async ({ signal }): Promise<Inventory> => {
     const client = await this.#defaultClient();
@@ -59,30 +51,14 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     return toInventory(await countClusterObjects(client, status, signal), status.index);
   };
 
-  readonly planRestore: WholeAdapter['planRestore'] = async (request, context) => {
-    const { content, manifest, choices } = request;
-    const target = await readTargetState(await this.#defaultClient(), content, context);
-    this.#servicesWithoutAgent = servicesWithoutAgent(content, target.live);
-    const madeBy = manifest?.system.version;
-    const items = restorePlanItems(content, target, { madeBy, accept: choices.accept });
-    return { items, asksForSecret: tokenForCheck(items) };
-  };
+  readonly planRestore: WholeAdapter['planRestore'] = async (request, context) =>
+    (await this.#getWholeRestore()).plan(request, context);
 
-  readonly restore: WholeAdapter['restore'] = async ({ content, stream, size }, context) => {
-    this.#keyDigests = KeyValueDigests.of(content);
-    const body = this.#keyDigests?.collectFrom(stream) ?? stream;
-    await sendRestore(await this.#defaultClient(), body, size, context);
-  };
+  readonly restore: WholeAdapter['restore'] = async (request, context) =>
+    (await this.#getWholeRestore()).restore(request, context);
 
-  readonly checkRestored: WholeAdapter['checkRestored'] = async ({ content }, secrets, context) => {
-    const client = await this.#clientWithSecrets(secrets);
-    const checks = await compareRestored(client, content, context, this.#keyDigests);
-    if (this.#servicesWithoutAgent.length > 0) {
-      const names = truncatedListText(this.#servicesWithoutAgent);
-      context.log.warn(`Services that no longer have an agent disappear within minutes: ${names}.`);
-    }
-    return checks;
-  };
+  readonly checkRestored: WholeAdapter['checkRestored'] = async (request, secrets, context) =>
+    (await this.#getWholeRestore()).check(request, secrets, context);
 
   readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>
     (await this.#getObjectRestore()).plan(request, context);
@@ -97,8 +73,14 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     await Promise.all(closed);
   };
 
+  async #getWholeRestore(): Promise<WholeRestore> {
+    const { WholeRestore } = await import('./restore/wholeRestore');
+    return (this.#wholeRestore ??= new WholeRestore((secrets) => this.#clientWithSecrets(secrets)));
+  }
+
   /** Planning and applying share one instance, because the writes depend on the state read for the plan. */
   async #getObjectRestore(): Promise<ObjectRestore> {
+    const { ObjectRestore } = await import('./restore/restoreObjects');
     return (this.#objectRestore ??= new ObjectRestore(await this.#defaultClient()));
   }
 

@@ -3,7 +3,7 @@ import { markdownCode, shellWord } from '../../text/escape';
 import { connectionSchema } from './connection/fields';
 import { CONFIRM_CLAIMS, dataStep } from './data/manualData';
 import { databaseStep } from './data/manualDatabases';
-import { OF_MACHINES } from './restore/resources/platform';
+import { OF_MACHINES } from './objects/neverRestored';
 
 /*
  * The files are compact JSON, in which the quotes inside of values are escaped. So a text such as `"phase":"Bound"`

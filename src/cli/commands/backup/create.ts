@@ -14,7 +14,7 @@ import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import { noteHowToRun } from '../../terminal/commandLine';
 import { askPlanQuestions } from '../../terminal/planQuestions';
 import { backupPlanSheet, planNotices } from '../../../sheets/planLines';
-import { printNewBackup } from '../../lookup/backupOutput';
+import { printNewBackup } from './printNewBackup';
 import { collectPairs, assertAnswersMatchPlan, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';

@@ -18,7 +18,7 @@ import { hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted
 import { readSecretVariable } from '../../secrets';
 import { listStoredBackups } from '../../lookup/allBackups';
 import type { DecryptionOptions } from '../../lookup/source';
-import { printNewBackup } from '../../lookup/backupOutput';
+import { printNewBackup } from './printNewBackup';
 import { confirmAndDeleteBackup } from './delete';
 import { findOnNamedPlatform, GROUP_HELP, stateOption, withPlatformOptions } from './onPlatform';
 import type { PlatformOptions } from './onPlatform';

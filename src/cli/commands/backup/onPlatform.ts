@@ -7,7 +7,6 @@ import type { Cli, CommandAction, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { findHostedBackup, findHostedInCluster } from '../../lookup/hostedBackups';
 import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
-import { resolveSource } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { assertCanConfirm } from '../../terminal/prompt';
 
@@ -105,6 +104,7 @@ async function findIfOnlyOnPlatform(cli: Cli, text: string): Promise<FoundHosted
   const clusters = (await cli.configuration().catch(() => undefined))?.clusters ?? [];
   const platforms = (await cli.services.systems()).filter(isHostedByDefault);
   if (!clusters.some(({ system }) => platforms.some(({ id }) => id === system))) return undefined;
+  const { resolveSource } = await import('../../lookup/source');
   return resolveSource(cli, text).then(
     () => undefined,
     (error: unknown) =>

@@ -78,3 +78,12 @@ export class Records {
     return { released, problems };
   }
 }
+
+/** The backups that are kept until the restores of these records have ended. */
+export function backupsOf(records: readonly RestoreRecord[]): string[] {
+  const marked = records.filter(({ marks }) => marks.length > 0);
+  return marked.flatMap(({ finish, back, safetyBackups = [] }) => [
+    ...[...finish, ...back].map(({ backup }) => backup),
+    ...safetyBackups,
+  ]);
+}

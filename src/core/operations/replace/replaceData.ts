@@ -1,8 +1,7 @@
 import { coreErrors, messageOf, rewordError } from '../../errors';
 import type { DataSite, PlannedData, Replacement, RunContext, Standstill } from '../../ports';
-import type { RestoreRecord } from '../../restoreRecord';
 import { concerns } from './marks';
-import { Records } from './records';
+import { backupsOf, Records } from './records';
 import { ReplacementRun } from './replacementRun';
 import { unfinishedText } from './unfinishedText';
 import { unfinishedOf, waysOutAdvice, type Writing } from './waysOut';
@@ -85,13 +84,4 @@ async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
   if (holding === undefined && saved.length > 0)
     throw coreErrors.unexpected({ message: 'The safety backup did not wait for the stop.' });
   await begin();
-}
-
-/** The backups that are kept until the restores of these records have ended. */
-export function backupsOf(records: readonly RestoreRecord[]): string[] {
-  const marked = records.filter(({ marks }) => marks.length > 0);
-  return marked.flatMap(({ finish, back, safetyBackups = [] }) => [
-    ...[...finish, ...back].map(({ backup }) => backup),
-    ...safetyBackups,
-  ]);
 }

@@ -2,8 +2,7 @@ import { capitalised } from '../../../text/figures';
 import type { DataSite, RunContext, ClusterDependencies } from '../../ports';
 import type { UnfinishedRestore } from '../../restoreRecord';
 import { keepNeededBackups } from './neededBackups';
-import { Records } from './records';
-import { backupsOf } from './replaceData';
+import { backupsOf, Records } from './records';
 import { unfinishedOf } from './waysOut';
 
 type Cluster = Pick<ClusterDependencies, 'adapter' | 'backupFolder' | 'name'>;

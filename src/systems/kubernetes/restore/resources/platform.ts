@@ -2,35 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { deleteKey, listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
 import { CLAIMS, VOLUMES } from '../../objects/known';
+import { OF_MACHINES, REQUESTS } from '../../objects/neverRestored';
 import type { Planning } from '../planning';
 import { note, omit } from '../step';
 import type { SourceObject, Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
 import type { ObjectRef } from '../../objects/paths';
 import { isHistory } from './clusterOwn';
-
-const inGroup = (group: string, ...names: string[]) => names.map((name) => `${name}.${group}`);
-
-/** Their operators make them again. Restored, they describe nodes, disks and addresses that do not exist. */
-export const OF_MACHINES = [
-  // As in Longhorn's guide to restoring into a new cluster.
-  ...inGroup('longhorn.io', 'nodes', 'volumes', 'engines', 'replicas', 'instancemanagers'),
-  ...inGroup('longhorn.io', 'sharemanagers', 'engineimages', 'volumeattachments', 'snapshots'),
-  ...inGroup('longhorn.io', 'backingimagemanagers', 'backingimagedatasources', 'orphans'),
-  ...inGroup('crd.projectcalico.org', 'ipamblocks', 'ipamhandles', 'blockaffinities'),
-  ...inGroup('cilium.io', 'ciliumnodes', 'ciliumidentities', 'ciliumendpoints'),
-  'ciliumendpointslices.cilium.io',
-  'nodeclaims.karpenter.sh',
-  'etcdsnapshotfiles.k3s.cattle.io',
-  'machines.machine.openshift.io',
-];
-
-/** Requests that were carried out, and would be again. */
-const REQUESTS = [
-  'restores.velero.io',
-  'certificaterequests.cert-manager.io',
-  ...inGroup('acme.cert-manager.io', 'orders', 'challenges'),
-];
 
 /** Second APIs for objects that are stored as another resource. */
 const VIEWS =

@@ -1,0 +1,36 @@
+import { adviceOf } from '../../../core/advice';
+import type { BackupFile } from '../../../core/model';
+import { inventoryReasons } from '../../../core/protection/protection';
+import { applicableEntries } from '../../../core/sheet';
+import { newBackupSheet } from '../../../sheets/result';
+import type { Cli } from '../../cli';
+import { EXIT } from '../../cliErrors';
+import { backupDocument } from '../../lookup/backupOutput';
+
+/**
+ * Prints the facts and the path of a backup that was added to the backup folder. If it has a warning, such as missing
+ * objects or folders, prints that even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
+ */
+export function printNewBackup(
+  cli: Cli,
+  title: string,
+  backup: BackupFile,
+  backupFolder: string,
+): void {
+  const { out } = cli;
+  const sheet = newBackupSheet(title, backup);
+  // A configuration that has asked for no dumps keeps its exit code.
+  const advisory = inventoryReasons(backup.manifest, '').find(
+    ({ code }) => code === 'liveDatabase',
+  );
+  for (const { tone, title: warning, next, advice } of applicableEntries(sheet.notices)) {
+    if (tone !== 'warning') continue;
+    if (warning !== advisory?.text) cli.outcome.exit = EXIT.incomplete;
+    out.alert(
+      next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
+    );
+  }
+  out.document({ backup: backupDocument({ backup, backupFolder }) });
+  if (out.options.quiet) out.text(`${backup.manifest.id}\n`);
+  else out.result(sheet);
+}
