@@ -36,11 +36,13 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('leave nothing paused, and each reports whether its volume was read live', async () => {
+  it('leave nothing paused, and each reads its volume in a pause of its own', async () => {
     const started = await containerStartTimes(engine.socket);
     const request = { mode: 'consistent', scope };
+    // A busy machine may need longer than the default limit.
+    const fields = { host: engine.host, timeouts: { pause: 120 } };
     const results = await Promise.all(
-      [one, other, one].map((station) => save(station.adapter({ host: engine.host }), request)),
+      [one, other, one].map((station) => save(station.adapter(fields), request)),
     );
     for (const { bytes, readLive, notes } of results) {
       assert.ok(bytes.length > 24 << 20);
@@ -48,7 +50,7 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
     }
     const reasons = results.flatMap(({ notes }) => notes).join('\n');
     assert.ok(
-      results.some(({ readLive }) => readLive.length === 0),
+      results.every(({ readLive }) => readLive.length === 0),
       reasons,
     );
     assert.deepEqual(await listPausedContainers(engine.socket), []);

@@ -7,11 +7,13 @@ import type { DockerEngine } from '../../engine/engine';
 import type { EngineTarget } from '../../engine/target';
 import { pauseContainer, unpauseContainer, type RunningContainer } from './containers';
 import type { PauseGuard } from './pauseGuard';
-import { pauseRecordLabel, unpauseCommand } from './pauseRecords';
+import { hasRivalRecord, pauseRecordLabel, unpauseCommand } from './pauseRecords';
 import { pauseLimitHint } from './pauseLimit';
 
 /** The timeout for requests that must also complete after a cancellation. */
 const REQUEST_TIMEOUT_MS = 30_000;
+/** A record is written before its pause begins. If it expired during the pause, other backups would end the pause. */
+const START_ALLOWANCE_MS = 20_000;
 
 /** The engine on which containers are paused, with its helper containers and the guard. */
 export interface PauseEnvironment {
@@ -49,6 +51,8 @@ export class ContainerPause {
    * Pauses containers, after recording them on the engine and getting the guard's confirmation.
    *
    * @param limitSeconds maximum duration of the pause
+   * @param onPausing called right before the first container is paused
+   * @returns undefined if another backup has recorded a pause of one of them; none is then paused
    * @throws if a container can't be paused; all of them are then resumed
    */
   static async begin(
@@ -56,15 +60,17 @@ export class ContainerPause {
     containers: readonly RunningContainer[],
     limitSeconds: number,
     context: Pick<RunContext, 'signal' | 'log'>,
-  ): Promise<ContainerPause> {
+    onPausing: () => void,
+  ): Promise<ContainerPause | undefined> {
     const pause = new ContainerPause(environment, containers, limitSeconds, context);
     try {
-      await pause.#begin();
+      if (await pause.#begin(onPausing)) return pause;
     } catch (error) {
       await pause.end();
       throw error;
     }
-    return pause;
+    await pause.endAndCleanUp();
+    return undefined;
   }
 
   /** Resumes all containers. Resolves when they run, or when the guard has taken over. */
@@ -83,17 +89,18 @@ export class ContainerPause {
     void this.#ending?.then(listener);
   }
 
-  async #begin(): Promise<void> {
+  async #begin(onPausing: () => void): Promise<boolean> {
     const { environment, containers, limitSeconds } = this;
     const { signal } = this.context;
     const named = containers.map(({ id, name }) => ({ id, name }));
     const now = Date.now();
     const record = {
       since: new Date(now).toISOString(),
-      until: new Date(now + limitSeconds * 1000).toISOString(),
+      until: new Date(now + START_ALLOWANCE_MS + limitSeconds * 1000).toISOString(),
       containers: named,
     };
     this.#record = await environment.helpers.createLabelContainer(pauseRecordLabel(record), signal);
+    if (await hasRivalRecord(environment.engine, this.#record, signal)) return false;
     const notice = {
       id: this.#id,
       engine: environment.target,
@@ -110,10 +117,12 @@ export class ContainerPause {
     this.#began = Date.now();
     const timeoutMessage = `The pause ended after ${counted(limitSeconds, 'second')}, before everything was read. ${pauseLimitHint(limitSeconds * 2)}`;
     this.#timer = setTimeout(() => this.#endEarly(timeoutMessage), limitSeconds * 1000);
+    onPausing();
     const pausing = Promise.allSettled(containers.map((one) => this.#pause(one)));
     this.#pausing = pausing;
     const failed = (await pausing).find(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason as Error;
+    return true;
   }
 
   async #pause(container: RunningContainer): Promise<void> {

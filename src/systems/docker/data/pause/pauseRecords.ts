@@ -58,6 +58,33 @@ export async function readPauseRecords(
   return records;
 }
 
+/** Whether the pause of a record should be over. */
+export function isExpired({ until }: PauseRecord): boolean {
+  return Date.parse(until) < Date.now();
+}
+
+/**
+ * Checks whether another run has recorded a pause of one of the same containers. Each backup writes its record before it
+ * asks, so at least one of two finds the other.
+ *
+ * @param id of the container that stores the own record
+ */
+export async function hasRivalRecord(
+  engine: DockerEngine,
+  id: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const records = await readPauseRecords(engine, signal);
+  const own = records.get(id);
+  const ids = new Set(own?.containers.map((one) => one.id));
+  return [...records.values()].some(
+    (other) =>
+      other.run !== own?.run &&
+      !isExpired(other) &&
+      other.containers.some((one) => ids.has(one.id)),
+  );
+}
+
 /** A pause that should be over, and whose backup did not end it. */
 export interface AbandonedPause {
   engine: DockerEngine;
@@ -80,7 +107,7 @@ export async function findAbandonedPauses(
     all.map(async ({ engine, node }) => {
       const records = await readPauseRecords(engine, signal);
       return [...records]
-        .filter(([, { until, run = '' }]) => Date.parse(until) < Date.now() || deadRuns.has(run))
+        .filter(([, record]) => isExpired(record) || deadRuns.has(record.run ?? ''))
         .map(([id, record]) => ({ engine, node, id, record }));
     }),
   );

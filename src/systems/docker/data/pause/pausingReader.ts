@@ -12,7 +12,7 @@ import type { VolumeGroup } from './volumeGroups';
 import { PauseGuard } from './pauseGuard';
 import { HealthWatch } from './healthWatch';
 import { findPauseExclusion, type PauseRules } from './pauseRules';
-import { readPauseRecords, resumeAbandonedPauses } from './pauseRecords';
+import { isExpired, readPauseRecords, resumeAbandonedPauses } from './pauseRecords';
 import { checkPauseLimit, splitAtPauseLimit, type ContentSizes } from './pauseLimit';
 import { VolumeWatch, writersOf } from './volumeWatch';
 
@@ -117,45 +117,23 @@ export class PausingReader {
 
   /** @returns the write guard, or a sentence that says why containers can't be paused */
   async #begin(group: VolumeGroup): Promise<WriteGuard | string> {
-    const { signal, progress } = this.context;
+    const { signal } = this.context;
     const [volume] = group.volumes;
     if (volume === undefined) return 'There is nothing to read.';
-    const { options } = this;
-    const engine = options.engineOf(volume);
-    const listUsers = async () =>
-      usersOf(group, await listRunningContainers(engine, signal), options.rules);
+    const engine = this.options.engineOf(volume);
     let watch: VolumeWatch | undefined;
     try {
-      watch = new VolumeWatch(await this.#eventsOf(engine), group.volumes, (id) =>
-        readWrites(engine, id, signal),
-      );
-      let users = await listUsers();
-      if (users.some(({ isRunning }) => !isRunning)) {
-        await this.#waitForOtherPauses(engine);
-        users = await listUsers();
-      }
-      const running = users.filter(({ isRunning }) => isRunning);
-      const exclusion = running
-        .map((one) => findPauseExclusion(one, options.rules))
-        .find((why) => why);
-      const { limitSeconds: limit } = options;
-      const why =
-        exclusion ??
-        (running.length === 0
-          ? undefined
-          : checkPauseLimit(group.volumes, running, await options.sizes, limit));
-      if (why !== undefined) {
+      const events = await this.#eventsOf(engine);
+      for (let attempt = 0; ; attempt++) {
+        watch = new VolumeWatch(events, group.volumes, (id) => readWrites(engine, id, signal));
+        const result = await this.#tryToBegin(group, engine, watch, attempt === 0);
+        if (typeof result === 'object') return result;
         watch.stop();
-        return why;
+        if (result !== undefined) return result;
+        await this.#waitForOtherPauses(engine);
+        // Backups that begin at the same moment both give way, so they must not try again together.
+        await delay(Math.random() * attempt * POLL_INTERVAL_MS, undefined, { signal });
       }
-      watch.start(users);
-      if (running.length === 0) return { engine, watch, pause: undefined };
-      progress({ phase: `Pausing ${listText(running.map(({ name }) => name))}` });
-      return {
-        engine,
-        watch,
-        pause: await this.#pause(engine, volume.node ?? engine.where, running),
-      };
     } catch (error) {
       watch?.stop();
       throwIfCancelled(signal);
@@ -164,18 +142,50 @@ export class PausingReader {
     }
   }
 
+  /** As `#begin`, but returns undefined if another backup may have to end its pause first. */
+  async #tryToBegin(
+    group: VolumeGroup,
+    engine: DockerEngine,
+    watch: VolumeWatch,
+    isFirstAttempt: boolean,
+  ): Promise<WriteGuard | string | undefined> {
+    const { signal, progress } = this.context;
+    const { rules, sizes, limitSeconds } = this.options;
+    const users = usersOf(group, await listRunningContainers(engine, signal), rules);
+    const running = users.filter(({ isRunning }) => isRunning);
+    if (running.length < users.length) {
+      if (isFirstAttempt) return undefined;
+      const records = await readPauseRecords(engine, signal);
+      if (![...records.values()].every(isExpired)) return undefined;
+    }
+    if (running.length === 0) {
+      watch.start(users);
+      return { engine, watch, pause: undefined };
+    }
+    const why =
+      running.map((one) => findPauseExclusion(one, rules)).find((one) => one) ??
+      checkPauseLimit(group.volumes, running, await sizes, limitSeconds);
+    if (why !== undefined) return why;
+    progress({ phase: `Pausing ${listText(running.map(({ name }) => name))}` });
+    const node = group.volumes[0]?.node ?? engine.where;
+    const pause = await this.#pause(engine, node, running, () => watch.start(users));
+    return pause && { engine, watch, pause };
+  }
+
   async #pause(
     engine: DockerEngine,
     node: string,
     containers: readonly RunningContainer[],
-  ): Promise<ContainerPause> {
+    onPausing: () => void,
+  ): Promise<ContainerPause | undefined> {
     const { connections, helpers } = this.options;
     const target = connections.targetOf(engine);
     if (target === undefined) throw new Error(`How ${engine.where} is reached is not known.`);
     this.#guard ??= new PauseGuard(connections.env);
     const place = { engine, target, node, helpers: helpers(engine), guard: this.#guard };
     const { limitSeconds: limit } = this.options;
-    const pause = await ContainerPause.begin(place, containers, limit, this.context);
+    const pause = await ContainerPause.begin(place, containers, limit, this.context, onPausing);
+    if (pause === undefined) return undefined;
     this.#pauses.push(pause);
     pause.onResumed(() => this.#health.watch(engine, node, containers));
     return pause;
@@ -201,15 +211,15 @@ export class PausingReader {
     const { signal, progress } = this.context;
     for (;;) {
       const records = [...(await readPauseRecords(engine, signal))];
-      if (records.length === 0) return;
-      const isOver = ({ until }: { until: string }) => Date.parse(until) < Date.now();
-      const expired = records.filter(([, record]) => isOver(record));
-      const node = engine.where;
-      await resumeAbandonedPauses(
-        expired.map(([id, record]) => ({ engine, node, id, record })),
-        this.context,
-      );
-      if (expired.length === records.length) return;
+      // An old record may name the containers of a current pause, so it is handled last.
+      if (records.every(([, record]) => isExpired(record))) {
+        const node = engine.where;
+        await resumeAbandonedPauses(
+          records.map(([id, record]) => ({ engine, node, id, record })),
+          this.context,
+        );
+        return;
+      }
       progress({ phase: 'Waiting for another backup of this cluster' });
       await delay(POLL_INTERVAL_MS, undefined, { signal });
     }

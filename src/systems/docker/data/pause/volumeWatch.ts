@@ -5,6 +5,8 @@ import { isLeftOutOf } from '../../objects/folders/pathRules';
 import type { EngineEvents } from './engineEvents';
 import type { RunningContainer, Writes } from './containers';
 
+const RESUMED = 'was resumed by another program';
+
 /** Detects whether something may have written to volumes or mounted folders of an engine while they were read. */
 export class VolumeWatch {
   readonly #names = new Map<string, string>();
@@ -33,8 +35,9 @@ export class VolumeWatch {
         if (event.kind === 'started' && contents.some(isPlannedFolder)) {
           this.#checks.push(this.#checkStarted(event.container));
         }
-        if (event.kind === 'resumed' && this.#pausedIds.has(event.container)) {
-          this.#note(event.container, 'was resumed by another program');
+        if (event.kind === 'resumed') {
+          this.#resumedIds.add(event.container);
+          if (this.#pausedIds.has(event.container)) this.#note(event.container, RESUMED);
         }
       }
     });
@@ -42,10 +45,14 @@ export class VolumeWatch {
 
   /** The IDs of the paused containers that use the volumes. */
   #pausedIds: ReadonlySet<string> = new Set();
+  readonly #resumedIds = new Set<string>();
 
-  /** @param before the containers that use the volumes when reading starts; all of them are paused */
+  /** @param before the containers that use the volumes, as listed during this watch; those that run are paused next */
   start(before: readonly RunningContainer[]): void {
     this.#pausedIds = new Set(before.map(({ id }) => id));
+    // A container that was listed as paused gets no pause from this backup, so it may be running now.
+    const resumed = before.find(({ id, isRunning }) => !isRunning && this.#resumedIds.has(id));
+    if (resumed !== undefined) this.#note(resumed.id, RESUMED);
   }
 
   /** Checks which containers use the volumes now, and stops listening. */
