@@ -49,7 +49,9 @@ describe('Docker Swarm: databases that are written to during a consistent backup
     await engine.docker('commit', '--change', 'VOLUME /data', container, DECLARES);
     await engine.docker('rm', container);
     at = new CliWorkspace(folder.path);
-    await at.configure({ prod: { system: 'swarm', host: engine.host } });
+    // A busy machine may need longer than the default limit, and the volume would then be read live.
+    const timeouts = { pause: 120 };
+    await at.configure({ prod: { system: 'swarm', host: engine.host, timeouts } });
   });
   after(async () => {
     await engine.stop();

@@ -87,7 +87,8 @@ describe('A Kubernetes restore under rights, quotas and defaults @repeatable', (
 
   it('holds a workload to its quota, and restores the objects that exceeded it', async () => {
     const site = await siteOf(cluster, 'plan-quota');
-    const hard = { pods: '2', 'count/replicasets.apps': '0' };
+    // Kubernetes counts anew when a quota changes, and may miss a new pod. Only a limit of 0 holds exactly.
+    const hard = { pods: '0', 'count/replicasets.apps': '0' };
     const backup = await foreignBackup(site, [
       namespaceOf('plan-quota'),
       objectOf('Pod', 'plan-quota/bare', { spec: { ...POD, restartPolicy: 'Always' } }),
@@ -106,16 +107,16 @@ describe('A Kubernetes restore under rights, quotas and defaults @repeatable', (
 
     assert.match(lineOf(plan, 'newNamespace'), /4 objects/);
     assert.equal(changeOf(plan, '/web').reason, undefined);
-    await waitForObject(
-      cluster,
-      '/apis/apps/v1/namespaces/plan-quota/replicasets/web',
-      (set) => Number(valueAt(set, 'status', 'replicas')) > 0,
+    await waitForObject(cluster, '/apis/apps/v1/namespaces/plan-quota/replicasets/web', (set) =>
+      listAt(set, 'status', 'conditions').some((one) =>
+        textAt(one, 'message')?.includes('exceeded quota: small'),
+      ),
     );
     const root = '/api/v1/namespaces/plan-quota';
     const pods = listAt(await cluster.get(`${root}/pods`), 'items');
     assert.deepEqual(
       pods.map((pod) => textAt(pod, 'metadata', 'name')?.slice(0, 4)),
-      ['bare', 'web-'],
+      ['bare'],
     );
     assert.deepEqual((await cluster.get(`${root}/resourcequotas/small`))['spec'], { hard });
   });
