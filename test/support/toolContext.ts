@@ -14,7 +14,7 @@ export async function toolContextOf(
   configFile: string,
   env: Readonly<Record<string, string>>,
   client: OperationsClient,
-): Promise<ToolContext> {
+): Promise<Omit<ToolContext, 'zone'>> {
   const options = { systems, defaultBackupFolder: dirname(configFile) };
   const { clusters } = parseConfig(await readFile(configFile, 'utf8'), configFile, options);
   const types = { systems, judgedCluster, dependsOnPlatform };
@@ -31,6 +31,5 @@ export async function toolContextOf(
     logProblem: () => undefined,
     safetyBackup: true,
     now: new Date(),
-    zone: 'UTC',
   };
 }

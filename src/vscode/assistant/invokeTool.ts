@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { machineZone } from '../../core/time/timeZone';
 import type { ToolName } from '../../ids';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
@@ -45,7 +44,7 @@ export async function invokeTool(
   }
 }
 
-function toolContext(services: Services, signal: AbortSignal): ToolContext {
+function toolContext(services: Services, signal: AbortSignal): Omit<ToolContext, 'zone'> {
   const { store, client, secrets, log } = services;
   return {
     entries: store.entries,
@@ -56,6 +55,5 @@ function toolContext(services: Services, signal: AbortSignal): ToolContext {
     logProblem: ({ code, message, next }) => log.warn(`Assistant: ${code}: ${message} ${next}`),
     safetyBackup: isSafetyBackupEnabled(),
     now: new Date(),
-    zone: machineZone(),
   };
 }

@@ -19,7 +19,10 @@ import { inputError } from './tool';
 import type { ToolContext } from './tool';
 
 /** Two configuration files can use the same name. Such a cluster is named with its file. */
-export function nameOf({ config, key }: ClusterEntry, { entries }: ToolContext): string {
+export function nameOf(
+  { config, key }: ClusterEntry,
+  { entries }: Pick<ToolContext, 'entries'>,
+): string {
   return entries.some((one) => one.key !== key && one.config.name === config.name)
     ? key
     : config.name;
