@@ -142,10 +142,12 @@ export interface PlannedChange {
   linkTo?: string;
   /** Existing data is lost. */
   destructive?: boolean;
-  /** The services that are stopped for this change, and then started again. */
+  /** The services that are stopped for this change. A restore then starts them again. */
   stops?: string[];
   /** The same for containers that belong to no service. */
   stopsContainers?: string[];
+  /** The paths of the workloads whose running programs are replaced by new ones. */
+  restarts?: string[];
   /** Set in an undo: what happened to the object between the backup and the base version. */
   change?: 'added' | 'removed' | 'changed';
   /** Set if it was changed after the base version, also if it is overwritten. An absent version did not exist. */

@@ -10,9 +10,20 @@ import { targetText } from './restoreChanges';
 const MAX_NAMES = 3;
 const MAX_KINDS = 6;
 
+const WORKLOAD_KINDS = [
+  'service',
+  'container',
+  'job',
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'CronJob',
+  'Job',
+];
+
 /** Workloads and data, which people look for first. */
 const MAIN_KINDS = new Set([
-  ...['service', 'container', 'job', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job'],
+  ...WORKLOAD_KINDS,
   ...['volume', 'folder', 'dump', 'PersistentVolumeClaim'],
 ]);
 
@@ -54,7 +65,11 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
   const stops = new Set([
     ...active.flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]),
     ...plan.items.flatMap(({ stops = [] }) => stops),
+    ...active.flatMap(({ action, kind, id }) =>
+      action === 'delete' && WORKLOAD_KINDS.includes(kind) ? id : [],
+    ),
   ]);
+  const restarts = new Set(active.flatMap((change) => change.restarts ?? []));
   const renamed = (plan.changes ?? []).flatMap(({ renamesGroup, chosen, name, target }) =>
     renamesGroup && chosen && target !== undefined ? `${name} as ${target}` : [],
   );
@@ -62,6 +77,7 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
     ['Restores', names(renamed)],
     ...(isUndoPlan(plan) || plan.changes ? objectFacts(active, names) : wholeFacts(plan, names)),
     ['Stops', names([...stops])],
+    ['Restarts', names([...restarts])],
     ['To decide', decisionsText(plan), { tone: 'warning' }],
   ];
 }

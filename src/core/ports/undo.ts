@@ -103,6 +103,10 @@ export interface UndoNote {
   target?: string;
   /** The paths of other objects that are written for this change. */
   affects?: string[];
+  /** The paths of running workloads that are kept, but no longer run. */
+  stops?: string[];
+  /** The paths of the workloads whose running programs are replaced by new ones. */
+  restarts?: string[];
   /** What is deleted with the object, besides other changes of the plan. If that grows, the undo does not start. */
   deletes?: string[];
 }

@@ -34,6 +34,18 @@ describe('A large plan in a terminal', () => {
     );
   });
 
+  it('names what an undo stops and restarts', () => {
+    const undone = [
+      change('service/new', { action: 'delete' }),
+      change('config/new', { action: 'delete' }),
+      change('config/site', { action: 'update', restarts: ['service/web'] }),
+      change('service/web', { action: 'update', restarts: ['service/web'] }),
+      change('service/db', { action: 'update', restarts: ['service/db'], chosen: false }),
+    ];
+    const text = printed(planForms(itemisedPlan(undone)).short());
+    assert.match(text, /Stops +service\/new\n +Restarts +service\/web\n/);
+  });
+
   it('says first under which name a group is restored', () => {
     const group = change('namespace/shop', { name: 'shop', target: 'copy', renamesGroup: true });
     const text = printed(planForms(itemisedPlan([group, ...changes])).short());

@@ -25,6 +25,7 @@ import type { KubernetesConnections } from '../connections';
 import { guardStarts } from '../restore/data/startGuard';
 import { heldVersion } from '../data/site/holding';
 import { DeletionRun } from './deleteObjects';
+import { interruptionOf } from './interruption';
 import { undoLines } from './lines';
 import { planDeletions } from './planDeletions';
 import type { Deletion } from './planDeletions';
@@ -145,7 +146,7 @@ function noteOfStep(step: Step): UndoNote {
   const affects = addedFor(step).map(({ id }) => id);
   return {
     ...defined({ reason: reason || undefined, blocker: code, acceptable }),
-    ...(!isWritten(step) && { cannot: true }),
+    ...(isWritten(step) ? interruptionOf(step) : { cannot: true }),
     ...(affects.length > 0 && { affects }),
   };
 }

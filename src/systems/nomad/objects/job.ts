@@ -4,7 +4,13 @@ import { objectAt, omitKeys, type JsonObject } from '../../shared/jsonValues';
 import { differingFields } from '../../shared/objects/differences';
 import { maskOfValues, submittedValues } from '../contents/masking';
 import { jobObject } from '../contents/objects';
-import { allocationsText, jobDifferences, jobPlanSchema, unplacedGroups } from './jobPlan';
+import {
+  allocationsText,
+  interruptionOf,
+  jobDifferences,
+  jobPlanSchema,
+  unplacedGroups,
+} from './jobPlan';
 import { MISSING } from './object';
 import type { Access, LiveObject, NomadObject, Obstacle } from './object';
 
@@ -72,6 +78,7 @@ export class Job implements NomadObject {
       differences,
       obstacle,
       reason: same ? undefined : this.#stateText(live?.Stop) + effect + tag,
+      interruption: startsLater ? undefined : interruptionOf(plan),
       unplaced: startsLater ? [] : unplacedGroups(plan),
     };
   }

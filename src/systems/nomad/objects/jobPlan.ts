@@ -69,6 +69,16 @@ const EFFECTS = {
   Preemptions: 'of other jobs to evict',
 };
 
+export function interruptionOf({ Annotations }: JobPlan): 'stops' | 'restarts' | undefined {
+  const groups = Object.values(Annotations?.DesiredTGUpdates ?? {});
+  const has = (...fields: string[]) => groups.some((group) => fields.some((one) => group[one]));
+  if (has('DestructiveUpdate', 'Canary')) return 'restarts';
+  if (!has('Stop')) return undefined;
+  if (has('Place')) return 'restarts';
+  // A job that only gets fewer allocations goes on running.
+  return has('Ignore', 'InPlaceUpdate', 'Migrate') ? undefined : 'stops';
+}
+
 export function allocationsText({ Annotations }: JobPlan): string {
   const groups = Object.values(Annotations?.DesiredTGUpdates ?? {});
   const effects = Object.entries(EFFECTS).flatMap(([field, text]) => {

@@ -16,6 +16,8 @@ export interface LiveObject extends ComparedObject {
   obstacle?: Obstacle | undefined;
   /** The task groups for which Nomad finds no node, each with the cause. */
   unplaced?: string[];
+  /** What a write does to the running allocations of a job. */
+  interruption?: 'stops' | 'restarts' | undefined;
 }
 
 /** An object of a snapshot that can be written on its own. Texts about it never contain its secrets. */

@@ -53,7 +53,7 @@ async function prepare(access: Access, request: UndoRequest): Promise<PreparedUn
       continue;
     }
     const checked = from ? await checks.check(object) : checkDeletion(object);
-    notes.set(path, noteOf(checked));
+    notes.set(path, noteOf(path, checked));
     if (!checked.cannot)
       steps.push({ ...checked, path, kind, object, index: indexOf(now), isDeleted: !from });
   }
@@ -92,10 +92,11 @@ function checkDeletion({ deletion: { reason, obstacle } }: NomadObject): Checked
   return { ...MISSING, reason: obstacle?.reason ?? reason, cannot: obstacle !== undefined };
 }
 
-function noteOf({ reason, cannot, obstacle, missingNamespace }: CheckedObject): UndoNote {
+function noteOf(path: string, checked: CheckedObject): UndoNote {
+  const { reason, cannot, obstacle, missingNamespace, interruption } = checked;
   return {
     ...defined({ reason }),
-    ...(cannot && { cannot }),
+    ...(cannot ? { cannot } : interruption && { [interruption]: [path] }),
     ...(obstacle?.code !== undefined && { blocker: obstacle.code, acceptable: true }),
     ...(missingNamespace !== undefined && {
       reason: `Its namespace is created first. ${reason ?? ''}`.trim(),

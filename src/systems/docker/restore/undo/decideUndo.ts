@@ -3,7 +3,7 @@ import { listText } from '../../../../text/figures';
 import { definitionId, type Definition } from '../../archive/layout';
 import type { PlanInput } from '../../changes/model';
 import { inPortOrder, portsInTheWay } from './ports';
-import { checkService } from './restoreChecks';
+import { checkService, interruptions } from './restoreChecks';
 import { configPath, haveSameData, idOf, newNameOf, pathOf, type SwarmState } from './swarmState';
 import type { ChangedConfig, FutureService, NewConfig, UndoSteps } from './undoSteps';
 
@@ -149,7 +149,8 @@ class Attempt {
     const { newConfigs, writeServices, replaceBefore, replaceAfter } = this.steps;
     for (const { from, target, users } of newConfigs) {
       const reason = `A config that is in use can't be changed, so its previous value is added as a new config. ${newConfigText(from.name, target, users)}`;
-      yield [pathOf(from.id), { reason, target, affects: users.map(({ path }) => path).sort() }];
+      const affects = users.map(({ path }) => path).sort();
+      yield [pathOf(from.id), { reason, target, affects, ...interruptions(users, this.input) }];
     }
     for (const { from } of [...replaceBefore, ...replaceAfter]) {
       const reason =
@@ -157,9 +158,10 @@ class Attempt {
       yield [pathOf(from.id), { reason }];
     }
     for (const service of writeServices.filter(({ isUndone }) => isUndone)) {
-      const note = this.check(service);
+      const note = { ...this.check(service), ...interruptions([service], this.input) };
       const reason = [note.reason, ...this.remarks(service)].filter(Boolean).join(' ');
       if (reason !== '') yield [service.path, { ...note, reason }];
+      else if (note.stops ?? note.restarts) yield [service.path, note];
     }
   }
 

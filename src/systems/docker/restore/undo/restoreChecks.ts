@@ -4,7 +4,7 @@ import type { PlanLine, PlannedChange } from '../../../../core/plan';
 import type { RunContext, UndoNote, UndoRequest, PlannedData } from '../../../../core/ports';
 import { defined } from '../../../../core/util/defined';
 import { shellWord } from '../../../../text/escape';
-import { objectAt, pickKeys } from '../../../shared/jsonValues';
+import { objectAt, pickKeys, valueAt } from '../../../shared/jsonValues';
 import type { ClusterEngines } from '../../cluster/engines';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { BLOCKER_CODES, type PlanInput, type Planning } from '../../changes/model';
@@ -137,17 +137,37 @@ export function deletedDataScope(steps: UndoSteps, input: PlanInput): BackupScop
   return scope.only && scope;
 }
 
-/** Lists the services to stop before `deletedDataScope` is saved. One whose tasks go on running keeps its volumes. */
-export function plannedStops(steps: UndoSteps, { target }: PlanInput): PlannedData | undefined {
+/** Whether Docker replaces the tasks of a service that exists. */
+function getsNewTasks(
+  { definition, state, now, configs }: FutureService,
+  target: PlanInput['target'],
+): boolean {
+  if (now === undefined) return false;
   const tasksOf = (service: Definition, names: typeof target.names) => {
     const spec = pickKeys(objectAt(service.value, 'Spec'), 'TaskTemplate');
     return comparableText(withSpec(service, spec), names);
   };
-  const replaced = steps.writeServices.flatMap(({ definition, state, now, configs }) => {
-    if (now === undefined) return [];
-    const getsConfig = [...configs].some(([named, used]) => named !== used);
-    return getsConfig || tasksOf(definition, state.names) !== tasksOf(now, target.names) ? now : [];
-  });
+  const getsConfig = [...configs].some(([named, used]) => named !== used);
+  return getsConfig || tasksOf(definition, state.names) !== tasksOf(now, target.names);
+}
+
+/** Returns which of these services stop or restart when they are written. */
+export function interruptions(services: readonly FutureService[], { target }: PlanInput): UndoNote {
+  const runs = (service: Definition | undefined) =>
+    service !== undefined && valueAt(service.value, 'Spec', 'Mode', 'Replicated', 'Replicas') !== 0;
+  const running = services.filter(({ now }) => runs(now));
+  const stops = running.filter(({ definition }) => !runs(definition)).map(({ path }) => path);
+  const restarts = running
+    .filter((one) => runs(one.definition) && getsNewTasks(one, target))
+    .map(({ path }) => path);
+  return { ...(stops.length > 0 && { stops }), ...(restarts.length > 0 && { restarts }) };
+}
+
+/** Lists the services to stop before `deletedDataScope` is saved. One whose tasks go on running keeps its volumes. */
+export function plannedStops(steps: UndoSteps, { target }: PlanInput): PlannedData | undefined {
+  const replaced = steps.writeServices.flatMap((one) =>
+    one.now && getsNewTasks(one, target) ? one.now : [],
+  );
   const users = [...steps.deleteServices, ...replaced]
     .filter(({ name }) => target.unnamedVolumes?.has(name))
     .map((service) => serviceUser(service, []));

@@ -57,7 +57,11 @@ describe('swarm undo: a changed config', () => {
     const paths = ['config/site', 'service/old'];
     const { notes, steps } = decide(paths, state(oldSite, old), state(newSite, web));
     const { reason = '', ...note } = notes.get('config/site') ?? {};
-    assert.deepEqual(note, { target: COPY, affects: ['service/old', 'service/web'] });
+    assert.deepEqual(note, {
+      target: COPY,
+      affects: ['service/old', 'service/web'],
+      restarts: ['service/web'],
+    });
     assert.match(reason, new RegExp(`web and old restart .*use ${COPY}\\.`));
     const used = steps.writeServices.map(({ configs }) => configs.get('site'));
     assert.deepEqual(used, [COPY, COPY]);
@@ -81,6 +85,19 @@ describe('swarm undo: a changed config', () => {
 });
 
 describe('swarm undo: a service', () => {
+  it('restarts only if its tasks change, and stops without replicas', () => {
+    const noteOf = (before: Parameters<typeof service>[1]) =>
+      decide(['service/web'], state(service('web', before)), state(service('web'))).notes.get(
+        'service/web',
+      );
+    const container = { Env: ['A=1'] };
+    assert.deepEqual(noteOf({ container }), { restarts: ['service/web'] });
+    assert.equal(noteOf({ mode: { Replicated: { Replicas: 2 } } }), undefined);
+    assert.deepEqual(noteOf({ container, mode: { Replicated: { Replicas: 0 } } }), {
+      stops: ['service/web'],
+    });
+  });
+
   it('keeps the new config that an earlier undo gave it', () => {
     const now = state(newSite, config(COPY, 'old'), service('web', { configs: [COPY], port: 1 }));
     const { steps } = decide(['service/web'], state(oldSite, web), now);
