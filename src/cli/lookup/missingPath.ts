@@ -7,11 +7,15 @@ import { STDIN } from '../../runtime/storage/stdinSource';
 import { closestName, didYouMean } from '../../text/closestName';
 import { utcTimeText } from '../../text/terminal';
 import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
 import { commandLine } from '../terminal/commandLine';
 import { tryFindBackup } from './folderBackups';
 
 /** How many objects of a deleted folder are looked up. */
 const MAX_LOOKUPS = 20;
+
+/** Returns the paths in a folder of a backup. */
+type Lister = (folder: string) => Promise<string[]>;
 
 interface Searched {
   source: SourceRef;
@@ -29,14 +33,42 @@ export async function withPathHelp(
   const none = unlessCancelled(() => undefined);
   const other = await otherBackupText(cli, searched, path).catch(none);
   if (other !== undefined) return rewordError(error, () => ({ next: other }));
-  const { source, decryption = {} } = searched;
-  if (source.kind === 'hosted' || (source.kind === 'file' && source.path === STDIN)) return error;
-  const operations = await cli.operations();
-  const similar = await meantPath(path, async (folder) => {
-    const request = { source, decryption, path: folder };
-    return (await operations.contentsFolder(request, cli.context)).map((entry) => entry.path);
-  }).catch(none);
-  return withSuggestion(error, path, similar);
+  return withSuggestion(error, path, await meantPath(path, listerOf(cli, searched)).catch(none));
+}
+
+/** Returns the error for a path on a machine, with the paths that it has in the backup. */
+export async function absolutePathError(cli: Cli, searched: Searched, path: string) {
+  const list = listerOf(cli, searched);
+  const find = async () => {
+    const found: string[] = [];
+    for (const machine of await list('folder/'))
+      found.push(...(await entriesAt(machine + path.slice(1), list)));
+    return found;
+  };
+  const found = await find().catch(unlessCancelled(() => []));
+  return cliErrors.usage({
+    message: `"${path}" is not a path in a backup: those do not start with "/".`,
+    next:
+      found.length > 0
+        ? `Did you mean ${found.map((one) => `"${one}"`).join(' or ')}?`
+        : 'Write the path as "cluster-backup ls" shows it.',
+  });
+}
+
+function listerOf(cli: Cli, { source, decryption = {} }: Searched): Lister {
+  return async (path) => {
+    if (source.kind === 'hosted' || (source.kind === 'file' && source.path === STDIN)) return [];
+    const operations = await cli.operations();
+    const entries = await operations.contentsFolder({ source, decryption, path }, cli.context);
+    return entries.map((entry) => entry.path);
+  };
+}
+
+/** Returns the object and the folder with this path, whether or not it has a final slash. */
+async function entriesAt(path: string, list: Lister): Promise<string[]> {
+  const whole = path.replace(/\/$/, '');
+  const entries = await list(whole.slice(0, whole.lastIndexOf('/') + 1));
+  return entries.filter((entry) => entry === whole || entry === `${whole}/`);
 }
 
 /** Like `withPathHelp`, if all paths are known. */
@@ -55,25 +87,17 @@ function withSuggestion(error: unknown, path: string, similar: string | undefine
 }
 
 /** Adds the top folder, such as `kv/`, if only that is missing. Otherwise corrects a typo. */
-async function meantPath(
-  path: string,
-  list: (folder: string) => Promise<string[]>,
-): Promise<string | undefined> {
+async function meantPath(path: string, list: Lister): Promise<string | undefined> {
   const tops = (await list('')).filter((top) => top.endsWith('/'));
   for (const top of tops.some((one) => path.startsWith(one)) ? [] : tops) {
-    const whole = top + path.replace(/\/$/, '');
-    const entries = await list(whole.slice(0, whole.lastIndexOf('/') + 1));
-    const found = entries.find((entry) => entry === whole || entry === `${whole}/`);
+    const [found] = await entriesAt(top + path, list);
     if (found !== undefined) return found;
   }
   return closestPath(path, list);
 }
 
 /** Corrects the last name of a path, and its folders if they don't exist. */
-async function closestPath(
-  path: string,
-  list: (folder: string) => Promise<string[]>,
-): Promise<string | undefined> {
+async function closestPath(path: string, list: Lister): Promise<string | undefined> {
   const start = path.replace(/\/$/, '').lastIndexOf('/') + 1;
   let folder = path.slice(0, start);
   let entries = await list(folder);

@@ -23,14 +23,12 @@ export function otherSpelling(path: string): string {
   return path.endsWith('/') ? path.slice(0, -1) : `${path}/`;
 }
 
-/** Parses the repeatable `--only` of a restore. */
+/** Parses the repeatable `--only` of a restore. An absolute path has no kind, and is refused once the backup is known. */
 export function collectPaths(text: string, previous: ItemSelector[] = []): ItemSelector[] {
   const selector = parsePath(text);
   if (selector !== undefined) return [...previous, selector];
-  const example = text.startsWith('/')
-    ? `folder/MACHINE${text} for a mounted folder`
-    : 'kv/app/db or volume/MACHINE/NAME';
-  throw new InvalidArgumentError(`Write a path as "ls" shows it, e.g. ${example}.`);
+  if (text.startsWith('/')) return [...previous, { kind: '', name: text.slice(1) }];
+  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db or stack/web.');
 }
 
 /** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */

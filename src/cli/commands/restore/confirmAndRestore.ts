@@ -19,7 +19,7 @@ import type { Cli } from '../../cli';
 import type { SourceDocument } from '../../lookup/source';
 import { assertChoicesMatchPlan, toRestoreChoices } from '../../options/restoreChoices';
 import type { ChoiceOptions } from '../../options/restoreChoices';
-import { withPathHelp } from '../../lookup/missingPath';
+import { absolutePathError, withPathHelp } from '../../lookup/missingPath';
 import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import { noteHowToRun } from '../../terminal/commandLine';
 import { askPlanDecisions } from '../../terminal/planDecisions';
@@ -67,6 +67,8 @@ export async function confirmAndRestore(
     const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
     return operations.planRestore({ ...target, ...choiceParams, safetyBackup }, context);
   };
+  const absolute = typed.only?.find(({ kind }) => kind === '');
+  if (absolute !== undefined) throw await absolutePathError(cli, target, `/${absolute.name}`);
   const { plan: initialPlan, choices } = step
     ? { plan: await planWith(typed), choices: typed }
     : await planWithPaths(typed, planWith, (path, error) => withPathHelp(cli, target, path, error));

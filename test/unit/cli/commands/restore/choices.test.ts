@@ -28,6 +28,9 @@ function world(lines: PlanLine[] = [], more: CliScenario = {}): CliScenario {
   const folders = new Map([
     ['kv/', ['kv/app/', 'kv/other']],
     ['kv/app/', KEYS.slice(0, 2)],
+    ['folder/', ['folder/a/', 'folder/b/', 'folder/c/']],
+    ['folder/b/srv/', ['folder/b/srv/shop/']],
+    ['folder/c/srv/', ['folder/c/srv/shop/']],
   ]);
   return {
     backups: [backup()],
@@ -84,8 +87,13 @@ describe('the paths of a restore', () => {
     const { err, code } = await run(restore('--yes', '--only', 'kv/apq/bd'), world());
     assert.equal(code, 2);
     assert.match(err, /does not contain "kv\/apq\/bd".*\nNext: Did you mean "kv\/app\/db"\?/);
-    const absolute = await run(restore('--only', '/srv/shop/'), world());
-    assert.match(absolute.err, /folder\/MACHINE\/srv\/shop\//);
+    const absolute = await run(restore('--yes', '--only', '/srv/shop/'), world());
+    assert.match(
+      absolute.err,
+      /\[cli\.usage\]\nNext: Did you mean "folder\/b\/srv\/shop\/" or "folder\/c\/srv\/shop\/"\?/,
+    );
+    const unknown = await run(restore('--yes', '--only', '/opt'), world());
+    assert.match(unknown.err, /Next: Write the path as "cluster-backup ls" shows it/);
     assert.match((await run(['ls', ID, 'kv/apq/'], world())).err, /Did you mean "kv\/app\/"\?/);
     for (const argv of [['ls'], ['backup'], ['show', '--at', 'now']])
       assert.match((await run([...argv, 'prdo'], world())).err, /Did you mean "prod"\?/);
