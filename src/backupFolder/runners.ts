@@ -12,7 +12,10 @@ const KINDS = ['agent', 'editor', 'once'] as const;
 /** What runs the schedules of a cluster; `once` is `agent --once`. */
 export type RunnerKind = Runner['kind'];
 
-const runnerRecordSchema = ownerSchema.extend({ at: z.iso.datetime() });
+const runnerRecordSchema = ownerSchema.extend({
+  at: z.iso.datetime(),
+  everyMinutes: z.number().optional(),
+});
 /** A record is renewed once a minute. The rest allows for clock differences. */
 const RUNNER_STALE_MS = 5 * 60_000;
 
@@ -20,13 +23,18 @@ const RUNNER_STALE_MS = 5 * 60_000;
 const pathOf = (folder: string, kind: RunnerKind) => join(folder, `${LAST_SCHEDULED_FILE}.${kind}`);
 
 /** Records that this process runs a cluster's schedules. Creates no folder: the share may not be mounted. */
-export async function recordRunner(folder: string, kind: RunnerKind, now: Date): Promise<void> {
+export async function recordRunner(
+  folder: string,
+  kind: RunnerKind,
+  now: Date,
+  everyMinutes?: number,
+): Promise<void> {
   const { O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
   const flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK;
   const file = await open(pathOf(folder, kind), flags, 0o600);
   try {
     // In place and at a fixed length: after a rename, every watcher would list the backup folder again.
-    await file.writeFile(JSON.stringify({ ...newOwner(), at: now }).padEnd(1024));
+    await file.writeFile(JSON.stringify({ ...newOwner(), at: now, everyMinutes }).padEnd(1024));
   } finally {
     await file.close();
   }
@@ -46,7 +54,7 @@ export async function readRunners(folder: string, now: Date): Promise<Runner[]> 
       const at = Date.parse(record.at);
       const isRunning =
         kind !== 'once' && now.getTime() - at < RUNNER_STALE_MS && !ownerHasEnded(record);
-      found.push({ kind, host: record.host, at, isRunning });
+      found.push({ kind, host: record.host, at, isRunning, everyMinutes: record.everyMinutes });
     } catch (error) {
       // A full disk or a crash leaves an empty record.
       if (errnoOf(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;

@@ -24,6 +24,8 @@ export interface Runner {
   at: number;
   /** At the time of the observation. */
   isRunning: boolean;
+  /** How often cron starts it, if that is known. */
+  everyMinutes?: number | undefined;
 }
 
 export interface BackupKeys {

@@ -9,6 +9,10 @@ const RECORD_LAG_MS = 120_000;
 /** The time that any backup may take before it is overdue. */
 export const MIN_RUN_MS = 60_000;
 
+/** By this variable, the cron line of `agent setup` says how often it runs. */
+export const CRON_MINUTES_VARIABLE = 'CLUSTER_BACKUP_CRON_MINUTES';
+const MAX_MISSED_RUNS = 4;
+
 export const START_AGENT =
   'Run "cluster-backup agent setup | sh", or keep "cluster-backup agent" running.';
 
@@ -44,10 +48,10 @@ export function scheduleRunnerOf(
     const before = new Date(now.getTime() - MIN_RUN_MS - 2 * took);
     return !backupDueOf(policy, key, [{ scheduled: true, created }], before)?.missedSince;
   };
-  // Cron counts as active for as long as a backup made at its last run would be on time.
-  const active = runners.find(
-    ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isOnTime(at)),
-  );
+  // Cron counts as active until it has missed some runs, or a backup made at its last run would be late.
+  const isCronActive = ({ at, everyMinutes = Infinity }: Runner) =>
+    now.getTime() - at < MAX_MISSED_RUNS * everyMinutes * 60_000 + RECORD_LAG_MS && isOnTime(at);
+  const active = runners.find((one) => one.isRunning || (one.kind === 'once' && isCronActive(one)));
   if (active !== undefined) return { state: 'active', runner: active };
   const [last] = runners;
   const since = last === undefined ? -Infinity : last.at + RECORD_LAG_MS;

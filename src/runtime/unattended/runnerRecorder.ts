@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { recordRunner, type RunnerKind } from '../../backupFolder/runners';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { Clock } from '../../core/ports';
+import { CRON_MINUTES_VARIABLE } from '../../core/schedule/scheduleRunner';
 import { untilCancelled } from '../../core/util/untilCancelled';
 
 const RENEW_MS = 50_000;
@@ -11,6 +12,8 @@ const END_TIMEOUT_MS = 1_000;
 
 /** Records, in the background, that this process runs the schedules of clusters. */
 export function createRunnerRecorder(kind: RunnerKind, clock: Clock) {
+  const minutes = Number(process.env[CRON_MINUTES_VARIABLE]);
+  const everyMinutes = Number.isInteger(minutes) && minutes > 0 ? minutes : undefined;
   /** By the cluster's folder. Infinity while its record is being written. */
   const recordedAt = new Map<string, number>();
   // One write at a time for each backup folder, so that an unresponsive share blocks only one thread.
@@ -22,7 +25,7 @@ export function createRunnerRecorder(kind: RunnerKind, clock: Clock) {
       if (policy?.schedules === undefined || age < RENEW_MS) return;
       recordedAt.set(folder, Infinity);
       const written = Promise.resolve(queues.get(backupFolder))
-        .then(() => recordRunner(folder, kind, clock.now()))
+        .then(() => recordRunner(folder, kind, clock.now(), everyMinutes))
         .then(
           () => recordedAt.set(folder, performance.now()),
           () => recordedAt.delete(folder),

@@ -13,6 +13,8 @@ export interface CronOptions extends Pick<
   secretsFile: string;
 }
 
+export const CRON_MINUTES = 15;
+
 /** Vixie cron's MAX_COMMAND is 1,000 bytes. BusyBox cuts a longer line without a message. */
 const MAX_LINE_BYTES = 990;
 
@@ -45,7 +47,7 @@ export function onceCommand(options: CronOptions, quote: typeof cronWord): strin
 
 /** @throws `cli.usage` if cron could not read the line */
 export function cronLine(options: CronOptions): string {
-  const line = `*/15 * * * * ${onceCommand(options, cronWord)} --quiet`;
+  const line = `*/${CRON_MINUTES} * * * * ${onceCommand(options, cronWord)} --quiet`;
   if (Buffer.byteLength(line) <= MAX_LINE_BYTES && !line.includes('\n')) return line;
   throw cliErrors.usage({
     message: 'The paths and variables of this shell do not fit on one line of a crontab.',

@@ -1,11 +1,23 @@
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
+import { CRON_MINUTES_VARIABLE } from '../../../core/schedule/scheduleRunner';
 import { systemdSecretsFolder } from '../../../runtime/environment/userFolders';
 import { capitalized } from '../../../sheets/retention';
 import { commentText, cronWord, shellWord } from '../../../text/escape';
+import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { agentArguments, cronLine, cronSecrets, onceCommand, proxySecrets } from './cron';
+import {
+  agentArguments,
+  CRON_MINUTES,
+  cronLine,
+  cronSecrets,
+  onceCommand,
+  proxySecrets,
+} from './cron';
 import type { CronOptions } from './cron';
 import { loadCronSecrets, loadServiceSecrets } from '../../loadSecrets';
+import { hasSystemd, readLocalOptions } from './localOptions';
+import type { LocalChoices } from './localOptions';
 import { environmentFileSecrets } from './requirements';
 import type { RequiredSecret } from './requirements';
 import { renderSystemdUnit, SERVICE_NAME } from './systemd';
@@ -84,7 +96,9 @@ function storeLines(file: string, prefix: string, secrets: readonly RequiredSecr
 }
 
 /** Returns a script that adds the agent's line to the user's crontab, and runs it once as cron would. */
-export function renderCronSetup(options: CronOptions): string {
+export function renderCronSetup(given: CronOptions): string {
+  const environment = { ...given.environment, [CRON_MINUTES_VARIABLE]: String(CRON_MINUTES) };
+  const options = { ...given, environment };
   const { secretsFile, config } = options;
   const secrets = cronSecrets(options);
   const hints = (text: string) => (secrets.length > 0 ? [text] : []);
@@ -142,4 +156,14 @@ export function renderSystemdSetup(options: SystemdOptions, home: string): strin
     say('systemd now runs the schedules. To see the result, run "cluster-backup status".'),
     ...(secrets.length > 0 ? [say(`To use the secrets in a shell, run:\n  ${load}`)] : []),
   ]);
+}
+
+/** Returns the script for this machine and user. */
+export async function setupScript(cli: Cli, listen: LocalChoices['listen']): Promise<string> {
+  const { uid, homedir } = userInfo();
+  const user = uid !== 0;
+  const options = await readLocalOptions(cli, { listen, user });
+  return (await hasSystemd(cli, user))
+    ? renderSystemdSetup(options, homedir)
+    : renderCronSetup(options);
 }

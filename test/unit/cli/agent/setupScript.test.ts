@@ -50,7 +50,11 @@ if (process.platform !== 'win32') {
         assert.equal(stderr, '');
         assert.match(stdout, said);
       }
-      assert.equal(await read('crontab'), `0 1 * * * mine\n${cronLine(options())}\n`);
+      const environment = { ...options().environment, CLUSTER_BACKUP_CRON_MINUTES: '15' };
+      assert.equal(
+        await read('crontab'),
+        `0 1 * * * mine\n${cronLine({ ...options(), environment })}\n`,
+      );
       assert.doesNotMatch(cronLine(options()), /[^\\]%/);
       assert.equal(await read('seen'), `${SECRET}\n${options().config}\n`);
       assert.match(await read('config/secrets'), /^export PW=.*\n$/);
