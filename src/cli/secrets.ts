@@ -126,6 +126,13 @@ export function createSecretLookup(
 /** A secret that was typed for one address is not sent to another. */
 const purposeOf = (variable: string, binding: string) => `${variable} ${binding}`;
 
+/** Returns the typed secrets by the variables that an agent reads them from. */
+export function typedSecretVariables({ typedSecrets }: Cli): Record<string, string> {
+  return Object.fromEntries(
+    [...typedSecrets].map(([purpose, value]) => [purpose.slice(0, purpose.indexOf(' ')), value]),
+  );
+}
+
 /** Keeps a passphrase that has opened a backup, so that this process does not ask for it again. */
 export function rememberPassphrase(cli: Cli, secret: string, passphrase: string): void {
   cli.typedSecrets.set(purposeOf(secretVariable(secret), ENCRYPTION_BINDING), passphrase);

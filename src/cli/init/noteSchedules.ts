@@ -16,18 +16,22 @@ export const hasSetupCommand = (config: ClusterConfig): boolean =>
  * @param when begins the sentence, such as "To start it"
  */
 export async function noteSchedules(
-  { out, services }: Cli,
+  cli: Cli,
   clusters: readonly ClusterConfig[],
   when: string,
 ): Promise<void> {
   const scheduled = clusters.filter(isScheduled);
   const [first] = scheduled;
   if (first === undefined) return;
-  const isDefault = first.file === (await services.folders()).configFile;
-  const config = isDefault ? '' : ` --config ${shellWord(first.file)}`;
+  const config = await configOption(cli, first);
   const names = listText(scheduled.map(({ name }) => `"${name}"`));
   const how = hasSetupCommand(first)
     ? `run this command. It asks for the secrets that are needed, and sets up systemd or cron:\n  cluster-backup agent setup${config} | sh`
     : `keep this command running, with the variables of your secrets set:\n  cluster-backup agent${config}`;
-  out.note(`\nNothing runs the schedule of ${names} on this machine yet. ${when}, ${how}`);
+  cli.out.note(`\nNothing runs the schedule of ${names} on this machine yet. ${when}, ${how}`);
+}
+
+/** Returns what another command needs to find the cluster's configuration. */
+export async function configOption({ services }: Cli, { file }: ClusterConfig): Promise<string> {
+  return file === (await services.folders()).configFile ? '' : ` --config ${shellWord(file)}`;
 }

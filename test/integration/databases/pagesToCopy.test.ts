@@ -48,7 +48,7 @@ describe('The README and the pages to copy from, with their commands as printed'
   }
   const readmeBucket = () => `s3://${s3.bucket}/readme?endpoint=${s3.endpoint}`;
   const copies = async () =>
-    (await s3.mc('find', `minio/${s3.bucket}`, '--name', '*.tar*.gpg')).trim().split('\n');
+    (await s3.mc('find', `minio/${s3.bucket}`, '--name', '*.tar*.gpg')).split('\n').filter(Boolean);
 
   before(async () => {
     const folder = await temporaryFolder('pages');
@@ -90,6 +90,11 @@ describe('The README and the pages to copy from, with their commands as printed'
     const proven = await reader.type(load + proof);
     assert.match(proven, /intact[^]*2 tables, 1,002 rows[^]*\bRestorable/);
 
+    const only = `${load}cluster-backup restore shop --dry-run --only`;
+    const refused = await reader.type(`${only} ${shop.folder}`, [], 2);
+    const [, meant = ''] = /Did you mean\s+("folder\/\S+")\?/.exec(refused) ?? assert.fail(refused);
+    assert.match(await reader.type(`${only} ${meant}`), /Restore plan: shop/);
+
     await queryShop(shop.engine, 'DELETE FROM orders');
     await reader.type(load + restore, [CONFIRM]);
     assert.equal(await queryShop(shop.engine, ORDERS), '1000');
@@ -111,20 +116,15 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/now\?.*: /, ''],
       [/Passphrase for .*: /, TYPED_PASSPHRASE],
       [/again: /, TYPED_PASSPHRASE],
+      [/Backed up "shop"[^]*was copied to[^]*Start the schedule.*: /, ''],
     ]);
-    assert.equal((await copies()).length, before + 1);
-
-    const setUp = await reader.type(lastLine(asked), [
-      [/Passphrase for .*: /, TYPED_PASSPHRASE],
-      [/again: /, 'a typo'],
-      ...setupAnswers(TYPED_PASSPHRASE),
-    ]);
+    assert.doesNotMatch(asked, /Nothing runs/);
     assert.equal((await copies()).length, before + 2);
     assert.equal(await reader.runCron(), '');
-    for (const secret of [TYPED_PASSPHRASE, ADMIN_KEYS.secret])
-      assert.ok(!(asked + setUp).includes(secret));
-    const status = await reader.type(`${lastLine(setUp)}\ncluster-backup status`);
+    for (const secret of [TYPED_PASSPHRASE, ADMIN_KEYS.secret]) assert.ok(!asked.includes(secret));
+    const status = await reader.type(`${lastLine(asked)}\ncluster-backup status`);
     assert.doesNotMatch(status, /Nothing runs|not known/);
+    assert.match(await reader.type('cat $(find ~ -name "*.once")'), /"everyMinutes":15/);
     const withPassphrase = `CLUSTER_BACKUP_SECRET_SHOP_PASSPHRASE='${TYPED_PASSPHRASE}'`;
     assert.match(await reader.type(`${withPassphrase} cluster-backup ls shop dump/`), /db/);
   });
@@ -148,6 +148,8 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
+      [/Passphrase for .*: /, passphrase],
+      [/again: /, 'a typo'],
       ...setupAnswers(passphrase),
     ]);
     assert.doesNotMatch(shown, /has no backups/);

@@ -1,4 +1,3 @@
-import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
@@ -8,7 +7,7 @@ import { programFile } from '../../agent/programFile';
 import { readContainerOptions, renderDockerfile } from '../../agent/units/container';
 import { renderCrontab } from '../../agent/units/cron';
 import { renderKubernetesManifests, WEBHOOK_ADDRESS_WARNING } from '../../agent/units/kubernetes';
-import { hasSystemd, readLocalOptions } from '../../agent/units/localOptions';
+import { readLocalOptions } from '../../agent/units/localOptions';
 import { renderSwarmStack } from '../../agent/units/swarm';
 import { renderSystemdUnit } from '../../agent/units/systemd';
 import type { Cli, WithCli } from '../../cli';
@@ -186,12 +185,7 @@ function unitCommand(agent: Command, withCli: WithCli): void {
 }
 
 async function printSetupScript(cli: Cli, inherited: InheritedOptions): Promise<void> {
-  const { uid, homedir } = userInfo();
-  const user = uid !== 0;
-  const options = await readLocalOptions(cli, { ...inherited, user });
-  const { renderCronSetup, renderSystemdSetup } = await import('../../agent/units/setupScript');
-  cli.out.raw(
-    (await hasSystemd(cli, user)) ? renderSystemdSetup(options, homedir) : renderCronSetup(options),
-  );
+  const { setupScript } = await import('../../agent/units/setupScript');
+  cli.out.raw(await setupScript(cli, inherited.listen));
   assertAllClustersValid(cli.out, await cli.configuration());
 }

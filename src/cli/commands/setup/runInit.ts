@@ -33,6 +33,7 @@ import { initIncremental } from '../../init/initIncremental';
 import { offerLocation, offerSchedule } from '../../init/initProtection';
 import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
 import { KEEP_PASSPHRASE, noteSecrets } from '../../init/noteSecrets';
+import { offerAgent } from '../../init/offerAgent';
 
 export interface InitOptions extends ClusterOptions, DecryptionOptions {
   encrypt?: boolean;
@@ -86,14 +87,16 @@ export async function runInit(
     if (hasBackupFolder(chosen.system)) await offerLocation(cli, config);
   }
   const isNow = cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`));
+  let hasFailed = true;
   try {
     const made = isNow ? await backUpCluster(cli, name, {}) : undefined;
     if (made !== undefined) await copyNewBackups(cli, [made]);
+    hasFailed = false;
   } finally {
     // The cluster is added, even if its first backup fails.
     const now =
       (await readExistingClusters(cli)).clusters.find((one) => one.name === name) ?? config;
-    await noteNextSteps(cli, now, tested, isNow);
+    await noteNextSteps(cli, now, tested, { isBackedUp: isNow, hasFailed });
   }
 }
 
@@ -101,7 +104,7 @@ async function noteNextSteps(
   cli: Cli,
   config: ClusterConfig,
   { name, system, fields }: NewCluster,
-  isBackedUp: boolean,
+  { isBackedUp, hasFailed }: { isBackedUp: boolean; hasFailed: boolean },
 ): Promise<void> {
   const { out, interactive } = cli;
   const hasCommand = interactive && hasSetupCommand(config);
@@ -117,6 +120,7 @@ async function noteNextSteps(
         : `To make the first backup, run "cluster-backup backup ${name}".`,
     );
   }
+  if (hasCommand && !hasFailed && (await offerAgent(cli, config))) return;
   if (interactive) await noteSchedules(cli, [config], 'To start it');
 }
 

@@ -39,6 +39,7 @@ export async function onTerminal(
     if (next === undefined || !next[0].test(text.slice(from))) return;
     from = text.length;
     open.shift();
+    watchdog.refresh();
     child.stdin.write(`${next[1]}\r`);
   });
   // An unexpected question must not block the test.
