@@ -28,7 +28,7 @@ export function collectPaths(text: string, previous: ItemSelector[] = []): ItemS
   const selector = parsePath(text);
   if (selector !== undefined) return [...previous, selector];
   if (text.startsWith('/')) return [...previous, { kind: '', name: text.slice(1) }];
-  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db or stack/web.');
+  throw new InvalidArgumentError('Write a path as "ls" shows it, e.g. kv/app/db.');
 }
 
 /** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */
