@@ -119,6 +119,7 @@ describe('Docker Swarm: undo', function () {
     const text = plan.out.replace(/\s+/g, ' ');
     const [, site = ''] = /config\/site \(as (site-[0-9a-f]{8})/.exec(text) ?? [];
     assert.ok(text.includes(`The service web restarts and uses ${site}.`), plan.out);
+    assert.match(text, /Stops service\/fresh Restarts service\/web /);
     assert.match(text, /config\/shared.*it is used by the service late/);
     assert.match(text, /service\/both.*VALUE=1.*VALUE=2.*VALUE=3/);
     assert.match(text, /read again just before it is deleted/);
@@ -146,6 +147,7 @@ describe('Docker Swarm: undo', function () {
     });
     const { message = '' } = done.outcomes.find(({ path }) => path === 'config/site') ?? {};
     assert.ok(message.includes(`The service web restarts and uses ${site}.`), message);
+    assert.match(text, /Stops service\/fresh Restarts service\/web /);
     const touchesTasks = (call: string) => call.startsWith('POST /containers');
     assert.deepEqual(calls.filter(touchesTasks), [], 'the safety backups pause and read nothing');
     await fileOfTask('web', '/site', 'listen 80');
