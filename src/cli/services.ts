@@ -28,6 +28,8 @@ export interface Services {
    * @param file the configuration file that the operations use
    */
   operations(runner: Runner, file: string): Promise<Operations>;
+  /** Loads much faster than all operations. */
+  statusOperation(): Promise<Operations['status']>;
   /** @param location a folder, or the address of copies */
   openFolderOrCopies(location: string, log: Log): Promise<BackupFolder>;
   /** Whether the address is a bucket's, and neither the environment, a profile nor a role has keys for it. */
@@ -61,20 +63,18 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     folders,
     systems,
     owner,
-    async readConfig(file, log) {
-      const { readConfigFile } = await import('../runtime/setup/configFiles');
-      await (await import('../runtime/storage/snapMigration')).migrateFromSnap(terminal.env, log);
-      const parsed = await readConfigFile(file, await systems(), (await folders()).backupFolder);
-      const { followRenames } = await import('../runtime/setup/followRenames');
-      if (parsed !== undefined) await followRenames(parsed, await folders(), log);
-      return parsed;
-    },
+    readConfig: async (file, log) =>
+      (await import('./readConfig')).readConfig(file, terminal.env, log),
     async operations(runner, file) {
       const { createOperations } = await import('../runtime/operations');
       const { activities, state } = await folders();
       const by = await owner(runner);
       const from = dirname(file);
       return createOperations({ activities, state, by, from, env: terminal.env });
+    },
+    async statusOperation() {
+      const { createStatusOperation } = await import('../runtime/calls/statusOperation');
+      return createStatusOperation({ state: (await folders()).state, env: terminal.env });
     },
     openFolderOrCopies: async (folder, log) =>
       (await import('../runtime/storage/openFolderOrCopies')).openFolderOrCopies(folder, log),

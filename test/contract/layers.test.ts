@@ -208,12 +208,14 @@ describe('the layers', () => {
       'cli/commands/backup/list.ts',
       'cli/commands/backup/onPlatform.ts',
       'cli/commands/setup/status.ts',
+      'cli/readConfig.ts',
       'runtime/calls/statusOperation.ts',
       'runtime/cluster/clusterBackups.ts',
+      'runtime/storage/openFolderOrCopies.ts',
       'systems/consul/adapter.ts',
-      'systems/registry.ts',
     ];
     const unused = [
+      'backupFolder/copies/listCopies.ts',
       'core/index/',
       'core/operations/replace/replaceData.ts',
       'openpgp/',

@@ -37,7 +37,7 @@ export async function checkCopies(
     locations.map(async ({ to, lock }): Promise<Check> => {
       const location = locationText(to);
       try {
-        const { copyStatusAt } = await import('../../runtime/storage/openFolderOrCopies');
+        const { copyStatusAt } = await import('../../runtime/storage/copyLocation');
         const copyStatus = await copyStatusAt(to, name, newest, context.signal);
         if (newest === undefined) {
           if (wanted?.files.some((file) => file.location === to && isUsableFile(file))) {
@@ -117,6 +117,6 @@ export async function withCopiesAsBackupFolder<T>(
   to: string,
   read: (copies: BackupFolder) => Promise<T>,
 ): Promise<T> {
-  const storage = await import('../../runtime/storage/openFolderOrCopies');
+  const storage = await import('../../runtime/storage/copyLocation');
   return storage.withCopiesAsBackupFolder(to, cli.context.log, read);
 }

@@ -25,7 +25,7 @@ export async function lookForCopies(
   const file = filesInFolder(backup).find(isUsableFile);
   const recorded = locationsOf(config).filter((at) => backup.copies?.includes(at));
   if (file === undefined || recorded.length === 0) return [];
-  const { copyStatusAt } = await import('../../runtime/storage/openFolderOrCopies');
+  const { copyStatusAt } = await import('../../runtime/storage/copyLocation');
   const { isCopyGone } = await import('../../core/operations/copy/copyStatus');
   const timeout = AbortSignal.timeout(Math.min(timeoutSeconds * 1000, 2 ** 31 - 1));
   const signal = AbortSignal.any([context.signal, timeout]);

@@ -9,12 +9,12 @@ import { isProtection, hasIntactFile } from '../../core/backups/restorable';
 import { otherClusterText } from '../../core/backups/otherCluster';
 import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { verdictOf } from '../../core/verdict/verdict';
+import { secondsBefore } from '../../core/backups/order';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import {
   chooseBackupAtTime,
   createdText,
-  secondsBefore,
   skippedText,
   skipReasonOf,
 } from '../../core/history/backupAtTime';

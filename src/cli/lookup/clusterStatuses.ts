@@ -119,8 +119,8 @@ async function queryClusterStatus(
         return { ...(await resolveClusterSecrets(cli, plain, { ask: false })), config: cluster };
       },
     );
-    const operations = await cli.operations();
-    const request = operations.status(
+    const readStatus = await cli.services.statusOperation();
+    const request = readStatus(
       { cluster: resolvedCluster, testAccess, keysMaxAgeMs, mode: cluster.policy?.mode },
       { ...context, progress: () => undefined, signal },
     );

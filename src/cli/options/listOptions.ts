@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { StoredBackup } from '../../core/backups/backup';
 import { isRemote } from '../../core/copies/copyAddress';
-import { secondsBefore } from '../../core/history/backupAtTime';
+import { secondsBefore } from '../../core/backups/order';
 import { tryParse } from '../../core/util/catchErrors';
 import { defined } from '../../core/util/defined';
 import type { Cli } from '../cli';

@@ -3,6 +3,7 @@ import { utcTimeText } from '../../text/terminal';
 import { isStored, isUsableFile } from '../backups/backup';
 import type { Backup } from '../backups/backup';
 import { covers } from '../backups/covers';
+import { secondsBefore } from '../backups/order';
 import { lacksParts } from '../backups/restorable';
 import type { Requirement } from '../backups/restorable';
 import type { SystemDefinition } from '../ports';
@@ -65,11 +66,6 @@ export function skipReasonOf(backup: Backup, wanted: Wanted): SkipReason | undef
       : backup.files.every(({ manifest }) => paths.every((at) => covers(manifest, definition, at)));
   if (!hasWanted) return backup.incomplete === undefined ? 'partial' : 'incomplete';
   return backup.undated ? 'undated' : undefined;
-}
-
-/** Compares to the second, so that a time from a listing selects its backup. */
-export function secondsBefore({ created }: Pick<Backup, 'created'>, time: number): number {
-  return Math.floor(time / 1000) - Math.floor(created / 1000);
 }
 
 /**

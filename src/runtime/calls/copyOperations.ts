@@ -15,7 +15,7 @@ import { writeIfPossible } from '../../core/operations/optionalWrite';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { openCopyLocation } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
 import type { Runtime, ActivityParams } from './runtime';
 import type { BackupFolderLocation } from './policyOperations';
 import { backupFolderOptions } from '../storage/backupFolderOptions';

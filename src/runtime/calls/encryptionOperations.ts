@@ -22,7 +22,7 @@ import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
 import { storeConfiguration } from '../newMachine/storeConfiguration';
 import { assertLocationResponds } from '../storage/listLocation';
-import { openCopyLocation } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
 import { assertNotBackupFolder, dataAt } from './copyOperations';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import type { BackupFolderLocation } from './policyOperations';

@@ -23,7 +23,7 @@ import { backupsOfCluster } from '../cluster/clusterBackups';
 import type { ListedCluster } from '../cluster/clusterBackups';
 import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { listLocation } from '../storage/listLocation';
-import { openCopyLocation } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
 import { openCopy } from '../reading/backupFiles';
 import { recordCopyResult } from '../reading/copyResults';
 import { createPolicyOperations } from './policyOperations';

@@ -18,7 +18,7 @@ import type {
 import type { CopyStore, RunContext } from '../../core/ports';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { listLocation } from '../storage/listLocation';
-import { openCopyLocation } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
 import type { ActivityParams, Runtime } from './runtime';
 import { openCopy } from '../reading/backupFiles';
 import { recordCopyResult } from '../reading/copyResults';

@@ -76,7 +76,7 @@ export function withClusterDependencies<T>(
       decryption: cluster.decryption,
       listCopies: (signal) => listAllCopies(cluster, log, signal),
       withLocation: async (at, work) =>
-        (await import('../storage/openFolderOrCopies')).withCopiesAsBackupFolder(at, log, work),
+        (await import('../storage/copyLocation')).withCopiesAsBackupFolder(at, log, work),
     };
     if (definition.capabilities.incremental === true) {
       const { ClusterRepositories } = await import('../../restic/clusterRepositories');

@@ -16,7 +16,8 @@ import type { BackupFolder, RunContext } from '../../core/ports';
 import type { ClusterRename } from '../../core/ports/backupFolder';
 import type { BackupRef } from '../cluster/createClusterDependencies';
 import { listLocation } from '../storage/listLocation';
-import { openCopyLocation, openFolderOrCopies } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
+import { openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { recordCopyResult, recordLocalDamage } from './copyResults';
 import { dataNextTo } from '../storage/dataOfSource';
 

@@ -12,7 +12,7 @@ import type { BackupFolder, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { userFolders } from '../environment/userFolders';
-import { openCopyLocation } from '../storage/openFolderOrCopies';
+import { openCopyLocation } from '../storage/copyLocation';
 import { foldersWithId } from '../state/knownBackupFolders';
 
 type Context = Pick<RunContext, 'signal' | 'clock' | 'log'>;

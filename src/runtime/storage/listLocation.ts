@@ -17,7 +17,7 @@ import type { ClusterRename } from '../../core/ports/backupFolder';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { shellWord } from '../../text/escape';
-import { openCopyLocation } from './openFolderOrCopies';
+import { openCopyLocation } from './copyLocation';
 
 /** How long a location may take for each response, if the answer depends on it, and if it only adds to the answer. */
 const NEEDED_TIMEOUT_SECONDS = 10;

@@ -1,67 +1,10 @@
-import type { LockSetting } from '../../core/copies/copyLock';
-import { copyFolders } from '../../core/copies/copyNames';
-import type { BackupFile } from '../../core/model';
-import { copyStatusIn, type CopyStatus } from '../../core/operations/copy/copyStatus';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
-import type { CopyStore, Log, BackupFolder } from '../../core/ports';
-import { openCopiesAsBackupFolder } from '../../backupFolder/copies/copiesAsBackupFolder';
-import { listCopies } from '../../backupFolder/copies/listCopies';
-import { openCopies } from '../../backupFolder/copies/openCopies';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { openKnownBackupFolders } from '../state/knownBackupFolders';
-import { userFolders } from '../environment/userFolders';
+import { isRemote } from '../../core/copies/copyAddress';
+import type { BackupFolder, Log } from '../../core/ports';
 import { backupFolderOptions } from './backupFolderOptions';
-import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
-
-/** Opens a location of copies, with this user's list of known backup folders. */
-export function openCopyLocation(to: string, lock?: LockSetting): Promise<CopyStore> {
-  return openCopies(to, openKnownBackupFolders(userFolders(process.env).state), lock);
-}
 
 /** Opens a backup folder, or a location of copies as a read-only backup folder. */
 export async function openFolderOrCopies(location: string, log: Log): Promise<BackupFolder> {
   if (!isRemote(location)) return openBackupFolder(backupFolderOptions(location, log));
-  return openCopiesAsBackupFolder(await openCopyLocation(location), location, log);
-}
-
-/**
- * Checks whether a location has a copy of a backup.
- *
- * @param backup if undefined, only checks that the location can be listed
- * @returns an error if the copy exists but can't be read
- * @throws if the location can't be listed, so that the state of its copies is unknown
- */
-export async function copyStatusAt(
-  to: string,
-  cluster: string,
-  backup: BackupFile | undefined,
-  signal: AbortSignal,
-): Promise<CopyStatus> {
-  const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));
-  try {
-    if (backup === undefined) {
-      await store.list(cluster, signal);
-      return 'missing';
-    }
-    const { file } = backup.manifest;
-    const folders = copyFolders(cluster, [backup]);
-    const listing = await listCopies(store, { address: to, folders, file, signal });
-    return copyStatusIn(listing)(backup.manifest);
-  } finally {
-    store.close();
-  }
-}
-
-/** Reads the copies at a location without the backup folder. */
-export async function withCopiesAsBackupFolder<T>(
-  to: string,
-  log: Log,
-  read: (copies: BackupFolder) => Promise<T>,
-): Promise<T> {
-  const store = await openCopyLocation(to);
-  try {
-    return await read(openCopiesAsBackupFolder(store, to, log));
-  } finally {
-    store.close();
-  }
+  return (await import('./copyLocation')).openLocationAsFolder(location, log);
 }

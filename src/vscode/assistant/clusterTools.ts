@@ -6,7 +6,7 @@ import { withUnopened } from '../../core/backups/observations';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { VerdictReason } from '../../core/verdict/verdict';
-import { secondsBefore } from '../../core/history/backupAtTime';
+import { secondsBefore } from '../../core/backups/order';
 import { remedyFor } from '../ui/remedies';
 import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
 import { notListed, parseTime } from './lookup';

@@ -342,6 +342,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       );
     },
     operations: () => Promise.resolve(operations),
+    statusOperation: () => Promise.resolve(operations.status),
     openFolderOrCopies: () => Promise.resolve(backupFolder),
     activities: () =>
       Promise.resolve({
