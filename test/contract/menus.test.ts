@@ -187,6 +187,16 @@ describe('The menus outside the views', () => {
     );
   });
 
+  it('offer to verify, restore and import each binary backup file in the Explorer', () => {
+    const formats = systems.flatMap(({ format }) => format ?? []);
+    for (const command of ['file.verify', 'file.restore', 'file.take']) {
+      const [, pattern = '$^'] = /\/(.+?)\/ /.exec(whenOf('explorer/context', command)) ?? [];
+      for (const { ending } of formats.filter(({ packing }) => packing !== 'text'))
+        for (const name of [`a${ending}`, `a${ending}.gpg`])
+          assert.match(name, new RegExp(pattern));
+    }
+  });
+
   it('have an entry for "revert", also if the clusters can only be restored', () => {
     const [, pattern = '$^'] = /\/(.+)\//.exec(whenOf('commandPalette', 'palette.undo')) ?? [];
     for (const { id } of systems)
