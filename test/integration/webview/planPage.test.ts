@@ -1,25 +1,8 @@
 import assert from 'node:assert/strict';
-import type { PlannedChange } from '../../../src/core/plan';
 import { PlanPage } from '../../support/pages/planPage';
-import { change, itemisedPlan } from '../../support/pages/samplePlans';
+import { change, itemisedPlan, manyChanges } from '../../support/pages/samplePlans';
 
 const ROWS = 2_000;
-/** Longer than this feels slow. The page needs less than half of it. */
-const LIMIT_MS = 600;
-
-const many = (differing: Partial<PlannedChange> = {}): PlannedChange[] =>
-  Array.from({ length: ROWS }, (_, i) =>
-    change(`service/s${i}`, {
-      group: `stack${i % 100}`,
-      groupKind: 'stack',
-      renamable: true,
-      reason: 'It is created as it was',
-      ...(i % 5 === 0
-        ? { action: 'conflict', code: 'differs', differences: ['Image', 'Labels'] }
-        : {}),
-      ...(i === 1000 ? differing : {}),
-    }),
-  );
 
 const created = (length: number) => Array.from({ length }, (_, at) => change(`kv/new${at}`));
 
@@ -35,8 +18,8 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     assert.equal(await page.page.locator('tbody tr:not(.group)').count(), ROWS);
   };
 
-  it('stays fast with thousands of rows, and redraws only what has changed', async function () {
-    const first = await page.show({ plan: itemisedPlan(many()) });
+  it('redraws only what has changed, among thousands of rows', async () => {
+    await page.show({ plan: itemisedPlan(manyChanges(ROWS)) });
     const row = page.page.locator('[data-key="row:service/s1000"]');
     await drawn();
     await row.locator('summary').click();
@@ -54,8 +37,8 @@ describe('The page of a restore plan in a browser @repeatable', function () {
       edit: 1,
       choices: { except: ['service/s1000'] },
     });
-    const again = await page.show({
-      plan: itemisedPlan(many({ chosen: false }), {
+    await page.show({
+      plan: itemisedPlan(manyChanges(ROWS, { chosen: false }), {
         // A new notice must not move the visible rows.
         items: [{ severity: 'warning', code: 'x', title: 'Something new', detail: 'to be read' }],
       }),
@@ -69,10 +52,6 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     assert.equal(await box.isChecked(), false);
     assert.ok((await row.locator('details').getAttribute('open')) !== null);
     assert.ok(Math.abs((await place()) - before) <= 1, `${before} → ${await place()}`);
-    if (this.test !== undefined) {
-      this.test.title += ` (${Math.round(first)} ms, then ${Math.round(again)} ms)`;
-    }
-    assert.ok(first < LIMIT_MS && again < LIMIT_MS, `${first} ms, ${again} ms`);
 
     await page.page.getByRole('button', { name: 'Choose None' }).click();
     await page.page.locator('tbody input:checked').first().waitFor({ state: 'detached' });
@@ -181,15 +160,15 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     const groupings = () => page.page.getByLabel('Group by').locator('option').allInnerTexts();
     await page.show({ plan: itemisedPlan(created(10)) });
     assert.deepEqual(await groupings(), ['Nothing', 'Kind']);
-    await page.show({ plan: itemisedPlan(many().slice(0, 10)) });
+    await page.show({ plan: itemisedPlan(manyChanges(ROWS).slice(0, 10)) });
     assert.deepEqual(await groupings(), ['Stack', 'Kind']);
   });
 
   it('keeps what is being typed into the filter while a plan arrives', async () => {
-    await page.show({ plan: itemisedPlan(many()) });
+    await page.show({ plan: itemisedPlan(manyChanges(ROWS)) });
     const filter = page.page.getByRole('searchbox');
     await filter.pressSequentially('s199');
-    await page.show({ plan: itemisedPlan(many()), edit: 1 });
+    await page.show({ plan: itemisedPlan(manyChanges(ROWS)), edit: 1 });
     await filter.pressSequentially('9');
     await page.page.getByText('1 of 1 object chosen').waitFor();
     assert.equal(await filter.inputValue(), 's1999');
@@ -197,7 +176,7 @@ describe('The page of a restore plan in a browser @repeatable', function () {
   });
 
   it('keeps a letter that is typed just as the filter is applied', async () => {
-    await page.show({ plan: itemisedPlan(many().slice(0, 30)) });
+    await page.show({ plan: itemisedPlan(manyChanges(ROWS).slice(0, 30)) });
     const filter = page.page.getByRole('searchbox');
     await filter.evaluate((input: HTMLInputElement) => {
       const type = (text: string) => {

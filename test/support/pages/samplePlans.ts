@@ -6,6 +6,24 @@ export function change(id: string, changes: Partial<PlannedChange> = {}): Planne
   return { id, kind, name: rest.at(-1) ?? kind, action: 'create', chosen: true, ...changes };
 }
 
+/** Creates the changes of 100 stacks, of which each fifth is a conflict. @param middle members of the one in the middle */
+export function manyChanges(length: number, middle: Partial<PlannedChange> = {}): PlannedChange[] {
+  return Array.from({ length }, (_, at) =>
+    change(`service/s${at}`, {
+      group: `stack${at % 100}`,
+      groupKind: 'stack',
+      renamable: true,
+      reason: 'It is created as it was',
+      ...(at % 5 === 0 && {
+        action: 'conflict',
+        code: 'differs',
+        differences: ['Image', 'Labels'],
+      }),
+      ...(at === length / 2 && middle),
+    }),
+  );
+}
+
 /** Creates a plan with a change for each object. It is possible if a chosen change creates or updates something. */
 export function itemisedPlan(
   changes: PlannedChange[],
