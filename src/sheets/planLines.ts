@@ -42,7 +42,8 @@ function answerQuestion(question: PlanQuestion, currentAnswer: string | undefine
   const flag = `--answer ${answer}=${shellWord(value ?? options?.[0]?.value ?? 'VALUE')}`;
   const common = { key: `answer:${answer}`, title, flag };
   // A typed answer is submitted with a button, so that no plan is made for half a word.
-  if (!options) return { ...common, value: currentAnswer ?? value, submit: action ?? 'Answer' };
+  if (!options)
+    return { ...common, value: currentAnswer ?? value, submit: action ?? 'Update Plan' };
   return {
     ...common,
     value: currentAnswer,

@@ -219,12 +219,22 @@ function valueLines(value: string | number, as: FactOptions['as']) {
   return [<time dateTime={value}>{fullTimeText(value)}</time>, <Age time={value} />];
 }
 
-export const questionField = (question: Question) => (
-  <Fragment key={question.key}>
-    <QuestionField question={question} />
-    {question.effect && <p class="second effect">{withUnbrokenCounts(question.effect)}</p>}
-  </Fragment>
-);
+export function questionField(question: Question) {
+  const { key, effect, secret, options, submit } = question;
+  // A button has no label, so its explanation comes first.
+  const isButton = options?.length === 1 && submit !== undefined;
+  // The label of a secret already has it.
+  const text = effect && !secret && (
+    <p class={`second effect${isButton ? ' before' : ''}`}>{withUnbrokenCounts(effect)}</p>
+  );
+  return (
+    <Fragment key={key}>
+      {isButton && text}
+      <QuestionField question={question} />
+      {!isButton && text}
+    </Fragment>
+  );
+}
 
 function QuestionField({ question }: { question: Question }) {
   const { key, title, value = '', options, submit, disabled } = question;

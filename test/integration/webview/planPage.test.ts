@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { loadLine } from '../../../src/systems/shared/databases/loadLine';
 import { PlanPage } from '../../support/pages/planPage';
 import { change, itemisedPlan, manyChanges } from '../../support/pages/samplePlans';
 
@@ -350,6 +351,21 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     await find.getByRole('button', { name: 'Clear' }).click();
     const last = (await page.sent()).at(-1);
     assert.deepEqual(last?.type === 'choose' && last.choices.answers, {});
+  });
+
+  it('explains a lone button first, and says once where a secret comes from', async () => {
+    const asks = { id: 'secret/key', title: 'Key', given: true, stored: true };
+    const questions = [{ answer: 'path', title: 'Another path' }];
+    const items = [
+      loadLine(['db'], {}),
+      { severity: 'info', code: 'x.key', title: 'A key is used', asks },
+      { severity: 'info', code: 'x.path', title: 'Files are restored', questions },
+    ] as const;
+    await page.show({ plan: { ...itemisedPlan([]), items: [...items] } });
+    const choices = await page.page.locator('#choices').innerText();
+    assert.match(choices, /ends a load\.\s+Ignore Errors[^]*Update Plan/);
+    const attention = await page.page.locator('#items').innerText();
+    assert.equal(attention.match(/from the backup/g)?.length, 1);
   });
 
   it('accepts choices for all objects: conflicts, missing nodes and accepted risks', async () => {

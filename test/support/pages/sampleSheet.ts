@@ -33,7 +33,7 @@ export function sampleSheet(text: string): Sheet {
             commands: [command],
             groups: [{ title: 'Names', lines: [text] }],
             questions: [
-              { key: 'node', title: 'Node', submit: 'Answer', flag: '--answer node=NAME' },
+              { key: 'node', title: 'Node', submit: 'Update Plan', flag: '--answer node=NAME' },
             ],
           },
         ],

@@ -25,3 +25,8 @@ export function withTag(name: string): string {
 export function shortImageId(id: string): string {
   return id.replace(/^sha256:/, '').slice(0, 12);
 }
+
+/** Shortens the digest in a name, for people. */
+export function shortImageName(name: string): string {
+  return name.replace(/(@sha256:\w{12})\w+$/, '$1…');
+}

@@ -3,7 +3,7 @@ import type { Definition } from '../../archive/layout';
 import { composeService } from '../../objects/containers/order';
 import { BLOCKER_CODES, type ObjectBlocker, type PlanInput } from '../model';
 import { isSameImage } from '../../images/engineImages';
-import { isTag, shortImageId } from '../../images/imageNames';
+import { isTag, shortImageId, shortImageName } from '../../images/imageNames';
 import { recordedImage, withImageId } from '../../images/imageRecord';
 import { allowsTag, nameToRun, wantsTag } from './locateImage';
 
@@ -59,7 +59,8 @@ export function imageNote(
   }
   if (registryTag === 'other') return `The tag ${name} has moved in the registry. ${runs}.`;
   if (source.from === 'backup') return `The image ${name} is loaded from the backup.`;
-  return source.from === 'registry' ? `The image ${source.name} is pulled first.` : undefined;
+  if (source.from !== 'registry') return undefined;
+  return `The image ${shortImageName(source.name)} is pulled first.`;
 }
 
 /** Whether an existing container runs another image than a restore would give it. */

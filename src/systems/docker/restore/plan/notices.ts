@@ -31,7 +31,7 @@ function* nodeNotices(
   for (const name of backupNodeNames(input.source)) {
     const node = targetNodeFor(name, input);
     if (node !== undefined && node.name !== name) {
-      yield info('swarm.nodeMapped', `${node.name} replaces ${name}`);
+      yield info('swarm.nodeMapped', `The machine ${node.name} replaces the machine ${name}`);
     }
     const isNeeded = changes.some(
       ({ id, chosen, code }) =>

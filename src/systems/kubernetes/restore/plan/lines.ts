@@ -207,8 +207,8 @@ export function planLines({ steps }: Planning): PlanLine[] {
     line(omitted, (count) =>
       info(
         'kubernetes.omitted',
-        `Not written, because the cluster makes or removes them itself: ${counted(count, 'object')}`,
-        `Made by controllers or the platform, ended or being deleted: ${idsOrKindsText(omitted)}.`,
+        `${counted(count, 'object needs', 'objects need')} no restore`,
+        `The cluster creates such objects itself, or they had ended or were being deleted. Left out: ${idsOrKindsText(omitted)}.`,
       ),
     ),
   );
