@@ -56,11 +56,14 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const locations = wanted.flatMap((one) => intactCopiesOf(one)[0]?.location ?? []);
   const from = `From ${listText([...new Set(locations.map(locationText))])}.`;
   const times = wanted.map((one) => backupTimeText(one, one.created));
+  const repairs = repairsText(plan);
   const mustRead = [
     isReplacing && `Failed verification: ${truncatedListText(times, 2)}.`,
     notMounted
       ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
-      : (repairsText(plan) ?? 'Nothing in the backup folder is replaced.'),
+      : repairs === undefined
+        ? 'Nothing in the backup folder is replaced.'
+        : `${repairs} The cluster is not changed.`,
     gaps.length > 0 && 'Some backups may stay lost: see Details.',
   ];
   const damage = wanted.flatMap(({ files: [file] }) => file.manifest.verification?.message ?? []);
@@ -80,6 +83,10 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     runOperation(services, title, 'refill', { cluster, plan, decryption }),
   );
   if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
-  const done = isReplacing ? 'Replaced' : 'Downloaded';
+  // A file that can't be verified now stays marked as damaged.
+  const { backups } = store.entries.find(({ key }) => key === entry.key) ?? entry;
+  const isVerified = refilled.every((id) => backups.find((one) => one.id === id)?.check === 'ok');
+  const replaced = isVerified ? 'Replaced and verified' : 'Replaced';
+  const done = isReplacing ? replaced : 'Downloaded';
   notify(ui.info, `${done} ${counted(refilled.length, noun)} of ${name}.`, show);
 }

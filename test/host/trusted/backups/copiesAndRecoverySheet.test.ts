@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, readdir, rename } from 'node:fs/promises';
+import { readFile, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupsOf } from '../../../../src/core/backups/backup';
@@ -98,6 +98,14 @@ describe('The backup commands in the editor @repeatable', function () {
       (await refill(true)).told.join(),
       /^No lost or damaged backup of prod has an intact copy\./,
     );
+
+    const file = names.find((name) => name.endsWith('.snap')) ?? '';
+    await writeFile(join(backupFolder, 'prod', file), 'damaged');
+    const backup = entry()?.backups[0];
+    await vscode.commands.executeCommand(commands.verifyBackup, { entry: entry(), backup });
+    const { dialogs, told } = await refill(true);
+    assert.match(dialogs.join(), /^Replace 1 damaged backup[^]*The cluster is not changed\./);
+    assert.match(told.join(), /Replaced and verified 1 damaged backup of prod\./);
   });
 
   it('rehearse the newest backup of a cluster, or a selected backup', async () => {
