@@ -88,6 +88,14 @@ describe('The menus of the Clusters view', () => {
     assert.equal(menuOf(backupsMenu(entry)), 'create refresh');
   });
 
+  it('have the button to restore instead of to back up while a recovered cluster is empty', () => {
+    const buttons = (awaitsRestore: boolean) =>
+      entriesOf(clusterMenu({ ...withBackup('consul'), observed: { awaitsRestore } }))
+        .filter(isInline)
+        .map(({ command }) => lastPart(command));
+    assert.deepEqual([buttons(true), buttons(false)], [['restore'], ['create']]);
+  });
+
   it('offer to change a passphrase or enter a secret only if there is one', () => {
     const entry = withBackup('consul', { encryption: { passphrase: { secret: 'one' } } });
     assert.match(actionsOf('manage', entry), /enterSecrets changePassphrase/);

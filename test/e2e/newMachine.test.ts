@@ -78,6 +78,7 @@ describe('A user on a new machine @repeatable', function () {
     await page.getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore prod');
     await workbench.notification('Restored "prod"');
+    await workbench.notification('no backup on this machine yet, and nothing runs its schedules');
     assert.equal((await consul.request('GET', '/v1/kv/a')).status, 200);
     await page
       .locator('summary', { hasText: /^Details$/ })

@@ -128,7 +128,7 @@ export function verdictOf<B extends PolicyBackup>(
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
-    other === undefined && onlyCopyReason(backup, cluster, backUp, observed.awaitsRestore),
+    other === undefined && onlyCopyReason(backup, list, cluster, backUp),
     unopenedReason(backup, observed),
     keysChangedReason(backup, observed, backUp),
     rehearsalReason(backup, cluster),
@@ -268,9 +268,9 @@ function unverifiedReason(backup: PolicyBackup): VerdictReason {
 
 function onlyCopyReason(
   backup: PolicyBackup,
+  { backups, observed: { awaitsRestore } = {} }: BackupList<PolicyBackup>,
   { name }: JudgedCluster,
   backUp: Advice,
-  awaitsRestore = false,
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
@@ -294,7 +294,9 @@ function onlyCopyReason(
   const next = refillHelps(backup)
     ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`
     : backUp;
-  return { code: 'onlyCopy', label: 'only a copy', text, ...nextStep(next) };
+  const hasOwn = backups.some((one) => one.copyOnly === undefined && isProtection(one));
+  const label = hasOwn ? 'restorable only from a copy' : 'no backup on this machine';
+  return { code: 'onlyCopy', label, text, ...nextStep(next) };
 }
 
 function rehearsalReason(

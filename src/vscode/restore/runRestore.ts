@@ -15,12 +15,13 @@ import { restoreChecksText } from '../../sheets/restore';
 import { restoredMessage } from '../../sheets/restoreOutcome';
 import { waysAdvice } from '../../sheets/unfinished';
 import { spanText } from '../../text/figures';
+import { offerProtection } from './offerProtection';
 import type { ConfirmedPlan } from './planSession';
 import { revealPlan } from './restorePlanPanel';
 import type { Services } from '../services';
 import { errorMessage, STILL_SEALED } from '../ui/messages/errorMessage';
 import { offerWaysOut } from '../ui/messages/unfinishedMessage';
-import { showCommandError } from '../commands/runCommand';
+import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import {
   confirmPlan,
@@ -52,6 +53,7 @@ export async function confirmAndRestore(
     return 'again';
   }
   if (!(await confirmPlan(services, page))) return 'again';
+  const isRecovery = entry.observed?.awaitsRestore === true;
   const start = performance.now();
   try {
     const params = { ...target, plan, checkSecrets, payloads };
@@ -67,6 +69,12 @@ export async function confirmAndRestore(
     const result = await services.policyStatus.whileRestoring(entry, running);
     void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
     if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
+    if (isRecovery) {
+      void runCommand(services, commands.restoreBackup, async () => {
+        await services.store.refreshBackups();
+        await offerProtection(services, entry);
+      });
+    }
     return 'over';
   } catch (error) {
     const info = await withUnfinished(services, shown, toErrorInfo(error));

@@ -29,7 +29,7 @@ function judge(...inFolder: BackupFile[]) {
     steps.some(({ args }) => args.includes('--refill')),
     remedyFor('onlyCopy', verdict, list)?.command === commands.refillFolder,
   ];
-  return { text: reason.text, refills };
+  return { text: reason.text, label: reason.label, refills };
 }
 
 describe('A backup that is only intact as a copy', () => {
@@ -51,6 +51,12 @@ describe('A backup that is only intact as a copy', () => {
     const imported = backup({ ...manifest, origin: { kind: 'adopted' } });
     assert.deepEqual(judge(imported).refills, [false, false, false]);
     assert.deepEqual(judge().refills, [false, false, false]);
+  });
+
+  it('has a label that is about the backups, not the cluster', () => {
+    assert.equal(judge().label, 'no backup on this machine');
+    const missing = { ...backup({ created }), state: 'missing' } as const;
+    assert.equal(judge(missing).label, 'restorable only from a copy');
   });
 
   it('leads to a restore, not to a backup, while a recovered cluster may be empty', () => {

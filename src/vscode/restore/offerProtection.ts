@@ -1,0 +1,32 @@
+import * as vscode from 'vscode';
+import { isRunByAgent } from '../../core/schedule/scheduleRunner';
+import { applicableEntries } from '../../core/sheet';
+import { commands } from '../../ids';
+import { SET_UP_SCHEDULES } from '../../sheets/setup';
+import type { Services } from '../services';
+import { areSchedulesEnabled } from '../settings';
+import type { ClusterEntry } from '../store/clusterStore';
+import { notify } from '../ui/messages/notify';
+import { BACK_UP } from '../ui/remedies';
+
+/** After the restore of a recovered cluster: leads to the first backup on this machine, and then to the schedules. */
+export async function offerProtection({ ui }: Services, entry: ClusterEntry): Promise<void> {
+  const { config, judged, observed } = entry;
+  const needsRunner =
+    (config.policy?.schedules ?? []).length > 0 &&
+    !areSchedulesEnabled() &&
+    !isRunByAgent(judged, observed?.runners, new Date());
+  const answer = await ui.warn(
+    `${config.name} has no backup on this machine yet${needsRunner ? ', and nothing runs its schedules here' : ''}.`,
+    ...applicableEntries([BACK_UP.title, needsRunner && SET_UP_SCHEDULES]),
+  );
+  if (answer === undefined) return;
+  const command = answer === BACK_UP.title ? BACK_UP.command : commands.setUpSchedules;
+  await vscode.commands.executeCommand(command, { entry });
+  if (answer !== BACK_UP.title || !needsRunner) return;
+  notify(ui.warn, `Nothing runs the schedules of ${config.name} on this machine yet.`, [
+    SET_UP_SCHEDULES,
+    commands.setUpSchedules,
+    { entry },
+  ]);
+}
