@@ -14,6 +14,7 @@ import { HealthChecks } from './vscode/tree/healthChecks';
 import { resumeInterruptedRuns } from './vscode/status/resumeInterrupted';
 import { ProblemNotifier } from './vscode/status/problemNotifier';
 import { Schedules } from './vscode/schedules/schedules';
+import { SecretsWatcher } from './vscode/schedules/secretsWatcher';
 import { SecretStore } from './vscode/secrets/secretStore';
 import type { Services } from './vscode/services';
 import { StatusBar } from './vscode/status/statusBar';
@@ -134,6 +135,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     services.statusBar,
     services.schedules,
     new Observer(services),
+    new SecretsWatcher(services),
     new ProblemNotifier(services, context.globalState),
     tree,
     view,

@@ -75,6 +75,8 @@ export interface Findings {
   isRunnerUnknown?: boolean;
   needsEditor?: boolean;
   isRestoring?: boolean;
+  /** On this machine, systemd or cron lacks a secret that the editor has. */
+  hasOutdatedSecrets?: boolean;
 }
 
 export function clusterState(
@@ -106,6 +108,11 @@ export function clusterState(
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
     !reasons.some(isNotRunning) && !hasOnlyCopies && idle && idleSchedulesProblem(idle),
+    findings.hasOutdatedSecrets === true &&
+      problemFromError('warning', 'outdatedSecrets', 'schedules lack secrets', {
+        message: outdatedSecretsText('this cluster'),
+        next: 'Update the secrets of systemd or cron.',
+      }),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.
       .filter(({ code }) => code !== 'missed' || idle?.since === undefined)
@@ -193,6 +200,9 @@ export function nextBackupText(next: number, now: Date): string {
 export const SCHEDULES_NOT_RUNNING = 'notRunning';
 const RUN_SCHEDULES =
   'Run them in this editor, or with systemd or cron, which also work while VS Code is closed.';
+
+export const outdatedSecretsText = (clusters: string): string =>
+  `Scheduled backups or copies of ${clusters} may fail, because systemd or cron lacks the current secrets.`;
 
 function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
   const evidence =

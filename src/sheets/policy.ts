@@ -104,7 +104,9 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
     !platform?.settings && (own?.schedules ?? inherited?.schedules ?? []).length > 0;
   const lacksAgent = hasSchedules && !runs?.byAgent;
   const needsRunner = lacksAgent && runs?.here === false;
-  const next = nextStep !== undefined && { id: 'next', title: nextStep, primary: !needsRunner };
+  // A copy and encryption come first, because systemd or cron needs their secrets.
+  const next = nextStep !== undefined && { id: 'next', title: nextStep, primary: true };
+  const agent = { ...AGENT_ACTION, primary: !next };
   if (!needsRunner) {
     const runner = lacksAgent ? ' This editor runs the schedules while it is open.' : '';
     const text = `The new policy is in effect from now on.${runner}`;
@@ -112,7 +114,7 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
       tone: 'good',
       title,
       text,
-      actions: [next, lacksAgent && { ...AGENT_ACTION, primary: !next }],
+      actions: [next, lacksAgent && agent],
     };
   }
   const run = { id: 'setting', title: 'Run Schedules in This Editor', icon: 'play' };
@@ -120,7 +122,7 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
     tone: 'info',
     title,
     text: 'Backups are made only while VS Code, systemd or cron runs the schedules.',
-    actions: applicableEntries([{ ...AGENT_ACTION, primary: true }, run, next]),
+    actions: applicableEntries([next, agent, run]),
   };
 }
 

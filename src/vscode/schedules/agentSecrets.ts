@@ -2,13 +2,30 @@ import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { previousValuesVariable, secretVariable } from '../../core/config/secrets';
 import type { SecretLookup } from '../../core/config/secrets';
 import { bucketIdOf } from '../../core/copies/bucketKeys';
-import type { BucketKeys } from '../../core/copies/bucketKeys';
+import type { AccessKeys, BucketKeys } from '../../core/copies/bucketKeys';
 import { coreErrors } from '../../core/errors';
 import { storageAddressesOf } from '../../core/recovery/repositorySteps';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { findInstalledAgent } from '../../runtime/environment/installedAgent';
+import type { InstalledAgent } from '../../runtime/environment/installedAgent';
 import { editorErrors } from '../editorErrors';
+import type { Services } from '../services';
 
-type Clusters = readonly Pick<ClusterEntry, 'config' | 'definition'>[];
+type Cluster = Pick<ClusterEntry, 'config' | 'definition'>;
+type Clusters = readonly Cluster[];
+
+const needsOf = ({ config, definition }: Cluster) => [
+  ...secretNeeds(config, definition),
+  ...webhookNeeds(config),
+];
+
+const bucketIdsOf = ({ config }: Cluster) =>
+  storageAddressesOf(config).flatMap((address) => bucketIdOf(address) ?? []);
+
+const keyVariables = ({ accessKeyId, secretAccessKey }: AccessKeys) => ({
+  AWS_ACCESS_KEY_ID: accessKeyId,
+  AWS_SECRET_ACCESS_KEY: secretAccessKey,
+});
 
 /**
  * Returns the stored secrets of clusters as the variables that an agent reads. A variable is not bound to an address, so
@@ -21,11 +38,7 @@ export async function secretVariables(
   lookup: SecretLookup,
 ): Promise<Record<string, string>> {
   const variables: Record<string, string> = {};
-  const needs = clusters.flatMap(({ config, definition }) => [
-    ...secretNeeds(config, definition),
-    ...webhookNeeds(config),
-  ]);
-  for (const need of needs) {
+  for (const need of clusters.flatMap(needsOf)) {
     if (!('secret' in need.reference)) continue;
     const value = await lookup(need);
     if (value === undefined)
@@ -49,10 +62,7 @@ export function bucketVariables(
   clusters: Clusters,
   stored: BucketKeys = {},
 ): Record<string, string> {
-  const all = clusters
-    .flatMap(({ config }) => storageAddressesOf(config))
-    .flatMap((address) => bucketIdOf(address) ?? [])
-    .map((id) => stored[id]);
+  const all = clusters.flatMap(bucketIdsOf).map((id) => stored[id]);
   const keys = all.find((one) => one !== undefined);
   if (keys === undefined) return {};
   if (all.some((one) => one?.secretAccessKey !== keys.secretAccessKey)) {
@@ -61,5 +71,66 @@ export function bucketVariables(
       next: 'Put the keys into profiles in ~/.aws/credentials, and add "profile=NAME" to the address of each bucket.',
     });
   }
-  return { AWS_ACCESS_KEY_ID: keys.accessKeyId, AWS_SECRET_ACCESS_KEY: keys.secretAccessKey };
+  return keyVariables(keys);
+}
+
+export interface OutdatedSecrets<C> {
+  /** The names of the variables that the agent lacks, or has with another value. */
+  variables: string[];
+  clusters: C[];
+}
+
+/** Compares the editor's secrets with those of the agent of a configuration file. Undefined if there is nothing to update. */
+export async function findOutdatedSecrets<C extends Cluster>(
+  { store, secrets }: Pick<Services, 'store' | 'secrets'>,
+  file: string,
+  candidates: readonly C[],
+): Promise<OutdatedSecrets<C> | undefined> {
+  const machine = { userConfigFile: store.folders.configFile, env: process.env };
+  const agent = await findInstalledAgent(file, machine);
+  if (agent === undefined) return undefined;
+  const buckets = await secrets.buckets.all();
+  const variables = new Set<string>();
+  const clusters: C[] = [];
+  for (const cluster of candidates.filter(({ config }) => config.file === file)) {
+    const names = await outdatedVariables(cluster, agent, secrets.stored, buckets);
+    if (names.length > 0) clusters.push(cluster);
+    for (const name of names) variables.add(name);
+  }
+  return clusters.length === 0 ? undefined : { variables: [...variables], clusters };
+}
+
+/** A secret that the agent reads from a file of its own is meant to be another one, so it is not compared. */
+export async function outdatedVariables(
+  cluster: Cluster,
+  agent: InstalledAgent,
+  lookup: SecretLookup,
+  buckets: BucketKeys = {},
+): Promise<string[]> {
+  const isOutdated = (name: string, lines: readonly string[], file = `${name}_FILE`) => {
+    const own = agent.secrets.get(name)?.split('\n');
+    if (own === undefined) return !agent.secrets.has(file) && !agent.sets(file);
+    return lines.some((line) => !own.includes(line));
+  };
+  const names: string[] = [];
+  for (const need of needsOf(cluster)) {
+    const value = await lookup(need).catch(() => undefined);
+    if (value === undefined) continue;
+    const { reference } = need;
+    if ('env' in reference) {
+      // The environment of a window may be older than the agent's file.
+      if (isOutdated(reference.env, [])) names.push(reference.env);
+      continue;
+    }
+    const name = secretVariable(reference.secret);
+    if (isOutdated(name, value.split('\n'))) names.push(name);
+    const previous = (await lookup.previous?.(need)) ?? [];
+    if (previous.length > 0 && isOutdated(previousValuesVariable(name), previous))
+      names.push(previousValuesVariable(name));
+  }
+  for (const keys of bucketIdsOf(cluster).flatMap((id) => buckets[id] ?? [])) {
+    for (const [name, value] of Object.entries(keyVariables(keys)))
+      if (isOutdated(name, [value], 'AWS_SHARED_CREDENTIALS_FILE')) names.push(name);
+  }
+  return names;
 }

@@ -9,12 +9,12 @@ import { askApproval } from '../secrets/approvals';
 import type { Services } from '../services';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
-import { bucketVariables, secretVariables } from './agentSecrets';
+import { bucketVariables, findOutdatedSecrets, secretVariables } from './agentSecrets';
 
 const INSTALL = 'npm pack && npm install --global --ignore-scripts ./cluster-*.tgz';
 
 /** No interactive shell is left with the secrets in its environment. */
-const SCRIPT = `"$1" agent setup --config "$2" | sh; printf '\\nPress Enter to close this terminal. '; read -r _`;
+const SCRIPT = `"$1" agent setup --config "$2" | { shift 2; sh -s -- "$@"; }; printf '\\nPress Enter to close this terminal. '; read -r _`;
 
 /** *Run Schedules with systemd or cron…*: runs `agent setup` in a terminal, with the secrets that VS Code has stored. */
 export async function setUpSchedules(
@@ -59,12 +59,13 @@ export async function setUpSchedules(
     const cluster = await store.resolve(entry, secrets.stored);
     if (!(await askApproval(services, cluster, parts && { parts }))) return;
   }
-  if (!(await ui.confirm(setupDialog(file, store.folders.configFile)))) return;
+  const outdated = (await findOutdatedSecrets(services, file, clusters))?.variables ?? [];
+  if (!(await ui.confirm(setupDialog(file, store.folders.configFile, outdated)))) return;
   const { env, decode } = encodeVariables({ ...process.env, ...variables });
   const terminal = vscode.window.createTerminal({
     name: 'Run Schedules',
     shellPath: '/bin/sh',
-    shellArgs: ['-c', decode + SCRIPT, 'sh', program, file],
+    shellArgs: ['-c', decode + SCRIPT, 'sh', program, file, ...outdated],
     cwd: dirname(file),
     env,
     // Otherwise VS Code adds the variables of a workspace's settings.
@@ -113,19 +114,23 @@ async function findInstalledProgram(): Promise<string | undefined> {
   return undefined;
 }
 
-function setupDialog(file: string, userConfigFile: string) {
+function setupDialog(file: string, userConfigFile: string, outdated: readonly string[]) {
+  const isUpdate = outdated.length > 0;
   const systemd = systemdSecretsFolder(process.getuid?.() !== 0, homedir());
   return {
     ...fitDialog(
-      'Run the schedules with systemd or cron?',
+      isUpdate
+        ? 'Update the secrets of systemd or cron?'
+        : 'Run the schedules with systemd or cron?',
       [
         'Passphrases, tokens and keys are copied to an unencrypted file on this machine, which only you can read.',
       ],
       [
+        isUpdate && `These get the value that VS Code has: ${outdated.join(', ')}.`,
         `With systemd: ${join(systemd, 'agent.env')}\nWith cron: ${cronSecretsFile(userConfigFile)}`,
         `All policies and hooks of ${file} are run, and you are not asked again if that file changes.`,
       ],
     ),
-    accept: 'Run Schedules',
+    accept: isUpdate ? 'Update Secrets' : 'Run Schedules',
   };
 }

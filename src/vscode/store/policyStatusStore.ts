@@ -41,6 +41,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   readonly #reported = new Map<string, string>();
   /** The keys of the clusters that this window restores, once for each restore. */
   readonly #restoring: string[] = [];
+  #outdatedSecrets: readonly string[] = [];
 
   constructor(
     private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange' | 'onDidCheck'>,
@@ -66,7 +67,14 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
 
   of(entry: ClusterEntry): ClusterState {
     const isRestoring = this.#restoring.includes(entry.key);
-    return clusterState(entry, { ...this.#findingsOf(entry), isRestoring });
+    const hasOutdatedSecrets = this.#outdatedSecrets.includes(entry.key);
+    return clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets });
+  }
+
+  /** @param keys of all clusters whose current secrets systemd or cron lacks */
+  setOutdatedSecrets(keys: readonly string[]): void {
+    this.#outdatedSecrets = keys;
+    this.tick();
   }
 
   /** Shows a cluster as being restored until the restore has ended. Its records alone look like an interrupted one. */

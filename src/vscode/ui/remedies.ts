@@ -37,6 +37,10 @@ export const REVIEW = {
   ...remedy(commands.showProtection, 'Review and Fix…', 'fix'),
   menu: 'problem',
 };
+export const UPDATE_SECRETS = {
+  ...remedy(commands.setUpSchedules, 'Update Secrets…', 'update'),
+  menu: 'problem',
+};
 const RESTORE = remedy(commands.restoreBackup, 'Restore…', 'restore');
 const RESOLVE = remedy(commands.resolveRestore, 'Resolve…', 'resolve');
 
@@ -74,6 +78,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   dataUnread: VERIFY,
   settingsOff: { ...remedy(commands.openConfig, 'Open Configuration', 'open'), menu: 'problem' },
   notOpened: remedy(commands.enterSecrets, 'Enter Secrets…', 'enter'),
+  outdatedSecrets: UPDATE_SECRETS,
   overdue: BACK_UP,
   missed: BACK_UP,
   copyDamaged: COPY,

@@ -59,7 +59,7 @@ export function setupSteps(
 ): SetupStep[] {
   // Until its backups are listed, it is not known whether a platform makes them by itself.
   if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
-  return [...(needsEditor ? [AGENT_STEP] : []), ...lackingSteps(entry, isAutomated)];
+  return [...lackingSteps(entry, isAutomated), ...(needsEditor ? [AGENT_STEP] : [])];
 }
 
 /** Returns the button for the first step that is left. */

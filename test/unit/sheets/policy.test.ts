@@ -199,9 +199,9 @@ describe('the forecast of a cluster’s policy', () => {
       ['agent', false],
     ]);
     assert.deepEqual(buttons(false), [
-      ['agent', true],
+      ['next', true],
+      ['agent', false],
       ['setting', undefined],
-      ['next', false],
     ]);
   });
 

@@ -1,3 +1,4 @@
+import { agentArguments } from '../../../runtime/environment/installedAgent';
 import { commentText, cronWord } from '../../../text/escape';
 import { cliErrors } from '../../cliErrors';
 import { environmentFileSecrets } from './requirements';
@@ -25,10 +26,6 @@ export function cronSecrets({ needs, proxyVariables }: CronOptions): RequiredSec
 export function proxySecrets(variables: CronOptions['proxyVariables']): RequiredSecret[] {
   return variables.filter(hasProxyLogin).map(([variable]) => ({ variable, title: 'proxy' }));
 }
-
-/** The end of the command, by which the line of a configuration is found again. */
-export const agentArguments = (config: string, quote: typeof cronWord) =>
-  ` agent --config ${quote(config)} --once`;
 
 /** The variables are part of the command, because a line like `PATH=…` would also change the user's other jobs. */
 export function onceCommand(options: CronOptions, quote: typeof cronWord): string {

@@ -1,33 +1,33 @@
 import { userInfo } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { CRON_MINUTES_VARIABLE } from '../../../core/schedule/scheduleRunner';
+import {
+  agentArguments,
+  SERVICE_NAME,
+  systemdUnitFile,
+} from '../../../runtime/environment/installedAgent';
 import { systemdSecretsFolder } from '../../../runtime/environment/userFolders';
 import { capitalized } from '../../../sheets/retention';
 import { commentText, cronWord, shellWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import {
-  agentArguments,
-  CRON_MINUTES,
-  cronLine,
-  cronSecrets,
-  onceCommand,
-  proxySecrets,
-} from './cron';
+import { CRON_MINUTES, cronLine, cronSecrets, onceCommand, proxySecrets } from './cron';
 import type { CronOptions } from './cron';
 import { loadCronSecrets, loadServiceSecrets } from '../../loadSecrets';
 import { hasSystemd, readLocalOptions } from './localOptions';
 import type { LocalChoices } from './localOptions';
 import { environmentFileSecrets } from './requirements';
 import type { RequiredSecret } from './requirements';
-import { renderSystemdUnit, SERVICE_NAME } from './systemd';
+import { renderSystemdUnit } from './systemd';
 import type { SystemdOptions } from './systemd';
 
 /**
  * A secret only passes through functions and built-in commands, so no process has it as an argument. `sh` and systemd
- * read a value in double quotes alike. A stored secret is never replaced, because it may be the only copy.
+ * read a value in double quotes alike. A stored secret may be the only copy, so it stays in the file: the names in
+ * `sh -s NAME…` get another line, and the last one counts.
  */
-const FUNCTIONS = String.raw`fail() { printf '%s\n' "$1" >&2; exit 1; }
+const FUNCTIONS = String.raw`renewed=" $* "
+fail() { printf '%s\n' "$1" >&2; exit 1; }
 ask() {
   trap 'stty echo </dev/tty' EXIT; trap 'exit 130' INT TERM
   stty -echo </dev/tty; printf '%s: ' "$1" >&2
@@ -36,7 +36,9 @@ ask() {
 }
 # store NAME once|twice|optional QUESTION VALUE
 store() {
-  if grep -Eq "^(export )?$1=" "$file"; then echo "$1 is already in $file."; return; fi
+  case $renewed in *" $1 "*) ;; *)
+    if grep -Eq "^(export )?$1=" "$file"; then echo "$1 is already in $file."; return; fi
+  esac
   value=$4
   while [ -z "$value" ]; do
     if ! (: </dev/tty) 2>/dev/null; then
@@ -127,23 +129,26 @@ export function renderCronSetup(given: CronOptions): string {
   ]);
 }
 
-/** Returns a script that installs and starts the agent's service. It keeps a unit that differs, which may have been edited. */
+/** Returns a script that installs and starts the agent's service. It keeps a unit that was edited, or has other arguments. */
 export function renderSystemdSetup(options: SystemdOptions, home: string): string {
-  const { needs, user, folders, proxyVariables } = options;
+  const { needs, user, folders, proxyVariables, config, listen = '' } = options;
   const systemctl = user ? 'systemctl --user' : 'systemctl';
-  const unitFolder = user ? join(home, '.config/systemd/user') : '/etc/systemd/system';
+  const unit = systemdUnitFile(user, home);
   const inFolder = (name: string) => join(systemdSecretsFolder(user, home), name);
   const secrets = environmentFileSecrets(needs, false);
   const load = loadServiceSecrets(inFolder('agent.env'));
   return script([
-    `unit=${shellWord(join(unitFolder, `${SERVICE_NAME}.service`))}`,
+    `unit=${shellWord(unit)} sum=${shellWord(inFolder('unit.cksum'))}`,
     `text=${shellWord(renderSystemdUnit(options).trimEnd())}`,
-    '[ ! -e "$unit" ] || [ "$(cat "$unit")" = "$text" ] ||',
-    '  fail "$unit has other settings. To replace them, delete that file and run this again."',
+    `checksum() { { ${say(`${config} ${listen}`)}; cat "$unit"; } | cksum; }`,
     ...storeLines(inFolder('agent.env'), '', secrets),
     ...storeLines(inFolder('proxy.env'), '', proxySecrets(proxyVariables)),
-    `mkdir -p ${[unitFolder, ...needs.backupFolders, ...folders].map(shellWord).join(' ')}`,
-    `printf '%s\\n' "$text" > "$unit"; chmod 644 "$unit"`,
+    'if [ -e "$unit" ] && [ "$(cat "$unit")" != "$text" ] && [ "$(checksum)" != "$(cat "$sum" 2>/dev/null)" ]; then',
+    `  [ $# = 0 ] || ${systemctl} try-restart ${SERVICE_NAME}`,
+    '  fail "$unit has other settings. To replace them, delete that file and run this again."',
+    'fi',
+    `mkdir -p ${[dirname(unit), systemdSecretsFolder(user, home), ...needs.backupFolders, ...folders].map(shellWord).join(' ')}`,
+    `printf '%s\\n' "$text" > "$unit"; chmod 644 "$unit"; checksum > "$sum"`,
     `${systemctl} daemon-reload`,
     `${systemctl} enable ${SERVICE_NAME}`,
     `${systemctl} restart ${SERVICE_NAME}`,

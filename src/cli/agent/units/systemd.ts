@@ -1,3 +1,4 @@
+import { SERVICE_NAME } from '../../../runtime/environment/installedAgent';
 import { systemdSecretsFolder } from '../../../runtime/environment/userFolders';
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
 import { environmentFileSecrets, isAmongSecrets } from './requirements';
@@ -17,8 +18,6 @@ export interface SystemdOptions extends RestrictionOptions {
   /** Passes secrets as systemd credentials instead of an environment file. */
   credentials: boolean;
 }
-
-export const SERVICE_NAME = 'cluster-backup-agent';
 
 /** Returns a systemd unit file, with installation instructions as comments. */
 export function renderSystemdUnit(options: SystemdOptions): string {

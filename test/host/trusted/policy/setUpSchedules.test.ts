@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { bucketIdOf } from '../../../../src/core/copies/bucketKeys';
 import { commands, settings } from '../../../../src/ids';
+import { cronWord } from '../../../../src/text/escape';
 import { targetFiles } from '../../../../src/vscode/clusters/clusterWizard';
 import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
+import { offerProtection } from '../../../../src/vscode/restore/offerProtection';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { sampleBackup } from '../../../support/editor/entries';
@@ -90,6 +92,13 @@ describe('Setting up nightly backups @repeatable', () => {
     await until('they have ended', () => !services.schedules.isRunning);
   });
 
+  it('leads to a backup and to the schedules after a recovery', async () => {
+    await configure(services, { clusters: { recovered: cluster() } });
+    const ui = (services.ui = scriptedUi({}));
+    await offerProtection(services, services.store.entries[0] ?? assert.fail());
+    assert.match(ui.told.join(), /nothing runs its schedules here\. \[Back Up Now…\] \[Run Sched/);
+  });
+
   if (process.platform === 'win32') return;
 
   it('says how to install the command, and starts nothing without approval', async () => {
@@ -128,6 +137,35 @@ describe('Setting up nightly backups @repeatable', () => {
       `agent setup --config ${inWorkspace('cluster-backup.jsonc')}\n`,
     );
     assert.equal(await readFile(seen, 'utf8'), `${PASSPHRASE}\nkey of the bucket\n`);
+  });
+
+  it('reports at once that cron lacks the keys of a new bucket, until it has them', async () => {
+    const file = inWorkspace('cluster-backup.jsonc');
+    const crontab = (start: string) => {
+      const line = `*/15 * * * * ${start}cluster-backup agent --config ${cronWord(file)} --once --quiet`;
+      const text = `#!/bin/sh\ncat <<'END'\n${line}\nEND\n`;
+      return writeFile(inWorkspace('bin', 'crontab'), text, { mode: 0o755 });
+    };
+    await Promise.all([crontab(''), install()]);
+    const ui = (services.ui = scriptedUi({}));
+    const bucket = 's3://later?endpoint=http://127.0.0.1:1';
+    const keys = { accessKeyId: 'ID', secretAccessKey: 'later key' };
+    await services.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
+    await configure(services, { copies: [bucket], clusters: { nightly: cluster() } });
+    const isReported = () =>
+      services.store.entries
+        .flatMap((entry) => services.policyStatus.of(entry).lines)
+        .some(({ label }) => label === 'schedules lack secrets');
+    await until('it is reported', isReported);
+    assert.match(ui.told.join(), /of nightly may fail.*\[Update Secrets…\]/);
+    assert.doesNotMatch(ui.told.join(), /later key/);
+
+    await setUp({ confirm: true });
+    const { shellArgs } = terminal()?.creationOptions as vscode.TerminalOptions;
+    assert.deepEqual(shellArgs?.slice(-2), ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']);
+    await crontab('AWS_SHARED_CREDENTIALS_FILE=/keys ');
+    terminal()?.dispose();
+    await until('it is solved', () => !isReported());
   });
 
   it('refuses one name for secrets of two addresses', async () => {

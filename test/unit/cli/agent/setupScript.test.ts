@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { cronLine } from '../../../../src/cli/agent/units/cron';
 import { agentRequirements } from '../../../../src/cli/agent/units/requirements';
 import { renderCronSetup, renderSystemdSetup } from '../../../../src/cli/agent/units/setupScript';
+import { findInstalledAgent } from '../../../../src/runtime/environment/installedAgent';
 import { consul } from '../../../../src/systems/consul/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { installSchedulers } from '../../../support/machines/schedulers';
@@ -31,10 +32,19 @@ if (process.platform !== 'win32') {
       proxyVariables: [],
       secretsFile: path('config/secrets'),
     });
-    function run(input: string) {
-      const env = { PATH: `${path('bin')}:/usr/bin:/bin`, HOME: folder.path, PW: SECRET };
-      return spawnSync('sh', { input, env, encoding: 'utf8' });
+    const environment = () => ({ PATH: `${path('bin')}:/usr/bin:/bin`, HOME: folder.path });
+    function run(input: string, PW = SECRET, ...renewed: string[]) {
+      const env = { ...environment(), PW };
+      return spawnSync('sh', ['-s', ...renewed], { input, env, encoding: 'utf8' });
     }
+    const installed = (config = options().config) =>
+      findInstalledAgent(config, {
+        userConfigFile: path('config/cluster-backup.jsonc'),
+        env: environment(),
+        home: folder.path,
+        user: true,
+      });
+    const noSecrets = () => agentRequirements([cluster()], [consul], {});
     beforeEach(async () => {
       folder = await temporaryFolder('setup');
       await mkdir(path('bin'));
@@ -61,6 +71,19 @@ if (process.platform !== 'win32') {
       assert.equal((await stat(path('config/secrets'))).mode & 0o777, 0o600);
     });
 
+    it('gives a stored secret another value only on request, and keeps the old one', async () => {
+      run(renderCronSetup(options()));
+      run(renderCronSetup(options()), 'ignored');
+      assert.equal((await installed())?.secrets.get('PW'), SECRET);
+      run(renderCronSetup(options()), 'new\nPW=lines', 'PW');
+      assert.match(await read('seen'), /^new\nPW=lines\n/);
+      assert.equal((await installed())?.secrets.get('PW'), 'new\nPW=lines');
+      assert.match(await read('config/secrets'), /^export PW="it's/);
+      assert.equal(await installed(path('other.jsonc')), undefined);
+      run(renderCronSetup({ ...options(), needs: noSecrets() }));
+      assert.equal((await installed())?.secrets.size, 0);
+    });
+
     it("does not replace a crontab that it can't read", async () => {
       await program('crontab', '[ "$1" = -l ] || exit 0; echo Permission denied >&2; exit 1');
       assert.match(run(renderCronSetup(options())).stderr, /is unchanged/);
@@ -79,12 +102,19 @@ if (process.platform !== 'win32') {
       };
       const needs = { ...options().needs, backupFolders: [path('backups')] };
       const script = renderSystemdSetup({ ...options(), ...service, needs }, folder.path);
+      const earlier = { ...options(), ...service, needs: { ...noSecrets(), backupFolders: [] } };
+      assert.equal(run(renderSystemdSetup(earlier, folder.path)).stderr, '');
+      assert.equal((await installed())?.secrets.size, 0);
+      const other = renderSystemdSetup({ ...earlier, config: path('other.jsonc') }, folder.path);
+      assert.match(run(other).stderr, /has other settings/);
       assert.match(run(script).stdout, /--user enable [^]*--user restart [^]*enable-linger/);
       assert.match(await read('.config/cluster-backup/agent.env'), /^PW="it's \\"my/);
       assert.ok((await stat(path('backups'))).isDirectory());
       const unit = '.config/systemd/user/cluster-backup-agent.service';
       assert.match(await read(unit), /^EnvironmentFile=%h\/.config\/cluster-backup\/agent.env$/m);
+      assert.equal((await installed())?.secrets.get('PW'), SECRET);
       await writeFile(path(unit), 'edited');
+      assert.match(run(script, 'new', 'PW').stdout, /--user try-restart/);
       assert.match(run(script).stderr, /has other settings/);
       assert.equal(await read(unit), 'edited');
     });

@@ -184,7 +184,7 @@ describe('a cluster in the overview', () => {
     const summary = summaryOf([backup()], policy, {}, { policyStatus, needsEditor: true });
     assert.equal(summary.tone, 'good');
     assert.equal(summary.facts[1], 'Next backup due 4 May 02:00, if VS Code is open');
-    assert.equal(summary.steps?.[0], 'clusterBackup.schedules.setUp');
+    assert.equal(summary.steps?.at(-1), 'clusterBackup.schedules.setUp');
   });
 
   it('does not offer to run the schedules while all backups are only copies', () => {

@@ -1,0 +1,92 @@
+import { execFile } from 'node:child_process';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { readSmallText } from '../../backupFolder/fs/smallFile';
+import { cronWord, systemdArgument } from '../../text/escape';
+import { cronSecretsFile, systemdSecretsFolder } from './userFolders';
+import type { Environment } from './userFolders';
+
+export const SERVICE_NAME = 'cluster-backup-agent';
+
+export function systemdUnitFile(user: boolean, home: string): string {
+  const folder = user ? join(home, '.config/systemd/user') : '/etc/systemd/system';
+  return join(folder, `${SERVICE_NAME}.service`);
+}
+
+/** The end of the command, by which the line of a configuration is found again. */
+export const agentArguments = (config: string, quote: typeof cronWord) =>
+  ` agent --config ${quote(config)} --once`;
+
+/** What `agent setup` has installed for a configuration. */
+export interface InstalledAgent {
+  /** The variables in its secrets file. */
+  secrets: ReadonlyMap<string, string>;
+  /** Whether its unit or its line of the crontab sets a variable. */
+  sets(variable: string): boolean;
+}
+
+export interface AgentMachine {
+  userConfigFile: string;
+  env: Environment;
+  home?: string;
+  /** `agent setup` installs a service of the user, not of the system. */
+  user?: boolean;
+}
+
+/** Returns undefined if this user has set up no agent for the file, or its secrets can't be read. */
+export async function findInstalledAgent(
+  config: string,
+  { userConfigFile, env, home = homedir(), user = process.getuid?.() !== 0 }: AgentMachine,
+): Promise<InstalledAgent | undefined> {
+  const unit = await readSmallText(systemdUnitFile(user, home)).catch(() => '');
+  if (unit.includes(` agent --config ${systemdArgument(config)} `)) {
+    const file = join(systemdSecretsFolder(user, home), 'agent.env');
+    return readAgent(unit, /^EnvironmentFile=.*\/agent\.env$/m.test(unit) && file);
+  }
+  const line = (await readCrontab(env))
+    .split('\n')
+    .find(
+      (one) =>
+        !one.trimStart().startsWith('#') &&
+        one.endsWith(`${agentArguments(config, cronWord)} --quiet`),
+    );
+  if (line === undefined) return undefined;
+  const file = cronSecretsFile(userConfigFile);
+  return readAgent(line, line.includes(` . ${cronWord(file)} `) && file);
+}
+
+/** @param file false if the agent loads none, because it needed no secret when it was set up */
+async function readAgent(
+  definition: string,
+  file: string | false,
+): Promise<InstalledAgent | undefined> {
+  const orNothing = (error: unknown) =>
+    (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : undefined;
+  const text = file === false ? '' : await readSmallText(file).catch(orNothing);
+  if (text === undefined) return undefined;
+  const sets = (variable: string) => definition.includes(`${variable}=`);
+  return { secrets: parseVariables(text), sets };
+}
+
+function readCrontab(env: Environment): Promise<string> {
+  return new Promise((done) => {
+    execFile('crontab', ['-l'], { env, timeout: 10_000 }, (_, out) => done(out));
+  });
+}
+
+/** A part of a word: in double quotes, in single quotes, escaped or plain. */
+const PART = /"((?:[^"\\]|\\[^])*)"|'([^']*)'|\\([^])|([^\s"'\\])/g;
+const ASSIGNMENT = new RegExp(`^[ \\t]*(?:export )?(\\w+)=((?:${PART.source})*)`, 'gm');
+
+/** Reads the assignments as `sh` and systemd do: the last one of a name counts. */
+function parseVariables(text: string): Map<string, string> {
+  const unquote = (word: string) =>
+    [...word.matchAll(PART)]
+      .map(([, double, single, escaped, plain]) => {
+        return double?.replace(/\\(["\\$`])/g, '$1') ?? single ?? escaped ?? plain;
+      })
+      .join('');
+  return new Map(
+    [...text.matchAll(ASSIGNMENT)].map(([, name = '', word = '']) => [name, unquote(word)]),
+  );
+}
