@@ -21,8 +21,8 @@ export const agentArguments = (config: string, quote: typeof cronWord) =>
 export interface InstalledAgent {
   /** The variables in its secrets file. */
   secrets: ReadonlyMap<string, string>;
-  /** Whether its unit or its line of the crontab sets a variable. */
-  sets(variable: string): boolean;
+  /** Whether it has neither a variable, nor the variable that names a file with the secret. */
+  lacks(variable: string, fileVariable: string): boolean;
 }
 
 export interface AgentMachine {
@@ -64,8 +64,21 @@ async function readAgent(
     (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : undefined;
   const text = file === false ? '' : await readSmallText(file).catch(orNothing);
   if (text === undefined) return undefined;
-  const sets = (variable: string) => definition.includes(`${variable}=`);
-  return { secrets: parseVariables(text), sets };
+  return installedAgent(definition, parseVariables(text));
+}
+
+/** @param definition its unit, or its line of the crontab */
+export function installedAgent(
+  definition: string,
+  secrets: ReadonlyMap<string, string>,
+): InstalledAgent {
+  return {
+    secrets,
+    lacks: (variable, fileVariable) =>
+      !secrets.has(variable) &&
+      !secrets.has(fileVariable) &&
+      !definition.includes(`${fileVariable}=`),
+  };
 }
 
 function readCrontab(env: Environment): Promise<string> {

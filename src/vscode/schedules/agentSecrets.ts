@@ -109,7 +109,7 @@ export async function outdatedVariables(
 ): Promise<string[]> {
   const isOutdated = (name: string, lines: readonly string[], file = `${name}_FILE`) => {
     const own = agent.secrets.get(name)?.split('\n');
-    if (own === undefined) return !agent.secrets.has(file) && !agent.sets(file);
+    if (own === undefined) return agent.lacks(name, file);
     return lines.some((line) => !own.includes(line));
   };
   const names: string[] = [];

@@ -63,6 +63,11 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         else printClusters(cli, all);
         noteMissingSetup(cli, all, configuration.file);
         await warnOfMissingAgent(cli, all);
+        const scheduled = clusters.filter(({ policy }) => policy !== undefined);
+        if (scheduled.length > 0) {
+          const { warnOfMissingSecrets } = await import('../../agent/units/missingSecrets');
+          await warnOfMissingSecrets(cli, configuration.file, scheduled);
+        }
         if (all.some(({ verdict }) => verdict.state !== 'restorable'))
           cli.outcome.exit = EXIT.incomplete;
         if (name === undefined) assertAllClustersValid(out, configuration);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { bucketIdOf } from '../../../../src/core/copies/bucketKeys';
+import { installedAgent } from '../../../../src/runtime/environment/installedAgent';
 import { outdatedVariables } from '../../../../src/vscode/schedules/agentSecrets';
 import { sampleEntry } from '../../../support/editor/entries';
 
@@ -14,7 +15,7 @@ function outdated(secrets: Record<string, string>, previous: string[] = []) {
   const lookup = Object.assign(() => Promise.resolve('new'), {
     previous: () => Promise.resolve(previous),
   });
-  const agent = { secrets: new Map(Object.entries(secrets)), sets: () => false };
+  const agent = installedAgent('', new Map(Object.entries(secrets)));
   const keys = { accessKeyId: 'ID', secretAccessKey: 'key' };
   return outdatedVariables(entry, agent, lookup, { [bucketIdOf(BUCKET) ?? '']: keys });
 }
