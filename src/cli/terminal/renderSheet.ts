@@ -96,8 +96,9 @@ function noticeLines(notice: Notice, layout: TerminalLayout): string[] {
 /** Renders questions and actions as the options or commands to type. */
 function optionLines({ questions, actions }: Pick<Notice, 'questions' | 'actions'>): string[] {
   const questionLines = applicableEntries(questions).flatMap(({ title, options = [], flag }) => {
-    const values = options.flatMap(({ value }) => value || []).join(', ');
-    return flag ? `${title}${values && ` (${values})`}: ${flag}` : [];
+    const values = options.flatMap(({ value }) => value || []);
+    // The flag already has a single value, which would be read as the current setting.
+    return flag ? `${title}${values.length > 1 ? ` (${values.join(', ')})` : ''}: ${flag}` : [];
   });
   const actionLines = applicableEntries(actions).flatMap(({ title, command }) =>
     command ? `${buttonAsLabel(title)}: ${command}` : [],

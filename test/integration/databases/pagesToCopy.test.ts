@@ -148,6 +148,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
+      [/Start the schedule.*\[no\]: /, ''],
       [/Passphrase for .*: /, passphrase],
       [/again: /, 'a typo'],
       ...setupAnswers(passphrase),
@@ -194,5 +195,25 @@ describe('The README and the pages to copy from, with their commands as printed'
     const status = await reader.type(`${keys} cluster-backup status`, [], 4);
     assert.match(status, /Nothing runs the schedules/);
     assert.doesNotMatch(status, /off since/);
+  });
+
+  it('start the schedule after a recovery, without asking for the secrets again', async () => {
+    const engine = await shop.startMachine();
+    const reader = await readerAt('again', engine);
+    await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
+    const shown = await reader.type(`cluster-backup init --from "${readmeBucket()}"`, [
+      ...KEYS,
+      [/Passphrase of .*: /, TYPED_PASSPHRASE],
+      [/Connect as the lost machine did\?/, ''],
+      [/Rehearse a restore every week.*: /, 'no'],
+      [/Add "shop" to/, ''],
+      [/Show the plan.*: /, ''],
+      [/Restore the project to .*: /, '~/moved'],
+      CONFIRM,
+      [/Start the schedule.*: /, 'yes'],
+    ]);
+    assert.doesNotMatch(shown, /Nothing runs/);
+    const status = await reader.type(`${lastLine(shown)}\ncluster-backup status`);
+    assert.match(status, /^Restorable/m);
   });
 });

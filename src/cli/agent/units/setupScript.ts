@@ -55,6 +55,7 @@ store() {
   [ -z "$(tail -c 1 "$file")" ] || echo >> "$file"
   value=$(printf '%s\n' "$value" | sed 's/["\\$${'`'}]/\\&/g')
   printf '%s%s="%s"\n' "$prefix" "$1" "$value" >> "$file"
+  echo "Stored $1."
 }`;
 
 const say = (text: string) => `printf '%s\\n' ${shellWord(text)}`;
@@ -92,7 +93,7 @@ function storeLines(file: string, prefix: string, secrets: readonly RequiredSecr
   return [
     `file=${shellWord(file)} prefix=${shellWord(prefix)}`,
     'mkdir -p "${file%/*}"; touch "$file"; chmod 600 "$file"',
-    say(`The secrets are stored in ${file}, which only you can read.`),
+    say(`The secrets go into ${file}, which only you can read.`),
     ...calls,
   ];
 }

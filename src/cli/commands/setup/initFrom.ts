@@ -4,6 +4,7 @@ import type { ProposedCluster } from '../../../runtime/newMachine/recoveredClust
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
 import { settingName } from '../../../core/config/offSettings';
+import type { ClusterConfig } from '../../../core/config/parse';
 import { hasAddress } from '../../../core/config/recoveredEntry';
 import { rehearsalsOff, withRehearsalsOn } from '../../../core/config/rehearsalsOff';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
@@ -21,11 +22,12 @@ import { expandHome } from '../../../core/util/home';
 import { printable } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { Cli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import { toFields } from '../../init/chooseCluster';
 import { findAtLocation } from '../../init/findAtLocation';
 import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
 import { noteSecrets } from '../../init/noteSecrets';
+import { offerAgent } from '../../init/offerAgent';
 import { openAtLocation } from '../../init/openAtLocation';
 import { askSetupQuestions, askText, askYesOrNo } from '../../terminal/questions';
 import type { Fields } from '../../terminal/questions';
@@ -74,12 +76,19 @@ export async function initFrom(
   } finally {
     for (const one of waiting) noteRestore(cli, one);
     const { clusters } = await readExistingClusters(cli);
-    await noteSchedules(
-      cli,
-      clusters.filter((one) => names.includes(one.name)),
-      waiting.size > 0 ? 'After the restore, unless it is a test' : 'Unless this is a test',
-    );
+    const recovered = clusters.filter((one) => names.includes(one.name));
+    if (waiting.size > 0)
+      await noteSchedules(cli, recovered, 'After the restore, unless it is a test');
+    else if (!(await startSchedule(cli, recovered)))
+      await noteSchedules(cli, recovered, 'Unless this is a test');
   }
+}
+
+/** Offers it after a complete restore. @returns whether the setup was run */
+async function startSchedule(cli: Cli, [first]: readonly ClusterConfig[]): Promise<boolean> {
+  if (first === undefined || !hasSetupCommand(first) || cli.outcome.exit !== EXIT.done)
+    return false;
+  return offerAgent(cli, first, true);
 }
 
 interface Added {

@@ -55,7 +55,7 @@ if (process.platform !== 'win32') {
 
     it("keeps the user's jobs, and adds its line and each secret once", async () => {
       await writeFile(path('crontab'), '0 1 * * * mine\n');
-      for (const said of [/Added a line/, /Replaced the agent's line/]) {
+      for (const said of [/Stored PW\.\nAdded a line/, /already in.*\nReplaced the agent's line/]) {
         const { stdout, stderr } = run(renderCronSetup(options()));
         assert.equal(stderr, '');
         assert.match(stdout, said);
