@@ -163,6 +163,8 @@ async function runAgain(result) {
 async function tell(result) {
   if (hasFailed(result)) console.log(`\n${await readFile(result.file, 'utf8')}`);
   console.log(`${lineOf(result)}  ${result.step.title}`);
+  // In a long output, the failures are hard to find among the tests that lack a program.
+  for (const failure of result.failures ?? []) console.log(failure.split('\n', 2).join(':'));
 }
 
 function lineOf(result) {

@@ -1,6 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readSmallText } from '../backupFolder/fs/smallFile';
+import { parseVariables } from '../runtime/environment/installedAgent';
 import { cronSecretsFile, systemdSecretsFolder } from '../runtime/environment/userFolders';
 import { shellWord } from '../text/escape';
 import type { Cli } from './cli';
@@ -24,7 +25,7 @@ export async function loadSecretsStep({
     [ofService(false), loadServiceSecrets],
   ] as const) {
     const text = await readSmallText(file).catch(() => '');
-    if ([...text.matchAll(/^(?:export )?(\w+)=/gm)].some(([, name = '']) => !env[name]))
+    if ([...parseVariables(text).keys()].some((name) => !env[name]))
       return `To load the agent's secrets into this shell, run: ${load(file)}`;
   }
   return undefined;

@@ -19,6 +19,8 @@ export const agentArguments = (config: string, quote: typeof cronWord) =>
 
 /** What `agent setup` has installed for a configuration. */
 export interface InstalledAgent {
+  /** Its unit, or its line of the crontab. */
+  definition: string;
   /** The variables in its secrets file. */
   secrets: ReadonlyMap<string, string>;
   /** Whether it has neither a variable, nor the variable that names a file with the secret. */
@@ -67,12 +69,12 @@ async function readAgent(
   return installedAgent(definition, parseVariables(text));
 }
 
-/** @param definition its unit, or its line of the crontab */
 export function installedAgent(
   definition: string,
   secrets: ReadonlyMap<string, string>,
 ): InstalledAgent {
   return {
+    definition,
     secrets,
     lacks: (variable, fileVariable) =>
       !secrets.has(variable) &&
@@ -92,7 +94,7 @@ const PART = /"((?:[^"\\]|\\[^])*)"|'([^']*)'|\\([^])|([^\s"'\\])/g;
 const ASSIGNMENT = new RegExp(`^[ \\t]*(?:export )?(\\w+)=((?:${PART.source})*)`, 'gm');
 
 /** Reads the assignments as `sh` and systemd do: the last one of a name counts. */
-function parseVariables(text: string): Map<string, string> {
+export function parseVariables(text: string): Map<string, string> {
   const unquote = (word: string) =>
     [...word.matchAll(PART)]
       .map(([, double, single, escaped, plain]) => {

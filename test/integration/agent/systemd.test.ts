@@ -237,6 +237,12 @@ describe('The agent as a service of systemd', function () {
        printf '[far]\\ntype = alias\\nremote = %s\\n' "$2" > "$3"; chown -R daemon /etc/rclone "$4"`,
       ...[disk, remote, rcloneConfig, MACHINE_PATHS.place],
     );
+    const status = () =>
+      inShell(
+        'CLUSTER_BACKUP_HOME="$3/status" "$1" "$2/cli.js" status --offline --config "$3/clusters.jsonc" 2>&1 || true',
+        ...[MACHINE_PATHS.node, MACHINE_PATHS.program, MACHINE_PATHS.place],
+      );
+    assert.match(await status(), /unit does not let the agent write to a folder/);
     const unit = await install(
       ['--run-as', ACCOUNT.name],
       [
@@ -247,6 +253,7 @@ describe('The agent as a service of systemd', function () {
       ],
     );
     assert.match(unit, /^# {3}CONSUL_HTTP_TOKEN: as in this shell$/m);
+    assert.doesNotMatch(await status(), /unit does not let/);
     await inShell(`echo "CONSUL_HTTP_TOKEN=$1" > /etc/cluster-backup/agent.env`, TOKEN);
     await machine.run('systemctl', 'daemon-reload');
     await machine.run('systemctl', 'start', UNIT);

@@ -70,6 +70,13 @@ const CAUSES: readonly Cause[] = [
       next: 'The key or its secret is wrong. Correct AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile.',
     }),
   },
+  {
+    reason: 'denied',
+    pattern: /Could not load credentials from any providers/,
+    explain: () => ({
+      next: 'No keys were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add a profile to the address.',
+    }),
+  },
   { reason: 'denied', pattern: CREDENTIAL_ERRORS },
   {
     reason: 'failed',

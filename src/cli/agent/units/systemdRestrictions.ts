@@ -82,6 +82,20 @@ export function restrictionLines(options: RestrictionOptions): string[] {
   ];
 }
 
+const STRICT = 'ProtectSystem=strict';
+const allowLine = (path: string) => `ReadWritePaths=${systemdWord(`-${path}`)}`;
+const writesAnywhere = ({ copyFolders, usesRclone, writesHome }: AgentRequirements) =>
+  copyFolders.length > 0 || usesRclone || writesHome;
+
+/** Whether an installed unit keeps the agent from writing where it now has to. */
+export function isUnitTooStrict(unit: string, needs: AgentRequirements): boolean {
+  const lines = unit.split('\n');
+  if (!lines.includes(STRICT)) return false;
+  return (
+    writesAnywhere(needs) || needs.backupFolders.some((path) => !lines.includes(allowLine(path)))
+  );
+}
+
 /**
  * systemd makes a folder writable by mounting it at the start, so the service would keep a disk that has been
  * exchanged. Locations are therefore not listed. The "-" lets the agent start without a folder, and report that.
@@ -90,13 +104,12 @@ function writableLines(
   { needs, folders, rcloneFolder }: RestrictionOptions,
   tempFolder: string | undefined,
 ): string[] {
-  const { backupFolders, copyFolders, usesRclone, writesHome } = needs;
-  const allow = (paths: string[]) =>
-    [...new Set(paths)].map((path) => `ReadWritePaths=${systemdWord(`-${path}`)}`);
-  if (copyFolders.length === 0 && !usesRclone && !writesHome) {
+  const { backupFolders, copyFolders, writesHome } = needs;
+  const allow = (paths: string[]) => [...new Set(paths)].map(allowLine);
+  if (!writesAnywhere(needs)) {
     return [
       '# This applies to hooks too: they can write only to these folders.',
-      'ProtectSystem=strict',
+      STRICT,
       ...allow([...backupFolders, ...folders, ...(tempFolder === undefined ? [] : [tempFolder])]),
     ];
   }

@@ -65,8 +65,8 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         await warnOfMissingAgent(cli, all);
         const scheduled = clusters.filter(({ policy }) => policy !== undefined);
         if (scheduled.length > 0) {
-          const { warnOfMissingSecrets } = await import('../../agent/units/missingSecrets');
-          await warnOfMissingSecrets(cli, configuration.file, scheduled);
+          const { warnOfOutdatedAgent } = await import('../../agent/units/outdatedAgent');
+          await warnOfOutdatedAgent(cli, configuration.file, scheduled);
         }
         if (all.some(({ verdict }) => verdict.state !== 'restorable'))
           cli.outcome.exit = EXIT.incomplete;

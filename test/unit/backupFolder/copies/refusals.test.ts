@@ -84,6 +84,19 @@ describe('The refusal of a storage service', () => {
       assert.match(`${error.message} ${error.next}`, advice);
     });
   }
+
+  it('does not blame the keys if there are none', () => {
+    const message = 'Could not load credentials from any providers';
+    const refusal = { code: 'CredentialsProviderError', message };
+    const error = refusalError(
+      { ...refusal, status: undefined, region: undefined },
+      request,
+      '',
+      0,
+    );
+    assert.equal(error.code, 'copies.denied');
+    assert.match(error.next, /^No keys were found\. Set AWS_ACCESS_KEY_ID/);
+  });
 });
 
 describe('The documented addresses of storage services', () => {

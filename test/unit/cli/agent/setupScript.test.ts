@@ -3,9 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cronLine } from '../../../../src/cli/agent/units/cron';
+import { outdatedCauses } from '../../../../src/cli/agent/units/outdatedAgent';
 import { agentRequirements } from '../../../../src/cli/agent/units/requirements';
 import { renderCronSetup, renderSystemdSetup } from '../../../../src/cli/agent/units/setupScript';
-import { findInstalledAgent } from '../../../../src/runtime/environment/installedAgent';
+import { restrictionLines } from '../../../../src/cli/agent/units/systemdRestrictions';
+import {
+  findInstalledAgent,
+  installedAgent,
+} from '../../../../src/runtime/environment/installedAgent';
 import { consul } from '../../../../src/systems/consul/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { installSchedulers } from '../../../support/machines/schedulers';
@@ -117,6 +122,21 @@ if (process.platform !== 'win32') {
       assert.match(run(script, 'new', 'PW').stdout, /--user try-restart/);
       assert.match(run(script).stderr, /has other settings/);
       assert.equal(await read(unit), 'edited');
+    });
+
+    it('is outdated if its strict unit does not let the agent write to a new folder', () => {
+      const needs = noSecrets();
+      const service = { user: false, runAs: 'root', folders: [] };
+      const causes = (earlier: typeof needs, now: typeof needs) => {
+        const folders = { tempFolder: undefined, rcloneFolder: undefined };
+        const lines = restrictionLines({ ...options(), ...service, ...folders, needs: earlier });
+        return outdatedCauses(installedAgent(lines.join('\n'), new Map()), now).join();
+      };
+      const withCopies = { ...needs, copyFolders: ['/mnt/disk'] };
+      assert.equal(causes(needs, needs), '');
+      assert.equal(causes(withCopies, withCopies), '');
+      assert.match(causes(needs, withCopies), /does not let the agent write/);
+      assert.match(causes(needs, { ...needs, backupFolders: ['/new'] }), /does not let/);
     });
   });
 }

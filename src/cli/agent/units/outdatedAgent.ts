@@ -1,0 +1,40 @@
+import type { ClusterConfig } from '../../../core/config/parse';
+import { findInstalledAgent } from '../../../runtime/environment/installedAgent';
+import type { InstalledAgent } from '../../../runtime/environment/installedAgent';
+import { listText } from '../../../text/figures';
+import type { Cli } from '../../cli';
+import { agentRequirements, type AgentRequirements } from './requirements';
+import { isUnitTooStrict } from './systemdRestrictions';
+
+/** Warns if the configuration has come to need more since `agent setup` ran, before a scheduled run fails for it. */
+export async function warnOfOutdatedAgent(
+  { out, services, terminal: { env } }: Cli,
+  file: string,
+  scheduled: readonly ClusterConfig[],
+): Promise<void> {
+  if (process.platform === 'win32') return;
+  const userConfigFile = (await services.folders()).configFile;
+  const agent = await findInstalledAgent(file, { userConfigFile, env });
+  if (agent === undefined) return;
+  const causes = outdatedCauses(agent, agentRequirements(scheduled, await services.systems(), env));
+  if (causes.length === 0) return;
+  out.warn(
+    `Scheduled backups or copies may fail, because ${causes.join(', and ')}. Run "cluster-backup agent setup | sh" again.`,
+  );
+}
+
+export function outdatedCauses(agent: InstalledAgent, needs: AgentRequirements): string[] {
+  const missing = needs.secrets
+    .filter(({ isOptional }) => isOptional !== true)
+    .flatMap(({ variable, inEnvironmentFile = { variable } }) =>
+      inEnvironmentFile.variable
+        .split(', ')
+        .filter((name) => agent.lacks(name, `${variable}_FILE`)),
+    );
+  return [
+    ...(missing.length > 0 ? [`systemd or cron lacks ${listText(missing)}`] : []),
+    ...(isUnitTooStrict(agent.definition, needs)
+      ? ['the systemd unit does not let the agent write to a folder that it now needs']
+      : []),
+  ];
+}
