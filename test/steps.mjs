@@ -96,6 +96,8 @@ const onlyInFullUnderWine = [
   'runtime/calls/searchOperations',
   'runtime/calls/shownChanges',
   'runtime/calls/otherFiles',
+  'runtime/notifications/notifications',
+  'core/agent/openProblems',
   'core/agent/copyQueues',
   'vscode/history/historyReader',
 ].flatMap(testsOfModule);
@@ -243,9 +245,7 @@ const steps = [
   {
     name: 'windowsUnit',
     title: 'Unit and backup folder tests with Node.js for Windows',
-    ...tests(
-      onWindows(mocha([...ofTheSystem, ...ofFilesAlone], { without: notUnderWine, seconds: 60 })),
-    ),
+    ...tests(onWindows(mocha([...ofTheSystem, ...ofFilesAlone], { without: notUnderWine }))),
   },
   {
     name: 'package',

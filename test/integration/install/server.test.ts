@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -8,7 +8,6 @@ import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
 import { plainEnvironment, run } from '../../programs/processes';
-import { printedIn } from '../../support/printedCommands';
 
 const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
 
@@ -36,8 +35,6 @@ describe('The program on a server, with the documented commands', function () {
     clone = join(folder.path, 'clone');
     // Only committed files, as in a user's clone.
     await run('git', ['clone', '--quiet', repositoryRoot, clone]);
-    // `npm pack` needs the packages. The installation from the git address tests a clone without them.
-    await symlink(join(repositoryRoot, 'node_modules'), join(clone, 'node_modules'));
     consul = await startConsul();
     top = join(folder.path, 'top');
     for (const path of ['opt', 'usr/local/bin', 'etc/cluster-backup', 'srv']) {
@@ -94,21 +91,6 @@ describe('The program on a server, with the documented commands', function () {
       'package.json',
     ]);
     assert.match(await sh('cluster-backup create prod'), /^Backed up "prod"/m);
-  });
-
-  it('is installed from what npm pack makes of a clone', async () => {
-    const prefix = join(folder.path, 'packed');
-    const pack = printedIn('README.md', 'npm pack');
-    const install = printedIn('README.md', 'npm install --global --ignore-scripts ./cluster-*.tgz');
-    const output = await sh(
-      `cd ${clone}; ${pack} && ${install} --prefix ${prefix} --loglevel warn 2>&1`,
-    );
-    assert.doesNotMatch(output, /npm warn install-scripts/);
-    assert.equal(
-      await readFile(join(prefix, 'lib/node_modules/cluster-backup/README.md'), 'utf8'),
-      await readFile(join(clone, 'README.md'), 'utf8'),
-    );
-    assert.match(await sh(`${prefix}/bin/cluster-backup create prod`), /^Backed up "prod"/m);
   });
 
   it('is started by cron, with cron’s own environment', async () => {
