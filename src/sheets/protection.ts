@@ -1,4 +1,5 @@
 import { pickNextStep } from '../core/advice';
+import type { SystemDefinition } from '../core/ports';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
 import type { Notice, Row, Sheet, Table, Tone } from '../core/sheet';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
@@ -15,20 +16,27 @@ const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>
 };
 
 /** `1 stack and 12 volumes protected; 1 folder left out`. */
-export function protectionSummary(protection: readonly Protection[]): string {
+export function protectionSummary(
+  protection: readonly Protection[],
+  system?: Pick<SystemDefinition, 'capabilities'>,
+): string {
+  const titles = system?.capabilities.contents?.kindTitles ?? {};
   // It stands for all other objects, so it is no figure.
   const places = protection.filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected');
   const states = ['unprotected', 'protected', 'leftOut'] as const;
   return states
     .flatMap((state) => {
       const ids = new Set(places.filter((one) => one.state === state).map(({ id }) => id));
-      return ids.size === 0 ? [] : `${countsByKindText([...ids])} ${STATES[state].text}`;
+      return ids.size === 0 ? [] : `${countsByKindText([...ids], titles)} ${STATES[state].text}`;
     })
     .join('; ');
 }
 
-function countsByKindText(ids: readonly string[]): string {
-  const kinds = ids.map((id) => id.split('/', 1).join());
+function countsByKindText(
+  ids: readonly string[],
+  titles: Readonly<Record<string, string>>,
+): string {
+  const kinds = ids.map((id) => id.split('/', 1).join()).map((kind) => titles[kind] ?? kind);
   return listText(
     [...new Set(kinds)].map((kind) =>
       counted(kinds.filter((one) => one === kind).length, kind, pluralOf(kind)),

@@ -124,7 +124,7 @@ function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
   if (protection.length < 2) return undefined;
   return {
     icon: 'shield',
-    text: protectionSummary(protection),
+    text: protectionSummary(protection, entry.definition),
     hint: 'Show which volumes, folders and other objects are protected',
     action: { command: commands.showProtection, argument: { entry } },
   };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { protectionSummary, protectionTable } from '../../../src/sheets/protection';
+import { dockerCapabilities } from '../../../src/systems/docker/capabilities';
 
 describe('The summary of what is protected', () => {
   it('names what it counts', () => {
@@ -13,6 +14,13 @@ describe('The summary of what is protected', () => {
       summary,
       '1 folder not protected; 1 stack and 2 volumes protected; 1 volume left out',
     );
+  });
+
+  it('calls a Compose project a project', () => {
+    const summary = protectionSummary([{ id: 'stack/shop', state: 'protected' }], {
+      capabilities: dockerCapabilities,
+    });
+    assert.equal(summary, '1 project protected');
   });
 });
 

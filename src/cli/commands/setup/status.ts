@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 import { isStored } from '../../../core/backups/backup';
 import { locationsOf, locationText } from '../../../core/copies/copyAddress';
+import type { SystemDefinition } from '../../../core/ports';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
 import { applicableEntries, type Cell, type Notice, type Table } from '../../../core/sheet';
@@ -59,7 +60,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         const [first, second] = all;
         if (first === undefined)
           out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
-        else if (second === undefined) printCluster(cli, first);
+        else if (second === undefined) await printCluster(cli, first);
         else printClusters(cli, all);
         noteMissingSetup(cli, all, configuration.file);
         await warnOfMissingAgent(cli, all);
@@ -90,7 +91,7 @@ function printClusters(cli: Cli, all: readonly Status[]): void {
   }
 }
 
-function printCluster(cli: Cli, status: Status): void {
+async function printCluster(cli: Cli, status: Status): Promise<void> {
   const { out } = cli;
   const { config, verdict, document, problems } = status;
   const now = cli.services.clock.now();
@@ -99,13 +100,14 @@ function printCluster(cli: Cli, status: Status): void {
     title: `${text}.`,
   }));
   const notices = [...problems.map(problemNotice), ...warningNotices(status), ...started];
+  const system = (await cli.services.systems()).find(({ id }) => id === config.system);
   const blocks = [
     out.sheetText({
       verdict: { tone: verdictTone(verdict), title: verdictHeadline(document.verdict) },
     }),
     out.sheetText({ tables: [statusTable([status], now)] }),
     ...notices.map((notice) => out.sheetText({ notices: [notice] })),
-    ...protectionTexts(cli, config.name, verdict.protection ?? []),
+    ...protectionTexts(cli, config.name, verdict.protection ?? [], system),
   ];
   out.text(blocks.join('\n'));
 }
@@ -115,6 +117,7 @@ function protectionTexts(
   { out }: Cli,
   cluster: string,
   protection: readonly Protection[],
+  system: SystemDefinition | undefined,
 ): string[] {
   if (protection.length === 0) return [];
   const listed =
@@ -123,7 +126,7 @@ function protectionTexts(
       : protection.filter(({ state, isGone }) => state === 'unprotected' || isGone);
   const texts = listed.length > 0 ? [out.sheetText({ tables: [protectionTable(listed)] })] : [];
   if (listed.length < protection.length)
-    texts.push(`${protectionSummary(protection)}. To list all, add --verbose.\n`);
+    texts.push(`${protectionSummary(protection, system)}. To list all, add --verbose.\n`);
   const gone = protection.flatMap((one) => (one.isGone && canAcknowledge(one) ? one.id : []));
   if (gone.length > 0) {
     const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
