@@ -68,10 +68,16 @@ describe('A refusal of Kubernetes', () => {
 });
 
 describe('The note on objects that are not written', () => {
-  const detailOf = (...names: string[]) => {
+  const lineOf = (...names: string[]) => {
     const steps = names.map((name) => ({ ...stepOf('ConfigMap', `shop/${name}`), action: 'omit' }));
-    return planLines({ steps } as never)[0]?.detail ?? '';
+    return planLines({ steps } as never)[0];
   };
+  const detailOf = (...names: string[]) => lineOf(...names)?.detail ?? '';
+
+  it('says that they need no restore', () => {
+    assert.equal(lineOf('a')?.title, '1 object needs no restore');
+    assert.equal(lineOf('a', 'b')?.title, '2 objects need no restore');
+  });
 
   it('names a few objects, and the kinds of many', () => {
     assert.match(
