@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { BenchRow } from '../bench/measure';
 import { verdictOf } from '../bench/targets';
 
-const KNOWN_MISSES = { list: '6 times' };
+const KNOWN_MISSES = ['list'];
 
 function verdict(what: string, ours: number, target: Partial<BenchRow> = { atMost: 4 }) {
   const row: BenchRow = { what, floor: 'bare Node', floorValue: 10, ours, unit: 'ms', ...target };
