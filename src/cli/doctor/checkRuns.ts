@@ -8,8 +8,8 @@ import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
-import { START_AGENT, runnerName, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
-import { ageText, counted } from '../../text/figures';
+import { START_AGENT, runByText, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
+import { counted } from '../../text/figures';
 import type { CheckFinding } from './check';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
@@ -34,7 +34,7 @@ export async function checkSchedules(
     return [{ state: 'warning', message, next }];
   }
   const { runner } = found;
-  const runBy = runner && `run by ${runnerName(runner)}, last seen ${ageText(runner.at, now)}.`;
+  const runBy = runner && runByText(runner, now);
   if (found.state === 'active')
     return [
       { state: 'ok', message: `The schedules are ${runBy ?? ''}`, runner: found.runner.kind },

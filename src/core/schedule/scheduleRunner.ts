@@ -1,3 +1,4 @@
+import { ageText } from '../../text/figures';
 import { cliOnly } from '../advice';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { Runner } from '../backups/observations';
@@ -76,6 +77,11 @@ export function isRunByAgent(
 /** `the agent on backup1` */
 export function runnerName({ kind, host }: Runner): string {
   return `${RUNNER_NAMES[kind]} on ${host}`;
+}
+
+/** Follows "The schedules are". */
+export function runByText(runner: Runner, now: Date): string {
+  return `run by ${runnerName(runner)}, last seen ${ageText(runner.at, now)}.`;
 }
 
 /** Says that nothing runs the schedules, and what did. The time is in ISO 8601. */

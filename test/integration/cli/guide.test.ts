@@ -55,6 +55,8 @@ describe('The README and the guide, with their commands as printed', () => {
     assert.equal((await copies()).length, 2);
     const shown = await reader.type(exports + proof.join(''));
     assert.match(shown, /intact[^]*restored and compared[^]*\bRestorable/);
+    const status = await type('cluster-backup status prod');
+    assert.match(status, /The schedules are run by "agent --once" on \S+, last\s+seen /);
   });
 
   it('find a deleted key, and get it back', async () => {

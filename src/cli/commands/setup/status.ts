@@ -19,7 +19,7 @@ import { healthText, reportClusters, type ClusterReport } from '../../doctor/clu
 import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
 import { commandText } from '../../doctor/steps';
 import { parsePositiveInteger } from '../../options/optionValues';
-import { scheduleRunnerOf, START_AGENT } from '../../../core/schedule/scheduleRunner';
+import { runByText, scheduleRunnerOf, START_AGENT } from '../../../core/schedule/scheduleRunner';
 import { shortIdText } from '../../../text/terminal';
 
 interface Options {
@@ -63,7 +63,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         else if (second === undefined) await printCluster(cli, first);
         else printClusters(cli, all);
         noteMissingSetup(cli, all, configuration.file);
-        await warnOfMissingAgent(cli, all);
+        await tellWhatRunsSchedules(cli, all);
         const scheduled = clusters.filter(({ policy }) => policy !== undefined);
         if (scheduled.length > 0) {
           const { warnOfOutdatedAgent } = await import('../../agent/units/outdatedAgent');
@@ -135,18 +135,23 @@ function protectionTexts(
   return texts;
 }
 
-/** The verdict allows some minutes to set the agent up, and a new user may leave before they end. */
-async function warnOfMissingAgent({ out, services }: Cli, all: readonly Status[]): Promise<void> {
+async function tellWhatRunsSchedules(
+  { out, services }: Cli,
+  all: readonly Status[],
+): Promise<void> {
   const { judgedCluster } = await import('../../../runtime/cluster/verdictSources');
   const now = services.clock.now();
-  const names = all.flatMap(({ config, verdict, list: { observed, backups } }) => {
-    if (verdict.backup === undefined || verdict.reasons.some(({ code }) => code === 'notRunning'))
-      return [];
+  const names: string[] = [];
+  for (const { config, verdict, list } of all) {
+    if (verdict.reasons.some(({ code }) => code === 'notRunning')) continue;
     // The scheduled backups of a lost machine say nothing about this one.
-    const own = backups.filter(({ copyOnly }) => copyOnly === undefined);
-    const runner = scheduleRunnerOf(judgedCluster(config), observed?.runners, own, now);
-    return runner?.state === 'none' ? config.name : [];
-  });
+    const own = list.backups.filter(({ copyOnly }) => copyOnly === undefined);
+    const found = scheduleRunnerOf(judgedCluster(config), list.observed?.runners, own, now);
+    if (found?.state === 'active' && all.length === 1)
+      out.note(`\nThe schedules are ${runByText(found.runner, now)}`);
+    // The verdict allows some minutes to set the agent up, and a new user may leave before they end.
+    if (found?.state === 'none' && verdict.backup !== undefined) names.push(config.name);
+  }
   if (names.length > 0)
     out.warn(`Nothing runs the schedules of ${truncatedListText(names, 3)} yet. ${START_AGENT}`);
 }
