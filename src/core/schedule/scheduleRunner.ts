@@ -75,7 +75,7 @@ export function isRunByAgent(
 }
 
 /** `the agent on backup1` */
-export function runnerName({ kind, host }: Runner): string {
+function runnerName({ kind, host }: Runner): string {
   return `${RUNNER_NAMES[kind]} on ${host}`;
 }
 
