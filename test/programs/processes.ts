@@ -144,8 +144,8 @@ export async function run(
  * Returns this process's environment without the variables that npm sets for a script. A nested npm would mistake them
  * for its own settings.
  */
-export function plainEnvironment(): NodeJS.ProcessEnv {
+export function plainEnvironment(env = process.env): NodeJS.ProcessEnv {
   const inherited =
     /^(npm_(package|lifecycle)_|npm_config_(local_prefix|prefix|global_prefix)$|npm_(command|execpath|node_execpath)$|INIT_CWD$|VSCODE_|ELECTRON_RUN_AS_NODE$|NODE_OPTIONS$)/;
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !inherited.test(name)));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !inherited.test(name)));
 }

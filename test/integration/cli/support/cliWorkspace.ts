@@ -1,23 +1,18 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeOnExit } from '../../../programs/cleanup';
 import { repositoryRoot } from '../../../programs/folders';
 import { plainEnvironment } from '../../../programs/processes';
 import { testsAllCrashes } from '../../../support/crash/points';
+import { isCommandRunning, runInThisProcess, testEnvironment } from './inThisProcess';
+import type { CliResult } from './inThisProcess';
+
+export type { CliResult };
 
 /** The bundled command line, as installed. */
 export const CLI = join(repositoryRoot, 'dist', 'cli.js');
-
-export interface CliResult {
-  code: number | null;
-  out: string;
-  err: string;
-}
 
 export interface RunningCli {
   child: ChildProcess;
@@ -47,24 +42,37 @@ export class CliWorkspace {
     );
   }
 
+  /** Starts the command line as a process. */
   start(
     args: string[],
     options: { env?: Record<string, string>; stdio?: StdioOptions; cwd?: string } = {},
   ): RunningCli {
-    const env = this.environment(options.env);
-    const mayCache = this.script === CLI && env['NODE_OPTIONS'] === undefined && !testsAllCrashes();
-    const launcher = mayCache ? cachingLauncher(args[0] ?? '') : [];
-    const child = spawn(process.execPath, [...launcher, this.script, ...args], {
+    const child = spawn(process.execPath, [this.script, ...args], {
       cwd: options.cwd ?? this.folder,
       stdio: options.stdio ?? ['ignore', 'pipe', 'pipe'],
-      env,
+      env: this.environment(options.env),
     });
     return { child, result: waitForResult(child) };
   }
 
-  /** Runs the command line until it exits. */
+  /** Runs a command to its end: in this process, if it needs none of its own. */
   run(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
+    return this.needsProcess(args, env)
+      ? this.runProcess(args, env)
+      : runInThisProcess(this.script, args, { env: this.environment(env), cwd: this.folder });
+  }
+
+  /** Runs a command to its end as a process, from the files that users get. */
+  runProcess(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
     return this.start(args, { env }).result;
+  }
+
+  private needsProcess(args: string[], env: Record<string, string>): boolean {
+    // Node.js reads its own variables only at its start, and the agent sets one of them.
+    const setsUpNode =
+      args.includes('agent') ||
+      Object.keys({ ...this.env, ...env }).some((name) => name.startsWith('NODE_'));
+    return setsUpNode || this.script !== CLI || isCommandRunning() || testsAllCrashes();
   }
 
   /** Like `run` with --json. Returns the parsed stdout. */
@@ -76,7 +84,7 @@ export class CliWorkspace {
 
   environment(env: Record<string, string> = {}): Record<string, string | undefined> {
     return {
-      ...plainEnvironment(),
+      ...plainEnvironment(testEnvironment()),
       // Node.js would parse these certificates at each start, and tests reach only their own servers.
       NODE_EXTRA_CA_CERTS: undefined,
       CLUSTER_BACKUP_HOME: join(this.folder, 'home'),
@@ -98,23 +106,6 @@ export class CliWorkspace {
       .map((e) => e.name)
       .sort();
   }
-}
-
-let codeCaches: string | undefined;
-const startedCommands: string[] = [];
-
-/** The first start of each command in this process has no launcher, so that the chunks that users load are tested too. */
-function cachingLauncher(command: string): string[] {
-  const index = startedCommands.indexOf(command);
-  if (index < 0) {
-    startedCommands.push(command);
-    return [];
-  }
-  if (codeCaches === undefined) {
-    codeCaches = mkdtempSync(join(tmpdir(), 'cluster-backup-code-'));
-    removeOnExit({ folder: codeCaches });
-  }
-  return [join(__dirname, 'cachedCli.js'), join(codeCaches, String(index))];
 }
 
 async function waitForResult(child: ChildProcess): Promise<CliResult> {

@@ -1,0 +1,76 @@
+/** Runs the command line without a new process, whose start takes longer than most commands. */
+import { Readable, Writable } from 'node:stream';
+import { runCli } from '../../../../src/cli/runCli';
+import { createServices } from '../../../../src/cli/services';
+import type { Terminal } from '../../../../src/cli/terminal/terminal';
+
+export interface CliResult {
+  code: number | null;
+  out: string;
+  err: string;
+}
+
+interface Surroundings {
+  env: NodeJS.ProcessEnv;
+  cwd: string;
+  argv: string[];
+}
+
+/** What the running command has replaced. */
+let ofTests: Surroundings | undefined;
+
+/** A process has one environment, so only one command can run in it at a time. */
+export const isCommandRunning = (): boolean => ofTests !== undefined;
+
+/** Returns the variables of this process, without those of a running command. */
+export const testEnvironment = (): NodeJS.ProcessEnv => ofTests?.env ?? process.env;
+
+/** Libraries and the programs that a command starts read the real environment. Returns the previous surroundings. */
+function enter({ env, cwd, argv }: Surroundings): Surroundings {
+  const previous = { env: { ...process.env }, cwd: process.cwd(), argv: process.argv };
+  process.chdir(cwd);
+  process.argv = argv;
+  for (const name of Object.keys({ ...previous.env, ...env })) {
+    if (env[name] === undefined) Reflect.deleteProperty(process.env, name);
+    else process.env[name] = env[name];
+  }
+  return previous;
+}
+
+function collect(chunks: Buffer[]): Writable {
+  return new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      chunks.push(Buffer.from(chunk));
+      done();
+    },
+  });
+}
+
+/** @param script what the command takes for its own file, for example in a service unit */
+export async function runInThisProcess(
+  script: string,
+  args: readonly string[],
+  { env, cwd }: Omit<Surroundings, 'argv'>,
+): Promise<CliResult> {
+  const out: Buffer[] = [];
+  const err: Buffer[] = [];
+  const terminal: Terminal = {
+    stdout: collect(out),
+    stderr: collect(err),
+    stdin: () => Readable.from([]),
+    isTerminal: { stdin: false, stdout: false, stderr: false },
+    columns: () => 80,
+    env: process.env,
+    cwd,
+  };
+  const previous = enter({ env, cwd, argv: [process.execPath, script, ...args] });
+  ofTests = previous;
+  try {
+    const services = createServices(terminal, { listener: undefined });
+    const code = await runCli(args, terminal, services, new AbortController().signal);
+    return { code, out: Buffer.concat(out).toString(), err: Buffer.concat(err).toString() };
+  } finally {
+    ofTests = undefined;
+    enter(previous);
+  }
+}
