@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { format } from 'node:util';
 import { globSync } from 'glob';
 import Mocha from 'mocha';
+import { stopSharedServers } from '../programs/sharing';
 import { collectCounts, recordFailure, emptyCounts } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
 import { takeBreaches } from '../support/editor/textRules';
@@ -12,9 +13,9 @@ import { takeBreaches } from '../support/editor/textRules';
 export async function run(): Promise<void> {
   const report = process.env['CLUSTER_BACKUP_TEST_REPORT'];
   const suite = process.env['CLUSTER_BACKUP_TEST_SUITE'];
-  // Optional filters: by title, like mocha's `--grep`, or by file.
+  // Optional filters: by title, like mocha's `--grep`, or by files with commas between them.
   const grep = process.env['CLUSTER_BACKUP_TEST_GREP'];
-  const only = process.env['CLUSTER_BACKUP_TEST_FILE'];
+  const only = process.env['CLUSTER_BACKUP_TEST_FILE']?.split(',');
   if (report === undefined || suite === undefined) {
     throw new Error('CLUSTER_BACKUP_TEST_REPORT and CLUSTER_BACKUP_TEST_SUITE say what to do');
   }
@@ -41,10 +42,11 @@ export async function run(): Promise<void> {
     mocha.suite.afterAll('short notifications and dialogs', () => {
       assert.equal(takeBreaches().join('\n'), '');
     });
+    mocha.suite.afterAll(stopSharedServers);
     const folder = join(__dirname, suite);
     for (const file of globSync('**/*.test.js', { cwd: folder }).sort()) {
       const path = join(folder, file);
-      if (only === undefined || path.endsWith(only)) mocha.addFile(path);
+      if (only === undefined || only.some((name) => path.endsWith(name))) mocha.addFile(path);
     }
     await new Promise<void>((resolve) => {
       const runner = mocha.run(() => {

@@ -36,10 +36,8 @@ function chosenSuites(args: readonly string[]): readonly Suite[] {
   return suites.filter((suite) => (args.length === 0 ? suite !== 'bench' : args.includes(suite)));
 }
 
-function add(total: TestCounts, one: TestCounts): void {
-  for (const kind of ['passed', 'failed', 'skipped'] as const) total[kind] += one[kind];
-  total.failures.push(...one.failures);
-  Object.assign(total.files, one.files);
-  total.missing.push(...one.missing);
-  total.slow.push(...one.slow);
+function add(total: TestCounts, part: TestCounts): void {
+  for (const kind of ['passed', 'failed', 'skipped'] as const) total[kind] += part[kind];
+  total.failures.push(...part.failures);
+  total.missing.push(...part.missing);
 }

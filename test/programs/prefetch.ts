@@ -3,7 +3,7 @@
  * download the same program at once, and each would read the package lists of Debian and conda-forge again.
  */
 import { ensureConsul } from './consul/binary';
-import { databaseImageFile } from './databases/images';
+import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
 import { ensureEnginePrograms } from './docker/binaries';
 import { ensureCompose } from './docker/compose';
 import { downloadDatabases } from './docker/databaseImage';
@@ -18,7 +18,10 @@ import { ensureMc, ensureMinio } from './storage/minio';
 import { ensureRcloneOf } from './storage/rclone';
 import { resticImageFiles } from './storage/restic';
 import { ensureSeaweed } from './storage/seaweed';
+import { ensureNewerGpg } from './tools/newerGpg';
 import { ensurePromtool } from './tools/promtool';
+import { ensureSqlite } from './tools/sqlite';
+import { ensureWindowsNode } from './tools/windowsNode';
 import { ensureVault } from './vault/server';
 
 type Install = () => Promise<unknown>;
@@ -35,6 +38,9 @@ const fromDebian: Install[] = [
   () => ensureRcloneOf('sid', log),
   ensureEtcd,
   ensurePromtool,
+  ensureSqlite,
+  () => ensureNewerGpg(log),
+  () => ensureWindowsNode(log),
   () => downloadDatabases(log),
 ];
 
@@ -54,10 +60,7 @@ const fromCondaForge: Install[] = [
   resticImageFiles,
 ];
 
-/** Only long trials need the other images. */
-const databases: Install[] = (['postgres:17', 'redis:8', 'sqlite-app:1'] as const).map(
-  (name) => () => databaseImageFile(name),
-);
+const databases: Install[] = DATABASE_IMAGES.map((name) => () => databaseImageFile(name));
 
 /** A failure is only printed: the test that needs the program tries again, and reports it. */
 async function installInTurn(installs: readonly Install[]): Promise<void> {

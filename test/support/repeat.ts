@@ -1,7 +1,4 @@
-import type { FileCounts, TestCounts } from './reporter';
-
-/** More failed files than this are not caused by a busy machine. */
-const MAX_REPEATED_FILES = 8;
+import type { TestCounts } from './reporter';
 
 /**
  * The tag `@repeatable` in the title of a test or a suite allows a second run after a failure. It is for tests that
@@ -12,18 +9,12 @@ function mayRepeat(fullTitle: string): boolean {
   return fullTitle.includes('@repeatable') && !fullTitle.includes('@once');
 }
 
-/** Returns the files to run again. There are none if a failure is final anyway. */
-export function filesToRepeat({ failed, files }: TestCounts): string[] {
-  const failures = Object.entries(files).flatMap(([file, { failedTitles }]) =>
-    failedTitles.map((title) => ({ file, title })),
-  );
-  const names = [...new Set(failures.map(({ file }) => file))];
-  // A failure outside any file, such as an editor that did not start, can't be repeated.
-  const isFinal = failures.length < failed || !failures.every(({ title }) => mayRepeat(title));
-  return isFinal || names.length > MAX_REPEATED_FILES ? [] : names;
+/** Whether all failures allow a second run. One outside of any test, such as an editor that did not start, does not. */
+export function mayRunAgain({ failures }: TestCounts): boolean {
+  return failures.every((failure) => mayRepeat(failure.split('\n', 1).join()));
 }
 
-/** Counts the tests of a file that passed only in its second run. A failed hook keeps several tests from running. */
-export function countRepeated(first: FileCounts, passedInSecondRun: number): number {
-  return Math.max(first.failedTitles.length, passedInSecondRun - first.passed);
+/** Counts the tests that passed only in the second run. A failed hook keeps several tests from running. */
+export function countRepeated(first: TestCounts, second: TestCounts): number {
+  return Math.max(first.failed, second.passed - first.passed);
 }

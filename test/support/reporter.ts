@@ -9,23 +9,13 @@ export interface TestCounts {
   skipped: number;
   /** The failed tests with their errors, printed again at the end of the run. */
   failures: string[];
-  /** By built file, e.g. `out/test/unit/a.test.js`. */
-  files: Record<string, FileCounts>;
   /** Programs that this machine lacks, so their tests did not run. With CI set, that is a failure. */
   missing: string[];
-  /** Tests and hooks that took a second or more. */
-  slow: { title: string; ms: number }[];
-}
-
-export interface FileCounts {
-  passed: number;
-  failedTitles: string[];
-  /** The time of its tests and hooks. */
-  ms: number;
 }
 
 const MAX_STACK_LINES = 25;
-const SLOW_MS = 1000;
+
+export const isCi = (): boolean => ['1', 'true'].includes(process.env['CI'] ?? '');
 
 /** Writes the counts to the file in CLUSTER_BACKUP_TEST_COUNTS. */
 export function writeCounts(counts: TestCounts): void {
@@ -34,37 +24,19 @@ export function writeCounts(counts: TestCounts): void {
 }
 
 export function emptyCounts(): TestCounts {
-  return { passed: 0, failed: 0, skipped: 0, failures: [], files: {}, missing: [], slow: [] };
+  return { passed: 0, failed: 0, skipped: 0, failures: [], missing: [] };
 }
 
 /** Returns counts that are updated while the tests run. */
 export function collectCounts(runner: Mocha.Runner): TestCounts {
   const events = Mocha.Runner.constants;
   const counts = emptyCounts();
-  const ofFile = (one: Mocha.Runnable): FileCounts => {
-    const path = (one.file ?? one.parent?.file ?? '').replaceAll('\\', '/');
-    const file = /out\/test\/.*$/.exec(path)?.[0] ?? 'hooks of all files';
-    return (counts.files[file] ??= { passed: 0, failedTitles: [], ms: 0 });
-  };
-  const timed = (one: Mocha.Runnable): void => {
-    const ms = one.duration ?? 0;
-    ofFile(one).ms += ms;
-    if (ms >= SLOW_MS) counts.slow.push({ title: one.fullTitle(), ms });
-  };
-  const fail = (test: Mocha.Runnable, error: unknown): void => {
-    const { failed } = counts;
+  const fail = (test: Mocha.Runnable, error: unknown): void =>
     recordFailure(counts, test.fullTitle(), error);
-    if (counts.failed > failed) ofFile(test).failedTitles.push(test.fullTitle());
-  };
-  runner.on(events.EVENT_TEST_PASS, (test) => {
-    counts.passed += 1;
-    ofFile(test).passed += 1;
-  });
+  runner.on(events.EVENT_TEST_PASS, () => (counts.passed += 1));
   // Mocha's `this.retries()` would hide a failure.
   runner.on(events.EVENT_TEST_RETRY, fail);
   runner.on(events.EVENT_TEST_PENDING, () => (counts.skipped += 1));
-  runner.on(events.EVENT_TEST_END, timed);
-  runner.on(events.EVENT_HOOK_END, timed);
   const lacking = new Map<Mocha.Suite | undefined, MissingPart>();
   runner.on(events.EVENT_TEST_FAIL, (test: Mocha.Runnable, error: unknown) => {
     // If a suite lacks a program, its cleanup hooks fail for the same reason.
@@ -87,7 +59,7 @@ function isMissingPart(error: unknown): error is MissingPart {
 
 /** Counts a failure, or records the missing program that caused it. */
 export function recordFailure(counts: TestCounts, title: string, error: unknown): void {
-  if (isMissingPart(error) && !['1', 'true'].includes(process.env['CI'] ?? '')) {
+  if (isMissingPart(error) && !isCi()) {
     counts.missing.push(error.message);
     return;
   }
@@ -109,7 +81,7 @@ export default class CountingReporter extends Mocha.reporters.Spec {
     const counts = collectCounts(runner);
     runner.once(Mocha.Runner.constants.EVENT_RUN_END, () => {
       writeCounts(counts);
-      // A failed test may have left a server open, which would keep the step from ending.
+      // A failed test may have left a server open, which would keep the process from ending.
       if (counts.failed > 0) setTimeout(() => process.exit(), 30_000).unref();
     });
   }

@@ -1,4 +1,4 @@
-import { oneForAllTests } from '../oneForAllTests';
+import { oneForAllTests } from '../sharing';
 import { type RunningConsul, startConsul } from './server';
 
 const running = oneForAllTests(startConsul);

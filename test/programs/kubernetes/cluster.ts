@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { defined } from '../../../src/core/util/defined';
 import type { LabNode } from '../docker/labNode';
 import { type Log, noLog } from '../log';
-import { oneForAllTests } from '../oneForAllTests';
+import { oneForAllTests } from '../sharing';
 import { run } from '../processes';
 import { type KubernetesApi, connectApi } from './api';
 import { startApiServer, startControllers, startEtcd } from './controlPlane';

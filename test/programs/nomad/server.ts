@@ -8,7 +8,7 @@ import {
   startMembers,
 } from '../hashicorp/members';
 import { defaultVersion } from '../hashicorp/version';
-import { oneForAllTests } from '../oneForAllTests';
+import { oneForAllTests } from '../sharing';
 
 /** `oldest` has all kinds of objects that the tests use, but keeps the keys of variables outside the snapshot. */
 export const nomadVersions = {

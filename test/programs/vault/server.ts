@@ -8,7 +8,7 @@ import {
   startMembers,
 } from '../hashicorp/members';
 import { defaultVersion } from '../hashicorp/version';
-import { oneForAllTests } from '../oneForAllTests';
+import { oneForAllTests } from '../sharing';
 
 /** The only older version of conda-forge, 1.1, has no Raft storage. */
 export const vaultVersions = { oldest: '1.19.0', newest: '2.0.1' } as const;

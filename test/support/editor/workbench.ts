@@ -8,6 +8,7 @@ import { startRelay } from '../../programs/relay';
 import { waitFor } from '../../programs/wait';
 import { pauseSpinners, sharedBrowser } from '../pages/browser';
 import { windowEnvironment } from '../machines/isolation';
+import { afterEachTest } from '../setup';
 import { Views } from './views';
 
 export type Theme = 'dark' | 'light' | 'high-contrast' | 'high-contrast-light';
@@ -58,17 +59,13 @@ export const packagedExtension = join(repositoryRoot, 'cluster-backup.vsix');
 /** The window that is open. */
 let shown: Workbench | undefined;
 
-// Takes a screenshot when a test fails.
-if ('afterEach' in globalThis) {
-  afterEach(async function () {
-    const isWanted = wantsScreenshots();
-    const test = this.currentTest;
-    if (test === undefined || shown === undefined || !(isWanted || test.state === 'failed')) return;
-    const name = test.fullTitle().replace(/[^\p{L}\d]+/gu, '-');
-    await shown.screenshot(name);
-    if (isWanted) await shown.narrowScreenshot(`${name}-300`);
-  });
-}
+afterEachTest(async function takeScreenshot(test) {
+  const isWanted = wantsScreenshots();
+  if (shown === undefined || !(isWanted || test.state === 'failed')) return;
+  const name = test.fullTitle().replace(/[^\p{L}\d]+/gu, '-');
+  await shown.screenshot(name);
+  if (isWanted) await shown.narrowScreenshot(`${name}-300`);
+});
 
 /** Opens a VS Code window with the packaged extension on a new folder. */
 export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Workbench> {

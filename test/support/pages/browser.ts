@@ -1,6 +1,7 @@
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { chromiumArguments, ensureChromium } from '../../programs/editor/chromium';
 import type { Log } from '../../programs/log';
+import { afterLastFile } from '../../programs/sharing';
 
 let running: Promise<Browser> | undefined;
 
@@ -18,8 +19,7 @@ export async function closeBrowser(): Promise<void> {
   await browser?.close();
 }
 
-// All test files of one mocha process share the browser.
-if ('after' in globalThis) after(closeBrowser);
+afterLastFile(closeBrowser);
 
 async function start(log?: Log): Promise<Browser> {
   const executablePath = await ensureChromium(log);

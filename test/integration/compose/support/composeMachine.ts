@@ -4,11 +4,12 @@ import { ensureCompose } from '../../../programs/docker/compose';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { noLog } from '../../../programs/log';
 import { run } from '../../../programs/processes';
+import { afterLastFile } from '../../../programs/sharing';
 import { SwarmFixture, wipeEngine, type EngineHosts } from '../../swarm/support/swarmFixture';
 
 let shared: Promise<RunningEngine> | undefined;
 
-if ('after' in globalThis) after(async () => (await shared)?.stop());
+afterLastFile(async () => (await shared)?.stop());
 
 async function startWithImage(): Promise<RunningEngine> {
   const engine = await startEngine({ hostname: 'node1' });

@@ -12,6 +12,7 @@ import { backUp, type BackupOptions } from '../../../../src/core/operations/back
 import { openDataReader, type ReadingOptions } from '../../../../src/restic/read/dataReader';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { run } from '../../../programs/processes';
+import { oneForAllTests } from '../../../programs/sharing';
 import { importResticImage } from '../../../programs/storage/restic';
 import { PASSPHRASE, SwarmFixture, wipeEngine } from '../../swarm/support/swarmFixture';
 import type { EngineHosts, RestoreTestOptions } from '../../swarm/support/swarmFixture';
@@ -19,15 +20,11 @@ import type { ClusterDependencies } from '../../../../src/core/ports';
 
 export const NEVER = new AbortController().signal;
 
-let shared: Promise<RunningEngine> | undefined;
-
-after(async () => (await shared)?.stop());
-
-async function startWithImages(): Promise<RunningEngine> {
+const sharedEngine = oneForAllTests(async () => {
   const engine = await startEngine({ hostname: 'node1' });
   await Promise.all([engine.importBusybox('shell:1'), importResticImage(engine)]);
   return engine;
-}
+});
 
 export interface MadeIncremental {
   ref: BackupRef;
@@ -53,10 +50,7 @@ export class IncrementalSite {
 
   /** By default, the tests of a process share the engine. Call `remove` at the end. */
   static async make(own?: RunningEngine): Promise<IncrementalSite> {
-    return new IncrementalSite(
-      own ?? (await (shared ??= startWithImages())),
-      await SwarmFixture.make(),
-    );
+    return new IncrementalSite(own ?? (await sharedEngine()), await SwarmFixture.make());
   }
 
   /** Replaces the further fields of the entry. A pause has time for a busy machine. */

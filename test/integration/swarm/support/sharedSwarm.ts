@@ -1,9 +1,10 @@
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
+import { afterLastFile } from '../../../programs/sharing';
 import { wipeEngine } from './swarmFixture';
 
 const engines = new Map<string, RunningEngine>();
 
-after(() => Promise.all([...engines.values()].map((engine) => engine.stop())));
+afterLastFile(() => Promise.all([...engines.values()].map((engine) => engine.stop())));
 
 /**
  * Returns an empty swarm of one node with the image `shell:1`. The test files of a process share it, and call

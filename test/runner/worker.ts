@@ -1,0 +1,39 @@
+/** A process that runs one test file after the other, so that they share loaded modules and running servers. */
+import Mocha from 'mocha';
+import { stopSharedServers } from '../programs/sharing';
+import { collectCounts, emptyCounts, recordFailure, type TestCounts } from '../support/reporter';
+import { mochaHooks } from '../support/setup';
+
+export type WorkerRequest = { file: string; timeoutSeconds: number } | 'end';
+
+async function runFile(file: string, timeoutSeconds: number): Promise<TestCounts> {
+  const mocha = new Mocha({
+    timeout: timeoutSeconds * 1000,
+    forbidOnly: true,
+    rootHooks: { afterEach: mochaHooks.afterEach },
+  });
+  try {
+    return await new Promise<TestCounts>((resolve) => {
+      const counts = collectCounts(mocha.addFile(file).run(() => resolve(counts)));
+    });
+  } catch (error) {
+    const counts = emptyCounts();
+    recordFailure(counts, `Loading ${file}`, error);
+    return counts;
+  } finally {
+    mocha.dispose();
+  }
+}
+
+async function handle(request: WorkerRequest): Promise<void> {
+  if (request !== 'end') {
+    process.send?.(await runFile(request.file, request.timeoutSeconds));
+    return;
+  }
+  await stopSharedServers();
+  // A failed test may have left a server open.
+  process.exit();
+}
+
+process.on('message', (request: WorkerRequest) => void handle(request));
+process.on('disconnect', () => process.exit(1));
