@@ -14,9 +14,15 @@ const filesIn = (folder: string, ending: string): string[] =>
     .filter((name) => name.endsWith(ending))
     .map((name) => join(folder, name));
 
+/** Pages that describe the code. */
+const codePages = [
+  'ARCHITECTURE.md',
+  ...filesIn('src', 'README.md'),
+  ...filesIn('scripts', 'README.md'),
+];
 const pages = [
   'README.md',
-  'ARCHITECTURE.md',
+  ...codePages,
   'CONTRIBUTING.md',
   'CHANGELOG.md',
   'SECURITY.md',
@@ -172,6 +178,31 @@ describe('the documentation', () => {
         .map((target) => `${page}: ${target}`),
     );
     assert.deepEqual(lost, []);
+  });
+
+  it('describes the code with paths that exist, from the root or from the page', () => {
+    const paths = codePages.flatMap((page) =>
+      matches(read(page), /`(\w[\w.-]*(?:\/[\w./-]*|\.(?:tsx?|[cm]js|sh|sql|md)))`/g).map(
+        (path) => ({ page, path }),
+      ),
+    );
+    assert.ok(paths.length > 100);
+    const lost = paths.filter(
+      ({ page, path }) => !['.', dirname(page)].some((from) => existsSync(join(root, from, path))),
+    );
+    assert.deepEqual(lost, []);
+  });
+
+  it('describes the code with names that occur in it', () => {
+    const words = new Set(filesIn('src', '.ts').flatMap((file) => read(file).match(/\w+/g) ?? []));
+    const names = codePages.flatMap((page) =>
+      matches(read(page), /`((?:\w+\.)?\w*[a-z][A-Z]\w*)`/g).map((name) => ({ page, name })),
+    );
+    assert.ok(names.length > 50);
+    assert.deepEqual(
+      names.filter(({ name }) => !name.split('.').every((word) => words.has(word))),
+      [],
+    );
   });
 
   it('has only pages that can be reached from the README', () => {

@@ -104,6 +104,9 @@ describe('the texts for users', () => {
     const pages = [
       'package.nls.json',
       'README.md',
+      'ARCHITECTURE.md',
+      ...filesIn('src', 'README.md'),
+      ...filesIn('scripts', 'README.md'),
       ...filesIn('docs', '.md'),
       ...filesIn('media', '.md'),
     ];
