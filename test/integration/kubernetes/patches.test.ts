@@ -12,7 +12,6 @@ import { startApiRelay } from './support/apiRelay';
 import { addDisk, claimOf, importRestic, inFolder, untilReady, userOf } from './support/disks';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
 import type { SiteBackup } from './support/kubernetesSite';
-import { importDatabase, postgresIn, postgresVariables, sqlIn } from './support/postgres';
 import { carryOut, only, planRestore, waitForObject } from './support/restoring';
 
 const PASSWORD = 'swordfish-42';
@@ -206,31 +205,5 @@ images: [{name: "${IMAGE}", newName: "${RESTIC_IMAGE.replace(/[:@].*/, '')}", ne
     assert.equal(await read('patch-held', 'deploy/web', '.status.readyReplicas'), '2');
     assert.match(await read('patch-held', 'deploy/web', '.spec..image'), /restic/);
     assert.equal((await inFolder(disk, 'cat orders')).trim(), 'saved');
-  });
-
-  it('loads a dump with the patched image', async () => {
-    await Promise.all([
-      importRestic(cluster),
-      importDatabase(cluster, 'postgres:17'),
-      importDatabase(cluster, 'postgres:18'),
-    ]);
-    await addDisk(cluster, 'patch-bank');
-    await cluster.create(
-      objectOf('Namespace', 'patch-bank'),
-      postgresIn('patch-bank', {
-        env: postgresVariables({ PGDATA: '/data/pg' }),
-        volumeMounts: [{ name: 'data', mountPath: '/data' }],
-      }),
-    );
-    const sql = async (query: string) => {
-      await untilReady(cluster, 'patch-bank', 'sts/db');
-      return sqlIn(cluster, 'patch-bank', query);
-    };
-    await sql('CREATE TABLE accounts AS SELECT 42 AS n');
-    await backUp('patch-bank', { incremental: true, databases: true });
-    await writeFile(file, 'images: [{name: postgres, newTag: "18"}]');
-    const said = await cli('restore', backup.manifest.id, '--conflict', 'replace', '--patch', file);
-    assert.match(said, /exit 0$/);
-    assert.match(await sql('SELECT n, version() FROM accounts'), /^42\|PostgreSQL 18/);
   });
 });

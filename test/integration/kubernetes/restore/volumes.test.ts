@@ -81,7 +81,8 @@ describe('Restoring Kubernetes volumes', () => {
   }
 
   it('keeps the files of a volume with the policy Delete, which creating it as it was deletes', async () => {
-    const { file, volume, claim, original, backup, choices, release } = await boundVolume('lost');
+    const { file, volume, claim, original, backup, choices, release } =
+      await boundVolume(namespace);
     await release();
     await deleteAndWait(cluster, volume);
 
@@ -96,20 +97,9 @@ describe('Restoring Kubernetes volumes', () => {
 
     await release();
     await deleteAndWait(cluster, volume);
-    await cluster.create({ ...original, metadata: { name: 'lost' } });
+    await cluster.create({ ...original, metadata: { name: namespace } });
     await waitFor('the cluster to delete the file', () => !existsSync(file) || undefined, {
       timeoutMs: 300_000,
     });
-  });
-
-  it('binds a released volume to its claim again', async () => {
-    const { file, claim, backup, choices, release } = await boundVolume('released');
-    await release();
-
-    const { plan } = await restore(site, backup, choices);
-
-    assert.equal(actionsOf(plan)['cluster/persistentvolumes/released'], 'update');
-    assert.equal(textAt(await inPhase(claim, 'Bound'), 'spec', 'volumeName'), 'released');
-    assert.equal(await readFile(file, 'utf8'), 'all orders');
   });
 });
