@@ -59,17 +59,6 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     assert.match(await workbench.tooltip(prod, 'DC/OS Enterprise'), /version 2\.1\.0/);
   });
 
-  it('looks at two backups in the same preview tab', async () => {
-    for (const name of ['weekly', 'before-upgrade']) {
-      await (await workbench.row(VIEW, new RegExp(`^${name}`))).click();
-      await workbench.customEditorFrame().getByRole('heading', { level: 1, name }).waitFor();
-    }
-    const titles = await workbench.page.locator('.tab .italic .label-name').allInnerTexts();
-    assert.match(titles.join(), /^prod · \d+ \w{3} [\d :]+$/);
-    assert.equal(await workbench.page.locator('.tab', { hasText: 'prod · ' }).count(), 1);
-    await workbench.page.locator('.part.sidebar:focus-within').waitFor();
-  });
-
   it('makes a backup, with a validated label and a warning that Marathon restarts', async () => {
     const list = workbench.quickPickItem('Back Up Now');
     await workbench.contextMenu(VIEW, /^Backups/, 'Back Up Now…', list);

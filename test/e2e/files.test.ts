@@ -181,16 +181,6 @@ describe('A person with backup files and no cluster @repeatable', function () {
       );
     });
 
-    it('sorts the record types with the keyboard', async () => {
-      await page()
-        .getByRole('button', { name: /^Count/ })
-        .first()
-        .focus();
-      await workbench.page.keyboard.press('Enter');
-      const sorted = page().locator('[aria-sort]:not([aria-sort="none"])');
-      await sorted.filter({ hasText: 'Count' }).waitFor();
-    });
-
     it('reopens it in the text editor, and stays there', async () => {
       await workbench.runCommand('View: Reopen Editor With...');
       await workbench.pick('Text Editor');

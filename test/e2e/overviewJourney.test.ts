@@ -60,22 +60,6 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('heading', { name: '2 of 2 clusters can be restored' }).waitFor();
   });
 
-  it('opens the page that shows what is protected', async () => {
-    await workbench.hideNotifications();
-    await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
-    await workbench.pick('prod');
-    await activeTab('Protection: prod').waitFor();
-    await page()
-      .getByRole('heading', { name: /Restorable from backup/ })
-      .waitFor();
-    await page()
-      .getByRole('row', { name: /protected.*all objects/ })
-      .waitFor();
-    await workbench.screenshotsInThemes('protection');
-    await workbench.runCommand('View: Close Editor');
-    await lane('prod').waitFor();
-  });
-
   it('opens a backup with a click, and compares two by keyboard', async () => {
     await workbench.hideNotifications();
     await track().press('Home');

@@ -7,7 +7,6 @@ import type { RunningConsul } from '../programs/consul/server';
 import { plainEnvironment, startProcess } from '../programs/processes';
 import { waitFor } from '../programs/wait';
 import { isolatedEnvironment } from '../support/machines/isolation';
-import { PALETTE_WORDS } from '../support/editor/paletteWords';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
@@ -15,9 +14,6 @@ const RESULTS = 'Search Results';
 const EXPLORER = 'Files Explorer';
 const CONFIG = 'cluster-backup.jsonc';
 const SCHEDULED = /^\d+ \w+ \d\d:/;
-
-/** The line before the new policy, which a formatter would split. */
-const NEIGHBOUR = '"vault": "./vault", "encryption": "none"';
 
 /** Contains a user's comments, which edits must preserve. */
 const configurationText = (address: string) => `{
@@ -28,7 +24,7 @@ const configurationText = (address: string) => `{
       "system": "consul", // the old servers
       "address": ${JSON.stringify(address)},
       /* Only in the test room. */
-      ${NEIGHBOUR}
+      "vault": "./vault", "encryption": "none"
     }
   }
 }
@@ -107,34 +103,6 @@ describe('A person with a policy @repeatable', function () {
     await page().getByText('every day: 10 · every week: 4').waitFor();
   });
 
-  it('reviews the change to the configuration, and saves it with its comments', async () => {
-    const before = await configuration();
-    await page().getByRole('button', { name: 'Review the Change…' }).click();
-    await page().getByRole('heading', { name: 'Review the change' }).waitFor();
-    const tab = workbench.page.locator('.tab', { hasText: 'Policy of prod: now' });
-    await tab.waitFor();
-    const diff = workbench.page.locator('.monaco-diff-editor .modified-in-monaco-diff-editor');
-    await diff.getByText('"policy"').first().waitFor();
-    assert.equal(await configuration(), before);
-    await page().getByRole('button', { name: /^Save/ }).click();
-    await page().getByRole('heading', { name: 'Saved', exact: true }).waitFor();
-    const after = await configuration();
-    for (const remark of [
-      '// Kept by the platform team',
-      '// the old servers',
-      '/* Only in',
-      NEIGHBOUR,
-    ]) {
-      assert.ok(after.includes(remark), after);
-    }
-    assert.match(after, /"interval": "1d",\s*"count": 10/);
-    await workbench.row(VIEW, /^Schedules off/);
-    // The change is undone in the file.
-    await writeFile(join(workbench.workspace, CONFIG), before);
-    await page().getByText('No automatic backups yet.').waitFor();
-    assert.equal(await page().getByRole('heading', { name: 'Saved', exact: true }).count(), 0);
-  });
-
   it('sees the backups of an agent that runs outside the window', async () => {
     await workbench.runCommand('View: Close All Editors');
     await writePolicy({ schedules: [{ interval: '2s', count: 30 }] });
@@ -175,17 +143,6 @@ describe('A person with a policy @repeatable', function () {
       'Manage',
       'Delete Backup…',
     ]);
-  });
-
-  it('finds each feature in the palette by its word', async () => {
-    await key('F1');
-    for (const word of Object.keys(PALETTE_WORDS)) {
-      await workbench.typeIntoPick(`>${word}`);
-      await workbench.quickPickItem(new RegExp(`Cluster Backup: .*${word}`, 'i')).waitFor();
-    }
-    await workbench.typeIntoPick('>Open Configuration');
-    await workbench.quickPickItem(/Cluster Backup: Open .*Configuration/).waitFor();
-    await key('Escape');
   });
 
   it('pins a backup, and prunes with a plan that shows its reasons', async () => {

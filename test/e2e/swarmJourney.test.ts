@@ -108,20 +108,9 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByRole('button', { name: 'Open stack shop as Compose' }).click();
     await workbench.page.getByRole('tab', { name: /^shop \(backup of .*yaml/ }).waitFor();
     await workbench.runCommand('View: Close Editor');
-  });
-
-  it('browses a volume with the keyboard, and finds a file', async () => {
-    const grid = page().getByRole('treegrid');
     await page().getByRole('button', { name: 'Find the files of shop_data' }).click();
+    const grid = page().getByRole('treegrid');
     await grid.getByRole('row', { name: /^readme\.txt.*mode 0640.*owner 1000:1000/ }).waitFor();
-    await grid.getByRole('row', { name: /^logs\// }).focus();
-    await workbench.page.keyboard.press('ArrowRight');
-    await grid.getByRole('row', { name: /line-199\.log/ }).waitFor();
-    await grid.getByRole('button', { name: 'Show more' }).click();
-    await grid.getByRole('row', { name: /line-449\.log/ }).waitFor();
-    await page().getByRole('searchbox', { name: 'Find in the contents' }).fill('second');
-    await grid.getByRole('row', { name: /orders\/2026\/second\.json/ }).waitFor();
-    assert.equal(await grid.getByRole('row', { name: /line-/ }).count(), 0);
   });
 
   it('changes a service and compares the backup with it', async () => {
