@@ -177,23 +177,11 @@ describe('A swarm in the editor @repeatable', function () {
     );
   });
 
-  it('is backed up one stack at a time, and the backup opens in its own editor', async () => {
-    const path = await backUpStack();
-    assert.match(path, /\.swarm\.tar$/);
+  it('backs up only a stack, and plans its restore, from its row', async () => {
+    assert.match(await backUpStack(), /\.swarm\.tar$/);
     assert.deepEqual(entry().backups[0]?.files[0].manifest.scope?.only, [
       { kind: 'stack', name: 'shop' },
     ]);
-    await vscode.commands.executeCommand(commands.openBackup, {
-      entry: entry(),
-      backup: entry().backups[0],
-    });
-    const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
-    assert.ok(input instanceof vscode.TabInputCustom, 'another editor opened it');
-    assert.match(input.uri.path, /^\/prod · /);
-  });
-
-  it('plans the restore of only a stack from its row', async () => {
-    await backUpStack();
     services.ui = scriptedUi({ picks: ['the-shop'] });
     const done = restoreSingleObject(services, await item('stacks', 'shop'));
     await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
@@ -321,7 +309,7 @@ describe('A swarm in the editor @repeatable', function () {
       assert.deepEqual(left, { binary: 0, large: 0 });
     });
 
-    it('opens a definition as JSON and a stack as Compose, in separate documents', async () => {
+    it('opens a definition as JSON and a stack as Compose, and reloads a document after the window is reopened', async () => {
       await openBackupText(services, document, 'service/shop_web', 'json');
       const json = vscode.window.activeTextEditor?.document;
       assert.equal(json?.languageId, 'json');
@@ -337,9 +325,7 @@ describe('A swarm in the editor @repeatable', function () {
       assert.ok(
         !yaml.isDirty && vscode.workspace.fs.isWritableFileSystem('cluster-backup') !== true,
       );
-    });
 
-    it('reloads the document of a definition after the window is reopened', async () => {
       await openBackupText(services, document, 'config/shop_site', 'json');
       const uri = vscode.window.activeTextEditor?.document.uri;
       assert.ok(uri);

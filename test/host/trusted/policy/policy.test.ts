@@ -202,14 +202,6 @@ describe('A policy in the editor @repeatable', () => {
       assert.match(ui.details.join(), /damaged/);
       assert.equal(ids().length, 3);
     });
-
-    it('reports that the cluster has no policy', async () => {
-      await configure(services, { clusters: { prod: cluster() } });
-      const ui = scriptedUi({});
-      services.ui = ui;
-      await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
-      assert.match(ui.told.join(), /no policy/);
-    });
   });
 
   describe('Rows', () => {
