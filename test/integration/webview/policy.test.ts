@@ -48,7 +48,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     });
   });
 
-  it('shows the effect beside the field, with the review button visible, at 300 pixels', async () => {
+  it('shows the effect beside the field, with the review button visible and every control named, at 300 pixels', async () => {
     await screen.page.setViewportSize({ width: 300, height: 700 });
     await show();
     await kept(1).fill('10');
@@ -58,8 +58,10 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
       const box = await one.boundingBox();
       assert.ok(box !== null && box.y > 0 && box.y + box.height <= 700, JSON.stringify(box));
     }
-    const { width } = await screen.measureLayout();
+    await screen.page.getByText('With the change', { exact: true }).waitFor();
+    const { width, nameless } = await screen.measureLayout();
     assert.ok(width <= 300, `${width}`);
+    assert.deepEqual(nameless, []);
   });
 
   it('saves a draft of the edits, and shows it again when it is reopened', async () => {
@@ -233,15 +235,5 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     const ms = ((await worked()) - before) / 20;
     // A generous limit: anything slower would feel sluggish on any machine.
     assert.ok(ms < 500, `${ms} ms a step`);
-  });
-
-  it('fits a narrow window, and every control has a name', async () => {
-    await screen.page.setViewportSize({ width: 400, height: 800 });
-    await show();
-    await kept(1).fill('10');
-    await screen.page.getByText('With the change', { exact: true }).waitFor();
-    const { width, nameless } = await screen.measureLayout();
-    assert.ok(width <= 400, `${width}`);
-    assert.deepEqual(nameless, []);
   });
 });

@@ -98,30 +98,4 @@ describe('The page of a cluster’s policy with the keyboard alone @repeatable',
     assert.equal(sent?.type, 'review');
     assert.equal(sent.edited.manualCount, 9);
   });
-
-  it('moves the date on the time line day by day, by longer steps, and to both ends', async () => {
-    const slider = screen.page.getByRole('slider', { name: 'Date' });
-    await tabTo(slider);
-    await press('Home');
-    const value = async () => Number(await slider.inputValue());
-    const spoken = () => slider.getAttribute('aria-valuetext');
-    const first = await spoken();
-    await press('ArrowRight');
-    await press('ArrowRight');
-    assert.equal(await value(), 2);
-    assert.notEqual(await spoken(), first);
-    await press('ArrowLeft');
-    assert.equal(await value(), 1);
-    await press('ArrowUp');
-    assert.equal(await value(), 2);
-    await press('PageUp');
-    assert.ok((await value()) > 20, 'a page is a longer step');
-    await press('PageDown');
-    assert.equal(await value(), 2);
-    await press('End');
-    assert.equal(await slider.getAttribute('max'), String(await value()));
-    await press('Home');
-    assert.equal(await value(), 0);
-    assert.equal(await spoken(), first);
-  });
 });

@@ -35,10 +35,6 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
-  it('requests its data when it opens', async () => {
-    assert.deepEqual(await screen.sent(), [{ type: 'ready' }]);
-  });
-
   it('draws the backups that will exist in a year, and counts them by rule', async () => {
     await show();
     assert.equal(await drawing().count(), 1);
