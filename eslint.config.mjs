@@ -147,6 +147,7 @@ export default tseslint.config(
       ],
     },
   },
+  { files: ['src/**/*.script.js'], languageOptions: { sourceType: 'script' } },
   {
     files: ['**/*.mjs'],
     languageOptions: {

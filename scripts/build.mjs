@@ -13,6 +13,10 @@ const watch = process.argv.includes('--watch');
 const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
 const define = { __VERSION__: JSON.stringify(version) };
 
+/** Scripts that other programs run. An import gives their text. src/scriptFiles.d.ts has their types. */
+const TEXT_ENDINGS = ['.sh', '.sql', '.lua', '.py', '.script.js'];
+const asText = Object.fromEntries(TEXT_ENDINGS.map((ending) => [ending, 'text']));
+
 const find = (pattern) => globSync(pattern, { cwd: root, posix: true, ignore: '**/*.d.ts' });
 const named = (files, nameOf) => Object.fromEntries(files.map((file) => [nameOf(file), file]));
 
@@ -24,24 +28,32 @@ async function build(options) {
 
 const changedAt = (file) => statSync(join(root, file), { throwIfNoEntry: false })?.mtimeMs;
 
+/** `a.ts` becomes `a.js`. `a.sh` becomes `a.sh.js`, which `require('./a.sh')` finds. */
+const outputNameOf = (source) => source.replace(/\.ts$/, '');
+const outputOf = (source) => `out/${outputNameOf(source)}.js`;
+
 /** Deletes the outputs whose source has changed or is gone, and builds those that are missing. */
 async function buildOut() {
   const optionsAt = Math.max(changedAt('scripts/build.mjs'), changedAt('package.json'));
+  const all = find(['{src,test}/**/*.ts', `src/**/*{${TEXT_ENDINGS.join()}}`]);
+  const sourcesAt = new Map(all.map((source) => [outputOf(source), changedAt(source)]));
   for (const output of find('out/**/*.js')) {
-    const sourceAt = changedAt(output.replace(/^out\/(.*)js$/, '$1ts')) ?? Infinity;
+    const sourceAt = sourcesAt.get(output) ?? Infinity;
     if (changedAt(output) <= Math.max(sourceAt, optionsAt)) await rm(join(root, output));
   }
-  const isMissing = (source) => changedAt(`out/${source.replace(/ts$/, 'js')}`) === undefined;
-  const sources = find('{src,test}/**/*.ts').filter((source) => watch || isMissing(source));
+  const sources = all.filter((source) => watch || changedAt(outputOf(source)) === undefined);
   // Tests get dockerode as it is packaged. The packages in `LEFT_OUT` would slow down each process.
   const dockerode = 'src/systems/docker/engine/dockerode.ts';
   if (sources.includes(dockerode)) {
     await build({ ...forNode, entryPoints: [dockerode], outdir: 'out', outbase: '.' });
   }
   await build({
-    entryPoints: sources.filter((source) => source !== dockerode),
+    entryPoints: named(
+      sources.filter((source) => source !== dockerode),
+      outputNameOf,
+    ),
     outdir: 'out',
-    outbase: '.',
+    loader: asText,
     format: 'cjs',
     platform: 'node',
     target: 'node20',
@@ -74,6 +86,7 @@ const forNode = {
   ...bundled,
   platform: 'node',
   target: 'node20',
+  loader: asText,
   // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
   mainFields: ['module', 'main'],
   alias: Object.fromEntries(LEFT_OUT.map((name) => [name, './scripts/leftOut.cjs'])),

@@ -109,6 +109,7 @@ describe('the texts for users', () => {
       ...filesIn('scripts', 'README.md'),
       ...filesIn('docs', '.md'),
       ...filesIn('media', '.md'),
+      ...['.sh', '.sql', '.script.js'].flatMap((ending) => filesIn('src', ending)),
     ];
     const texts = [...sources, ...pages.map((file) => ({ file, line: 1, text: read(file) }))];
     assert.ok(texts.length > 1000);

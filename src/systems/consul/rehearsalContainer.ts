@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
+import { shellScript } from '../../text/script';
 import { removeEngineObject, RUN_LABEL } from '../docker/helperContainers/helperContainers';
 import { createdSchema, imagesSchema } from '../docker/engine/apiSchemas';
 import { callEngine } from '../docker/engine/callEngine';
@@ -19,6 +20,7 @@ import {
 } from '../shared/rehearsalProgram';
 import type { RehearsalProgram } from '../shared/rehearsalProgram';
 import { consulErrors } from './errors';
+import readLicence from './readLicence.sh';
 
 const HTTP_PORT = 8500;
 const PORT = `${HTTP_PORT}/tcp`;
@@ -31,10 +33,7 @@ const FIRST_HASHICORP_IMAGE = '1.16';
 /** The version label of the official images (hashicorp/consul Dockerfile). */
 const VERSION_LABEL = 'org.opencontainers.image.version';
 
-/** The licence is the first line of standard input, because the engine stores a container's variables in a file. */
-const READ_LICENCE = `
-read -r licence
-[ -z "$licence" ] || export CONSUL_LICENSE="$(printf %b "$licence")"`;
+const ENTRYPOINT = `${shellScript([readLicence])}\n${RUN_UNTIL_STDIN_CLOSES}`;
 
 /** The Consul that made a backup. */
 interface Origin {
@@ -84,7 +83,7 @@ export async function startConsulContainer(
       (docker) =>
         docker.createContainer({
           Image: image.name,
-          Entrypoint: ['/bin/sh', '-c', READ_LICENCE + RUN_UNTIL_STDIN_CLOSES, ''],
+          Entrypoint: ['/bin/sh', '-c', ENTRYPOINT, ''],
           Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
           AttachStdin: true,
           OpenStdin: true,

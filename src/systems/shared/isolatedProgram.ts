@@ -4,9 +4,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { succeeds } from '../../core/util/catchErrors';
 import { listText } from '../../text/figures';
+import { shellScript, withoutComments } from '../../text/script';
 import type { Environment } from './http/settings';
 import { lastOutputLine, startRehearsalProgram } from './rehearsalProgram';
 import type { LocalProgram } from './rehearsalProgram';
+import enterIsolation from './enterIsolation.sh';
+import relay from './relay.script.js';
 
 const ISOLATION_PROGRAMS = ['unshare', 'mount', 'ip'];
 const SOCKET = 'api.sock';
@@ -72,13 +75,6 @@ export function isolatedSocket(server: IsolatedServer, folder: string): string {
   });
 }
 
-const relayTo = (port: number) => `
-const net = require("net");
-net.createServer((outer) => {
-  const inner = net.connect({ host: "127.0.0.1", port: ${port}, noDelay: true });
-  require("stream").pipeline(outer, inner, outer, () => {});
-}).listen("${SOCKET}");`;
-
 interface IsolatedScript {
   script: string;
   args?: readonly string[];
@@ -99,11 +95,8 @@ export function startIsolated(
   env: Environment,
 ): LocalProgram {
   mkdirSync(join(folder, 'memory'));
-  const whole = `
-cd "$HOME"
-mount -n -t tmpfs -o mode=700 tmpfs memory
-ELECTRON_RUN_AS_NODE=1 "$0" -e '${relayTo(port)}' &
-${script}`;
+  const variables = { socket: SOCKET, port, relay_js: withoutComments(relay, '//') };
+  const whole = `${shellScript([enterIsolation], variables)}\n${script}`;
   return startRehearsalProgram(folder, 'unshare', [...isolated(whole), process.execPath, ...args], {
     ...programEnvironment(env),
     ...licence,

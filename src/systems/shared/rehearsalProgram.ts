@@ -1,8 +1,10 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled, coreErrors, messageOf } from '../../core/errors';
+import { shellScript } from '../../text/script';
 import type { Environment } from './http/settings';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
+import runUntilStdinCloses from './runUntilStdinCloses.sh';
 
 /** How long a rehearsal system may take until it responds. */
 const START_TIMEOUT_MS = 60_000;
@@ -10,22 +12,8 @@ const MAX_OUTPUT_LENGTH = 2000;
 /** The exit code of a shell for a missing program. */
 const EXIT_NOT_FOUND = 127;
 
-/**
- * A shell script that runs its arguments as a program until standard input closes, so that the program ends with its
- * parent process, even after a crash. It then deletes the folder in `$0`, if there is one.
- */
-export const RUN_UNTIL_STDIN_CLOSES = `
-exec 3<&0
-"$@" </dev/null &
-program=$!
-trap '' PIPE
-{ while read -r _ <&3; do :; done; kill -9 "$program"; } >/dev/null 2>&1 &
-holder=$!
-wait "$program"
-ended=$?
-kill "$holder" 2>/dev/null
-[ "$ended" -ne 137 ] || [ -z "$0" ] || /bin/rm -rf -- "$0" || { sleep 1; /bin/rm -rf -- "$0"; }
-exit "$ended"`;
+/** Runs its arguments as a program until standard input closes. It then deletes the folder in `$0`, if there is one. */
+export const RUN_UNTIL_STDIN_CLOSES = shellScript([runUntilStdinCloses]);
 
 /** A program that was started for a rehearsal. */
 export interface RehearsalProgram {

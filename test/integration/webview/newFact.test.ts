@@ -60,6 +60,13 @@ describe('A new fact about a backup that is defined in one place @repeatable', f
       absWorkingDir: repositoryRoot,
       bundle: true,
       plugins: [withNewFact],
+      loader: {
+        '.sh': 'text',
+        '.sql': 'text',
+        '.lua': 'text',
+        '.py': 'text',
+        '.script.js': 'text',
+      },
       define: { __VERSION__: '"1.0.0"' },
       outfile,
       ...options,

@@ -4,9 +4,11 @@ import { finished } from 'node:stream/promises';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { DataContent } from '../../../core/incremental/incrementalData';
 import type { HelperShell, Space, Unknown, UnpackRequest } from '../../../core/ports';
+import { shellScript } from '../../../text/script';
 import { resticErrors } from '../../errors';
 import { reasonOf } from '../../output';
 import { literalPattern } from '../../patterns';
+import findFirstFile from './findFirstFile.sh';
 
 export type Selection = Pick<UnpackRequest, 'path' | 'include' | 'exclude'>;
 
@@ -107,11 +109,16 @@ export function foldersAbove(name: string): string[] {
   return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));
 }
 
-/** Returns the start of a `find .` that visits only the included paths and what is on the way to them. */
+/** Returns the start of an expression of `find .` that visits only the included paths and what is on the way to them. */
 export function findIncluded(include: readonly string[] | undefined): string {
-  if (include === undefined) return 'find .';
+  if (include === undefined) return '';
   const exact = pathTest([...new Set([...include, ...include.flatMap(foldersAbove)])]);
-  return `find . ! -path . ! ${exact} ! ${pathTest(include, '/*')} -prune -o`;
+  return `! -path . ! ${exact} ! ${pathTest(include, '/*')} -prune -o`;
+}
+
+/** Returns a script that gets the words of an expression of `find` after its other arguments. They can be any bytes. */
+export function scriptWithExpression(file: string, expression: string): string {
+  return `set -- "$@" ${expression}\n${shellScript([file])}`;
 }
 
 /** As `PlaceAccess.look`. Folders alone are no data. */
@@ -120,9 +127,8 @@ export async function lookAt(
   { path, include, exclude = [] }: Selection,
   signal: AbortSignal,
 ): Promise<'empty' | 'hasData' | Unknown> {
-  const script = `export LC_ALL=C; cd "$1" || exit
-first=$({ ${findIncluded(include)} ${pathTest(exclude)} -prune -o ! -type d -print || echo !; } | head -c 1)
-[ "$first" != ! ] && echo "found[$first]" >&2`;
+  const expression = `${findIncluded(include)} ${pathTest(exclude)} -prune -o`;
+  const script = scriptWithExpression(findFirstFile, expression);
   try {
     const said = await runScript(
       shell,

@@ -1,7 +1,14 @@
 import { PassThrough } from 'node:stream';
 import type { HelperShell, PlacedEntry } from '../../../core/ports';
 import { linesOf } from '../rawPaths';
-import { findIncluded, helperError, pathTest, type Selection } from './helperFiles';
+import {
+  findIncluded,
+  helperError,
+  pathTest,
+  scriptWithExpression,
+  type Selection,
+} from './helperFiles';
+import listEntries from './listEntries.sh';
 
 export interface LiveEntry extends PlacedEntry {
   /** The bytes that it takes on the disk. */
@@ -42,15 +49,9 @@ function unescaped(text: string): string {
     .replaceAll('\vb', '\v');
 }
 
-/** It waits for an answer to its last line, because a shell may drop output that is unread at the end. */
 function scriptFor({ include, exclude = [] }: Selection): string {
-  return `export LC_ALL=C; cd "$1" || exit
-while read -r _ path _; do printf '%s\\n' "$path"; done < /proc/mounts
-set -o pipefail
-${findIncluded(include)} -print0 ${pathTest(exclude)} -prune |
-  xargs -0 stat -c '%n//%f %s %b %h %d:%i %t:%T %u %g %Y %Z' |
-  sed "$2" | tr / '\\001' | sort
-echo "end $?"; read -r _`;
+  const expression = `${findIncluded(include)} -print0 ${pathTest(exclude)} -prune`;
+  return scriptWithExpression(listEntries, expression);
 }
 
 /**

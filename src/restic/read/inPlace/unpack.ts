@@ -7,6 +7,7 @@ import type {
   UnpackRequest,
   WithShell,
 } from '../../../core/ports';
+import { shellScript } from '../../../text/script';
 import { resticErrors } from '../../errors';
 import { literalPattern } from '../../patterns';
 import { Clearing, type Step } from './clearing';
@@ -15,6 +16,8 @@ import { isHelpersBucket, readInHelper } from './helperRestore';
 import { listLive } from './liveEntries';
 import { pairsOf } from './pairs';
 import { noFolderError, type SavedEntries } from './savedEntries';
+import compareLinks from './compareLinks.sh';
+import flushFolder from './flushFolder.sh';
 
 /** restic tests each path against each pattern. */
 const MAX_PATTERNS = 200;
@@ -25,12 +28,6 @@ const attributesOf = ({ keepsNfsAcls }: UnpackRequest) =>
   );
 const DRY_RUN = ['--dry-run', '--verbose=2'];
 const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
-/** `sync` without a path would also wait for every other disk of the machine. */
-const FLUSH = String.raw`sync -f "$1" || exit
-while read -r _ path _; do
-  path=$(printf %b "$path")
-  case $path in "$1"/*) [ ! -d "$path" ] || sync -f "$path" || exit ;; esac
-done < /proc/mounts`;
 
 /** A folder in a helper, and the same folder in a snapshot. */
 export class Unpacking {
@@ -69,10 +66,8 @@ export class Unpacking {
   }
 
   private async hasSameBytes(patterns: HelperList, links: HelperList): Promise<boolean> {
-    const script = `cd "$1" && while IFS= read -r -d '' name && IFS= read -r -d '' link; do
-  [ "$(readlink -n "$name"; echo .)" = "$link." ] || { echo differs >&2; break; }
-done < ${links.file}`;
-    const comparing = { purpose: 'read the links', script, args: [this.request.path] };
+    const script = shellScript([compareLinks]);
+    const comparing = { purpose: 'read the links', script, args: [this.request.path, links.file] };
     if (!links.isEmpty && (await links.sendAndRun(comparing)) !== '') return false;
     let isSame = true;
     await this.restore(patterns, DRY_RUN, () => (isSame = false));
@@ -104,7 +99,7 @@ done < ${links.file}`;
     if (count === 0 && this.target !== path) throw noFolderError(this.request);
     await runScript(
       this.shell,
-      { purpose: 'flush the files', script: FLUSH, args: [path] },
+      { purpose: 'flush the files', script: shellScript([flushFolder]), args: [path] },
       signal,
     );
   }

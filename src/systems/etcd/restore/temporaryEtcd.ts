@@ -7,23 +7,18 @@ import { pipeline } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { coreErrors } from '../../../core/errors';
 import { succeeds } from '../../../core/util/catchErrors';
+import { shellScript } from '../../../text/script';
 import type { Environment } from '../../shared/http/settings';
 import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
 import { waitOrExplainFailure } from '../../shared/rehearsalProgram';
 import { GrpcClient } from '../api/grpc';
 import { etcdErrors } from '../errors';
+import startMember from './startMember.sh';
 
 const SERVER = { title: 'etcd', programs: ['etcd'], refuse: etcdErrors.noRehearsalServer };
 const TIMEOUT_MS = 600_000;
 
-/** The plain snapshot arrives through a socket, so that it is only ever in memory. */
-const SCRIPT = `
-ELECTRON_RUN_AS_NODE=1 "$0" -e 'require("net").connect("in.sock").pipe(process.stdout)' > memory/snapshot.db
-"$(command -v etcdutl || echo etcdctl)" snapshot restore memory/snapshot.db --data-dir memory/data "$@" > restore.log 2>&1 ||
-  { grep -m 1 '^panic: ' restore.log || tail -n 1 restore.log; exit 1; }
-rm memory/snapshot.db
-exec etcd --data-dir memory/data --quota-backend-bytes=-1 --auth-token=jwt,priv-key=token.key,sign-method=HS256 \\
-  --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379`;
+const SCRIPT = shellScript([startMember]);
 
 export const checkRehearsal = (env: Environment): Promise<void> => checkIsolation(SERVER, env);
 

@@ -3,35 +3,23 @@ import type { HelperShell } from '../../../core/ports';
 import { SERVER_FILES } from '../../../core/protection/databaseFiles';
 import { foldersAbove } from '../../../restic/read/inPlace/helperFiles';
 import { truncatedListText } from '../../../text/figures';
+import { shellScript } from '../../../text/script';
 import { pathInPlace } from '../../shared/databases/dataFiles';
 import type { StoredDatabase } from '../../shared/databases/record';
 import { runCommand } from '../../shared/databases/scripts';
 import { patternFor, startOf } from '../../shared/pathPatterns';
 import { FILER_FOLDER, FILER_PATTERN, leftOutTest } from '../archive/leftOut';
 import { MOUNT } from '../data/helper/helperPod';
+import lookAtClaim from './lookAtClaim.sh';
 
 /** The patterns are arguments of one command. */
 const MAX_EXCEPTIONS = 500;
 
-/**
- * Each snapshot of a filer is a file system of its own, which no folder of a user is. With the argument `search`, it also
- * lists the paths among the further arguments that are missing, and the files that show a database.
- */
-const LOOK = String.raw`cd ${MOUNT} || exit
-isOfFiler() {
-  [ -d "$1" ] && [ ! -L "$1" ] && ls "$1" >/dev/null && own=$(stat -c %d .) || return
-  for one in "$1"/* "$1"/.[!.]* "$1"/..?*; do
-    [ ! -L "$one" ] || return
-    [ ! -e "$one" ] || { disk=$(stat -c %d "$one/.") && [ $disk != $own ]; } || return
-  done
-}
-skipped=
-isOfFiler ${FILER_FOLDER} && skipped=./${FILER_FOLDER} && printf 'filer\0'
-if [ "$0" = search ]; then
-  for path; do [ -e ".$path" ] || [ -L ".$path" ] || printf '%s\0' "$path"; done
-  find . -path "$skipped" -prune -o \( -name ${[...SERVER_FILES.keys()].join(' -o -name ')} \) -print0
-fi 2>/dev/null
-printf end`;
+const LOOK = shellScript([lookAtClaim], {
+  mount: MOUNT,
+  filer_folder: FILER_FOLDER,
+  server_files: [...SERVER_FILES.keys()].join(' '),
+});
 
 /** What a backup leaves out of one claim. */
 export interface ClaimPaths {

@@ -1,6 +1,7 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { shellScript } from '../../../text/script';
 import type { Environment } from '../../shared/http/settings';
 import { isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
 import { waitOrExplainFailure } from '../../shared/rehearsalProgram';
@@ -8,15 +9,11 @@ import { openClient } from '../connection/client';
 import type { KubernetesClient } from '../connection/client';
 import { kubernetesErrors } from '../errors';
 import { CONTROL_PLANE } from './programs';
+import startServers from './startServers.sh';
 
 const START_TIMEOUT_MS = 300_000;
 
-/** etcd stores the Secrets unencrypted, so its files are only in memory. */
-const START_SCRIPT = `
-etcd --data-dir=memory/etcd --max-request-bytes=10485760 --logger=zap --log-level=error \\
-  --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379 \\
-  --listen-peer-urls=http://127.0.0.1:2380 &
-exec kube-apiserver "$@"`;
+const START_SCRIPT = shellScript([startServers]);
 
 /** These need running servers, controllers, or classes that a backup of namespaces does not have. */
 const DISABLED_ADMISSION = [

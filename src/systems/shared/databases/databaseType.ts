@@ -16,7 +16,7 @@ export interface DatabaseType {
   /** The names of its main process, as in `/proc/PID/comm`. */
   processes: readonly string[];
   /**
-   * Defines functions for a POSIX shell, which may use those of `scripts.ts`. A function fails with its exit code, and
+   * Defines functions for a POSIX shell, which may use those of `scripts/functions.sh`. A function fails with its exit code, and
    * says why on standard error.
    *
    * In the server's own container, with `$pid`, and with `$as` before a program that must run as the server's user:

@@ -1,11 +1,15 @@
 import { Readable } from 'node:stream';
 import { defined } from '../../../core/util/defined';
+import { shellScript } from '../../../text/script';
 import { isDataPath, mountWith } from './dataFiles';
 import type { DatabaseType } from './databaseType';
 import type { ServerSettings } from './field';
 import { loadScriptOf } from './loadScript';
 import { serverSchema, type Server } from './record';
-import { $, rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import describeServer from './scripts/describeServer.sh';
+import dumpServer from './scripts/dumpServer.sh';
+import listProcesses from './scripts/listProcesses.sh';
 import { DATABASE_TYPES } from './types';
 
 interface Described {
@@ -32,22 +36,6 @@ export type FoundServer = { type: DatabaseType } & (
 const TIMEOUT_MS = 120_000;
 const NO_LOGIN = 77;
 
-/** Uses only the shell itself. A container that sees the machine's processes tells its own by their root folder. */
-const LIST_PROCESSES = String.raw`
-read -r own </proc/self/mountinfo
-for process in /proc/[0-9]*; do
-  read -r name <$process/comm && read -r root <$process/mountinfo && [ "$root" = "$own" ] || continue
-  while read -r key parent; do [ "$key" != PPid: ] || break; done <$process/status
-  printf '%s\t%s\t%s\n' "${$}{process#/proc/}" "$parent" "$name"
-done 2>/dev/null`;
-
-const READ_HINTS = 'hints=; [ -z "$has_hints" ] || IFS= read -r hints; exec </dev/null';
-
-const DESCRIBE = `${READ_HINTS}; find_user; login || exit ${NO_LOGIN}
-say uid "$uid"; say gid "$gid"; say setting.programs "$programs"; describe || exit
-$as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\\t%s\\n" "$f"; done' "$data"
-while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo`;
-
 interface Search {
   /** The container's key in the field `databases`. */
   name: string;
@@ -68,7 +56,7 @@ export async function findServers(
     const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
     return runCommand(shell, script, limited, Readable.from(input ?? []));
   };
-  const processes = rowsOf((await run(['sh', '-c', LIST_PROCESSES])).output);
+  const processes = rowsOf((await run(['sh', '-c', shellScript([listProcesses])])).output);
   const pids = processes.map(([id = '']) => id);
   const found: FoundServer[] = [];
   for (const type of DATABASE_TYPES) {
@@ -86,7 +74,8 @@ export async function findServers(
       login_variable: settings.passwordVariable,
       login_file: settings.passwordFile,
     };
-    const { code, output, errors } = await run(scriptCommand(type, variables, DESCRIBE), dumpInput);
+    const describing = scriptCommand(type, { ...variables, no_login: NO_LOGIN }, describeServer);
+    const { code, output, errors } = await run(describing, dumpInput);
     const described =
       code === NO_LOGIN
         ? { problem: noLoginText(type, name) }
@@ -94,7 +83,7 @@ export async function findServers(
           ? parseDescription(type, output)
           : { problem: `${type.title} did not report its settings: ${errors.slice(-300)}` };
     if (described === undefined) continue;
-    const dumpCommand = scriptCommand(type, variables, DUMP);
+    const dumpCommand = scriptCommand(type, variables, dumpServer);
     found.push({ type, ...described, dumpCommand, dumpInput });
   }
   return found;
@@ -109,8 +98,6 @@ function mainProcessOf(type: DatabaseType, processes: readonly string[][]) {
     .sort((a, b) => a - b);
   return pid === undefined ? undefined : { pid };
 }
-
-const DUMP = `${READ_HINTS}; find_user; login || fail 'No login works any more.'; dump`;
 
 function noLoginText({ title }: DatabaseType, name: string): string {
   return `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`;

@@ -1,171 +1,23 @@
+import { shellScript, withoutComments } from '../../../text/script';
 import type { DatabaseType } from './databaseType';
 import { mongoScanner } from './mongoScanner';
-import { $ } from './scripts';
-import { SERVER_FUNCTIONS } from './serverFunctions';
+import common from './scripts/mongo/common.script.js';
+import count from './scripts/mongo/count.script.js';
+import describe from './scripts/mongo/describe.script.js';
+import initiate from './scripts/mongo/initiate.script.js';
+import functions from './scripts/mongo/mongo.sh';
+import renameMember from './scripts/mongo/renameMember.script.js';
+import validate from './scripts/mongo/validate.script.js';
+import serverFunctions from './scripts/serverFunctions.sh';
 
-/* The JavaScript runs in mongosh and in the older mongo. It is passed in single quotes. */
-
-const COMMON = String.raw`
-function env(name) { return typeof process === "undefined" ? _getEnv(name) : process.env[name]; }
-function say(key, value) { print(key + "\t" + value); }
-function must(reply) { if (!reply.ok) throw new Error(reply.errmsg); return reply; }
-var admin = db.getSiblingDB("admin");
-function eachCollection(work) {
-  must(admin.runCommand({ listDatabases: 1 })).databases.forEach(function (one) {
-    if (one.name === "local" || one.name === "config") return;
-    var database = db.getSiblingDB(one.name);
-    database.getCollectionInfos({ type: "collection" }).forEach(function (info) {
-      if (!/^system\.(?!buckets\.|js$)/.test(info.name)) work(database, info.name);
-    });
-  });
-}`;
-
-/** The shell is slow to start, so one call logs in and describes the server. */
-const DESCRIBE = String.raw`
-if (env("DUMP_USER") && !admin.auth(env("DUMP_USER"), env("DUMP_PASSWORD"))) quit(1);
-var options = must(admin.runCommand({ getCmdLineOpts: 1 })).parsed;
-var storage = options.storage || {}, replication = options.replication || {};
-var rights = must(admin.runCommand({ connectionStatus: 1, showPrivileges: true })).authInfo.authenticatedUserPrivileges || [];
-var readsAll = rights.some(function (one) {
-  return (one.resource.anyResource || one.resource.db === "" && one.resource.collection === "") && /\b(find|anyAction)\b/.test(one.actions.join());
+const script = shellScript([serverFunctions, functions], {
+  common_js: withoutComments(common, '//'),
+  describe_js: withoutComments(describe, '//'),
+  initiate_js: withoutComments(initiate, '//'),
+  rename_member_js: withoutComments(renameMember, '//'),
+  count_js: withoutComments(count, '//'),
+  validate_js: withoutComments(validate, '//'),
 });
-if (rights.length > 0 && !readsAll) quit(1);
-admin.getCollection("system.users").findOne();
-say("path", storage.dbPath || "/data/db");
-say("version", db.version());
-if (storage.directoryPerDB) say("setting.options", "--directoryperdb");
-if (((storage.wiredTiger || {}).engineConfig || {}).directoryForIndexes) say("setting.options", "--wiredTigerDirectoryForIndexes");
-if ((storage.engine || "wiredTiger") !== "wiredTiger") say("problem", "Its storage engine is not WiredTiger.");
-if ((options.security || {}).enableEncryption) say("problem", "Its files are encrypted.");
-if ((options.sharding || {}).clusterRole) say("problem", "It is a member of a sharded cluster.");
-if (replication.replSet || replication.replSetName) {
-  var hello = admin.runCommand({ isMaster: 1 });
-  if (!hello.ismaster) say("problem", "It is not the primary of its replica set.");
-  else if (must(admin.runCommand({ replSetGetStatus: 1 })).members.length > 1) say("problem", "Its replica set has several members.");
-  else { say("setting.set", hello.setName); say("setting.member", hello.me); say("setting.oplog", replication.oplogSizeMB || ""); }
-}`;
-
-const INITIATE = String.raw`
-must(admin.runCommand({ replSetInitiate: { _id: env("SET"), members: [{ _id: 0, host: env("MEMBER") }] } }));
-while (!admin.runCommand({ isMaster: 1 }).ismaster) sleep(100);
-must(admin.runCommand({ appendOplogNote: 1, data: { loaded: 1 }, writeConcern: { w: "majority" } }));
-try { admin.runCommand({ shutdown: 1, force: true, timeoutSecs: 0 }); } catch (closed) {}`;
-
-const RENAME_MEMBER = String.raw`
-var sets = db.getSiblingDB("local").getCollection("system.replset");
-if (sets.updateOne({}, { $set: { "members.0.host": env("MEMBER") } }).matchedCount !== 1) quit(1);`;
-
-const COUNT = String.raw`eachCollection(function (database, name) {
-  say(database.getName() + "\t" + name.replace(/[\t\r\n]/g, " "), database.getCollection(name).countDocuments({}));
-});`;
-
-const VALIDATE = String.raw`eachCollection(function (database, name) {
-  var result = must(database.runCommand({ validate: name, full: true }));
-  if (!result.valid) throw new Error(result.ns + ": " + result.errors.join(" "));
-});`;
-
-const script = String.raw`${SERVER_FUNCTIONS}
-shell() { if have mongosh; then echo mongosh; else echo mongo; fi; }
-# On a busy machine, mongosh would give up after two seconds.
-address() {
-  name=$(printf %s "${$}{1:-test}" | sed -e 's/%/%25/g' -e 's/?/%3F/g' -e 's/#/%23/g' -e 's/@/%40/g')
-  if have mongosh; then echo "mongodb://127.0.0.1:$port/$name?directConnection=true&serverSelectionTimeoutMS=20000"
-  else echo "127.0.0.1:$port/${$}{1:-test}"; fi
-}
-# The home of the official image is its data folder, where the shell would leave its logs.
-js() { HOME=${$}{run:-/dev/null} $(shell) --quiet --norc "$(address)" --eval '${COMMON}'"$1; undefined" </dev/null; }
-js_or_fail() { output=$(js "$1" 2>&1) || fail "$output"; }
-
-connects() {
-  account=$1 secret=$2
-  facts=$(export DUMP_USER="$1" DUMP_PASSWORD="$2"; js '${DESCRIBE}' 2>/dev/null)
-}
-fact() { printf '%s\n' "$facts" | sed -n "s/^$1	//p"; }
-login() {
-  needs $(shell) mongodump mongorestore
-  run=
-  port=$(tr '\0' ' ' </proc/$pid/cmdline | sed -n 's/.* --port[ =]\([0-9]*\).*/\1/p')
-  [ -n "$port" ] || port=$(sockets | sed -n 's/.*mongodb-\([0-9]*\)\.sock$/\1/p' | head -n 1)
-  port=${$}{port:-27017}
-  user=$(value_of MONGO_INITDB_ROOT_USERNAME MONGODB_INITDB_ROOT_USERNAME MONGODB_ROOT_USER)
-  password=$(value_of MONGO_INITDB_ROOT_PASSWORD MONGODB_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD)
-  [ -n "$password" ] && user=${$}{user:-root} || user=
-  try_logins "$user" "$password" '' '' || return
-  data=$(cd /proc/$pid/cwd 2>/dev/null; $as readlink -f "$(fact path)")
-}
-describe() { say folder "$data"; printf '%s\n' "$facts"; refuse_links; data_files; }
-# One collection at a time keeps their order, so an incremental backup finds what it has.
-dump() {
-  set -- --host 127.0.0.1 --port $port --archive --numParallelCollections=1
-  [ -z "$(fact setting.set)" ] || set -- "$@" --oplog
-  [ -z "$account" ] || set -- "$@" --username="$account" --authenticationDatabase=admin
-  printf '%s\n' "$secret" | mongodump "$@"
-}
-
-data_files() {
-  for name in 'WiredTiger*' '*.wt' journal diagnostic.data _tmp mongod.lock storage.bson; do say file "$name"; done
-  for folder in "$data"/*/; do
-    name=${$}{folder%/}
-    # A copy of a whole data folder is the user's.
-    [ -e "$folder/WiredTiger" ] || ! ls "$folder" "$folder/collection" 2>/dev/null | grep -q '\.wt$' || say file "${$}{name##*/}"
-  done
-}
-enter() { read -r port <"$run/port"; }
-run_server() {
-  choose_port
-  in_background mongod --dbpath "$data" --bind_ip 127.0.0.1 --port $port --nounixsocket --wiredTigerCacheSizeGB 0.5 \
-    --setParameter ttlMonitorEnabled=false --setParameter diagnosticDataCollectionEnabled=false $setting_options "$@"
-  until grep -q 'aiting for connections' "$run/log"; do
-    is_running $server || fail "$(grep '"s":"[EF]"' "$run/log" | head -n 2 | cut -c 1-600 | grep . || tail -n 4 "$run/log")"
-    sleep 0.1 2>/dev/null || sleep 1
-  done
-}
-end_cleanly() { end_server; [ ! -s "$data/mongod.lock" ] || fail_with_log; }
-create() { : >"$run/created"; run_server; }
-# A member can't find itself in its set without the network. It runs alone, after it has applied its oplog.
-start() {
-  if [ -n "$setting_set" ]; then
-    run_server --setParameter recoverFromOplogAsStandalone=true --setParameter takeUnstableCheckpointOnShutdown=true
-    end_cleanly
-  fi
-  run_server
-}
-restore() {
-  mongorestore --host 127.0.0.1 --port $port --archive --bypassDocumentValidation "$@" >"$run/restored" 2>&1 && return
-  tail -n 3 "$run/restored" >&2
-  [ -n "$lenient" ] && cat >/dev/null
-}
-load() { enter; restore ${$}{setting_set:+--oplogReplay}; }
-tables() { enter; js_or_fail '${COUNT}'; printf '%s\n' "$output"; }
-check() { enter; js_or_fail '${VALIDATE}'; }
-query() {
-  enter
-  output=$($(shell) --quiet --norc "$(address "$database")" --eval "$text" </dev/null 2>&1) || fail "$output"
-  printf '%s\n' "$output"
-}
-client() { enter; exec $(shell) --quiet --norc "$(address "$database")"; }
-copy() {
-  enter
-  case $target in admin | local | config) fail "$target belongs to the server." ;; esac
-  export TARGET="$target"
-  js_or_fail 'must(db.getSiblingDB(env("TARGET")).dropDatabase())'
-  { mongodump --quiet --host 127.0.0.1 --port "$(cat "$source_run/port")" --archive --db="$database" && : >"$run/copied"; } |
-    restore --nsFrom="$database.*" --nsTo="$target.*" && rm "$run/copied"
-}
-# A dump has no replica set. It is initiated under an address that works here, and then gets its real one.
-stop() {
-  end_cleanly
-  [ -n "$setting_set" ] && [ -e "$run/created" ] || return 0
-  run_server --replSet "$setting_set" ${$}{setting_oplog:+--oplogSize "$setting_oplog"}
-  export SET="$setting_set" MEMBER=127.0.0.1:$port
-  js_or_fail '${INITIATE}'
-  wait_for_end $server
-  start
-  MEMBER=$setting_member
-  js_or_fail '${RENAME_MEMBER}'
-  end_cleanly
-}
-`;
 
 export const mongo: DatabaseType = {
   id: 'mongodb',

@@ -4,8 +4,10 @@ import { messageOf, throwIfCancelled } from '../../../core/errors';
 import { mainFileOf } from '../../../core/operations/replace/relatedFiles';
 import type { NodeRepository, RunContext, SavedSnapshot, SaveRequest } from '../../../core/ports';
 import { hasDatabaseName, SERVER_FILES, SQLITE } from '../../../core/protection/databaseFiles';
+import { shellScript } from '../../../text/script';
 import type { TarListener } from '../tar/tarReader';
 import { rowsOf, runCommand, type Shell } from './scripts';
+import findSqlite from './scripts/findSqlite.sh';
 
 export { SQLITE };
 /** An SQLite file begins with this text, and consists of pages of at least 512 bytes (sqlite.org/fileformat.html). */
@@ -17,11 +19,7 @@ const TABLESPACE = /(^|\/)PG_[\d.]+_\d{9}\//;
 /** For each place. A header costs a process, so files without a typical name have their own limit. */
 const LIMITS = { databases: 1000, unnamed: 300 };
 
-/** Prints the number of each line that names an SQLite file. */
-const FIND_SQLITE = `n=0; while IFS= read -r file && [ -n "$file" ]; do
-  [ ! -f "$file" ] || [ "$(head -c ${SQLITE_HEADER.length} "$file")" != '${SQLITE_HEADER}' ] || printf '%s\\t\\n' $n
-  n=$((n + 1))
-done 2>/dev/null`;
+const FIND_SQLITE = shellScript([findSqlite], { header: SQLITE_HEADER });
 
 /** A database whose files a backup has stored. */
 export interface NoticedDatabase {

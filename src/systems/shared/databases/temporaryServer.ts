@@ -6,6 +6,7 @@ import { scannedDump } from './dumpContents';
 import { databaseErrors } from './errors';
 import type { Server, Table } from './record';
 import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import prepareFolder from './scripts/prepareFolder.sh';
 import { databaseTypeOf } from './types';
 import { asError } from '../../../core/util/catchErrors';
 
@@ -21,25 +22,7 @@ export interface DumpStream {
   bytes: number;
 }
 
-/**
- * Creates the data folder, and prints it with the user who must run the server. That is its owner, because another
- * image may have other user IDs. Some programs need a name for that user.
- */
-const PREPARE = String.raw`
-[ -z "$variable" ] || eval "data=\${$variable:-\$data}"
-case $data/ in "${'$'}{within%/}"/*) ;; *) fail "This image stores its data in $data, which is not in $within." ;; esac
-mkdir -p "$data" || exit
-if [ "$(id -u)" = 0 ]; then
-  set -- $(ls -ldn "$data")
-  if [ "$3" != 0 ]; then uid=$3 gid=$4; elif [ -z "$(ls -A "$data")" ]; then chown "$uid:$gid" "$data"; fi
-  grep -q "^[^:]*:[^:]*:$uid:" /etc/passwd || echo "cluster-backup:x:$uid:$gid::/tmp:/bin/sh" >>/etc/passwd
-fi
-say "$uid:$gid" "$data"`;
-
 const NOT_LOADED = 'did not load the dump';
-
-/** The programs of a server may be outside of its image's PATH. */
-export const ENTER = `PATH=$PATH:$setting_programs; export HOME=$run; mkdir -p "$run" && cd "$run" || exit`;
 
 export function settingVariables({ settings }: Server): Record<string, string> {
   const entries = Object.entries(settings);
@@ -76,7 +59,7 @@ export class TemporaryServer {
     const { uid, gid } = server;
     const variable = folder === undefined ? server.folderVariable : undefined;
     const variables = { data: folder ?? server.folder, variable, within, uid, gid };
-    const command = scriptCommand(databaseTypeOf(server), variables, PREPARE);
+    const command = scriptCommand(databaseTypeOf(server), variables, prepareFolder);
     const { code, output, errors } = await runCommand(container.shellOf('0:0'), command, signal);
     const [user, data] = rowsOf(output)[0] ?? [];
     if (code !== 0 || user === undefined || data === undefined)
@@ -167,7 +150,7 @@ export class TemporaryServer {
 
   #command(calls: string, variables: Record<string, string | undefined>): string[] {
     const all = { ...settingVariables(this.server), ...this.paths, ...variables };
-    return scriptCommand(this.type, all, `${ENTER}\n${calls}`);
+    return scriptCommand(this.type, all, `use_run_folder; ${calls}`);
   }
 
   async #run(failure: string, calls: string, variables = {}, input?: Readable) {

@@ -1,21 +1,19 @@
 // The commands that users give in labels, annotations and the configuration.
 import type { Manifest } from '../../../core/model';
 import { truncatedListText } from '../../../text/figures';
+import { shellScript } from '../../../text/script';
+import withPipefail from './scripts/withPipefail.sh';
 
 const UNCHECKED =
   'The shell has no pipefail, so only the last command of the pipe is known to have succeeded.';
-
-/** dash has no `pipefail`, but most of its images have bash. */
-const WITH_PIPEFAIL = `(set -o pipefail) 2>/dev/null && exec sh -o pipefail -c "$0"
-case $0 in *'|'*) command -v bash >/dev/null && exec bash --posix -o pipefail -c "$0" ;; esac`;
 
 /** A quoted `|` counts too, because another shell may run it. */
 const PIPE = /(?<!\|)\|(?!\|)/;
 
 /** Runs a command so that a pipe fails with any of its parts. If no shell can do that, its error output says so. */
 export function userCommand(command: string): string[] {
-  const plain = PIPE.test(command) ? `sh -c "$0" && echo '${UNCHECKED}' >&2` : 'exec sh -c "$0"';
-  return ['sh', '-c', `${WITH_PIPEFAIL}\n${plain}`, command];
+  const warning = PIPE.test(command) ? [UNCHECKED] : [];
+  return ['sh', '-c', shellScript([withPipefail]), command, ...warning];
 }
 
 /** @param errors the end of the error output of a `userCommand` that has succeeded */

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { succeeds } from '../../../core/util/catchErrors';
+import { shellScript } from '../../../text/script';
 import type { Environment } from '../../shared/http/settings';
 import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
 import type { IsolatedServer } from '../../shared/isolatedProgram';
@@ -11,37 +12,14 @@ import type { VaultClient } from '../api/client';
 import { VaultCluster } from '../api/cluster';
 import { vaultErrors } from '../errors';
 import { productOf } from '../products';
+import runServer from './runServer.sh';
 
 const PORT = 8200;
 export const STEP_TIMEOUT_MS = 600_000;
 /** The script goes on to its next server when this file appears, and deletes it. */
 const RESTART_FILE = 'restart';
 
-/**
- * A network namespace does not hide files or unix sockets, and restored settings can name both. So the server gets a
- * root folder with only its program, libraries and storage. The storage can be large, and Vault encrypts it, so it is
- * on disk.
- */
-const SCRIPT = `
-program=$(command -v "$1")
-mkdir data memory/data
-for library in /lib*/ld-*.so* $(ldd "$program" 2>/dev/null | grep -o '/[^ ]*'); do
-  [ -f "$library" ] || continue
-  mkdir -p "memory\${library%/*}"
-  cp -fL "$library" "memory$library"
-done
-cp server.json memory
-: >memory/server
-mount -n --bind "$program" memory/server
-mount -n -o remount,bind,ro memory/server
-mount -n --bind data memory/data
-for mode in '' -recovery ''; do
-  HOME=/ TMPDIR=/data chroot memory /server server -config=/server.json $mode >/dev/null &
-  until [ -e ${RESTART_FILE} ]; do kill -0 $! 2>/dev/null; sleep 0.1; done
-  kill -9 $!
-  wait $! 2>/dev/null || :
-  rm ${RESTART_FILE}
-done`;
+const SCRIPT = shellScript([runServer], { restart_file: RESTART_FILE });
 
 /** It has no `plugin_directory`, so no external plugin starts. */
 const CONFIG = {

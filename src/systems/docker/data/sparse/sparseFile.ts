@@ -2,25 +2,16 @@ import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { HelperShell } from '../../../../core/ports';
 import { helperError } from '../../../../restic/read/inPlace/helperFiles';
+import { shellScript } from '../../../../text/script';
 import { isRestorableTime } from '../../../shared/tar/entryStates';
 import { HOLE_BYTES, isZeros } from '../../../shared/tar/holes';
+import writeSparse from './writeSparse.sh';
 
 /** The most data for one `dd`. */
 const RUN_BYTES = 64 * HOLE_BYTES;
 const MAX_ERROR_LENGTH = 2000;
 
-/**
- * Reads runs of data, each after a line with its first block and its length. Only the line `end` shows that the input
- * was complete. The dot keeps a line feed at the end of a name.
- */
-const SCRIPT = `file=$(printf "$1."); file=\${file%.}
-truncate -s "$2" "$file" || exit
-while read -r block bytes; do
-  [ "$block" = end ] && exec touch -c -d "@$3" "$file"
-  said=$(dd of="$file" ibs="$bytes" count=1 iflag=fullblock obs=${HOLE_BYTES} seek="$block" conv=notrunc 2>&1) ||
-    { echo "$said" | grep -v ' records ' >&2; exit 1; }
-done
-exit 1`;
+const SCRIPT = shellScript([writeSparse], { block_bytes: HOLE_BYTES });
 
 interface EmptyFile {
   /** In the helper, with one character for each byte. */

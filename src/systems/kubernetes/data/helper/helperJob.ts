@@ -1,5 +1,6 @@
 import type { HelperShell } from '../../../../core/ports';
 import { versionProblem } from '../../../../restic/output';
+import { shellScript } from '../../../../text/script';
 import { objectAt, textAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
 import type { KubernetesObject } from '../../objects/object';
@@ -21,6 +22,7 @@ import { containerNameOf, MOUNT, refusedError } from './helperPod';
 import type { HelperRequest } from './helperPod';
 import type { Helper } from './helperPool';
 import { endedError, hasStopped, imageError, untilRunning } from './podStart';
+import surveyHelper from './surveyHelper.sh';
 
 /** We keep moving the Job's deadline. If we are killed, the cluster deletes it with its pod, also one that never started. */
 const LIFETIME_SECONDS = 120;
@@ -32,10 +34,8 @@ const POLICIES = {
   namespaced: true,
 };
 
-/** Root has all rights on a local disk, if it has CHOWN and DAC_OVERRIDE, which are the two lowest capabilities. */
-const SURVEY = `exec >&2; restic version
-grep -q seclabel /proc/mounts; [ $? = 1 ] && echo 'no SELinux'
-grep -qE " ${MOUNT} (ext[234]|xfs|btrfs|zfs|tmpfs|overlay) " /proc/mounts && grep -q "^CapEff.*[$0]$" /proc/self/status && echo 'full root'`;
+const SURVEY = shellScript([surveyHelper], { mount: MOUNT });
+/** Of a mask of capabilities with which root has all rights that it needs. */
 const LAST_CAPABILITY_DIGITS = { read: '2367abef', write: '37bf' };
 
 /**

@@ -1,3 +1,4 @@
+import { shellScript } from '../../../../text/script';
 import { volumeId } from '../../archive/storedData';
 import type { Owner } from '../../objects/pods';
 import type { DataRun } from '../dataRun';
@@ -5,6 +6,7 @@ import { runScript } from './exec';
 import { MOUNT, NOBODY } from './helperPod';
 import type { HelperRequest } from './helperPod';
 import type { Helper } from './helperPool';
+import countOwners from './countOwners.sh';
 
 /** The helper's user was a guess. `withHelper` then repeats the work as this one. */
 export class OtherOwner extends Error {
@@ -32,8 +34,7 @@ export async function liveOwner(
   { shell }: Helper,
   signal: AbortSignal,
 ): Promise<Owner | undefined> {
-  const script = `find "$0" -maxdepth 2 ! -user 0 -exec stat -c %u:%g {} + 2>/dev/null |
-head -n 1000 | sort | uniq -c | sort -rn | head -n 1 >&2`;
+  const script = shellScript([countOwners]);
   const { errors } = await runScript(shell, [script, MOUNT], signal);
   const [, uid, gid] = /(\d+):(\d+)/.exec(errors) ?? [];
   return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };

@@ -1,7 +1,12 @@
 import type { UnpackRequest } from '../../../../core/ports';
-import { pathTest, runScript } from '../../../../restic/read/inPlace/helperFiles';
+import {
+  pathTest,
+  runScript,
+  scriptWithExpression,
+} from '../../../../restic/read/inPlace/helperFiles';
 import { StepError } from '../../cluster/waitFor';
 import type { Helper } from '../../data/helper/helperPool';
+import findForeignFolder from './findForeignFolder.sh';
 
 /**
  * Goes by the modes, because the plan's mount is read-only. An empty folder can be deleted whoever owns it, and the
@@ -16,9 +21,8 @@ export async function assertNoForeignFolder(
 ): Promise<void> {
   if (isRoot) return;
   const selected = include ? `\\( ${pathTest(include)} -o ${pathTest(include, '/*')} \\)` : '';
-  const script = `export LC_ALL=C; cd "$1" || exit
-set --; for group in $(id -G); do set -- "$@" ! \\( -group $group -perm -070 \\); done
-find . ${pathTest(exclude)} -prune -o -type d ! -path . ${selected} ! -user $(id -u) ! -perm -007 "$@" ! -empty -print 2>/dev/null | head -n 1 >&2`;
+  const expression = `${pathTest(exclude)} -prune -o -type d ! -path . ${selected}`;
+  const script = scriptWithExpression(findForeignFolder, expression);
   const found = await runScript(
     shell,
     { purpose: 'list the folders', script, args: [path] },

@@ -1,7 +1,8 @@
-import { $ } from './scripts';
+#!/bin/sh
+# Functions for the database types whose server has no program that finds, starts or stops it. It needs functions.sh.
+: "${data=}" "${run=}"
 
-/** Shell functions for the types whose server has no program that finds, starts or stops it. */
-export const SERVER_FUNCTIONS = String.raw`
+# shellcheck disable=SC2034 # The types' scripts read it.
 newline='
 '
 # Prints the sockets on which a program of this container listens.
@@ -29,6 +30,5 @@ in_background() {
   server=$!
   echo $server >"$run/pid"
 }
-end_server() { read -r server <"$run/pid"; kill $server 2>/dev/null; wait_for_end $server; }
-fail_with_log() { fail "$(tail -n 8 "${$}{1:-$run/log}")"; }
-`;
+end_server() { read -r server <"$run/pid"; kill "$server" 2>/dev/null; wait_for_end "$server"; }
+fail_with_log() { fail "$(tail -n 8 "${1:-$run/log}")"; }

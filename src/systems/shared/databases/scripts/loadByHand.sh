@@ -1,0 +1,19 @@
+#!/bin/sh
+# Loads a dump from standard input into the folder $data, for a restore without this program. It keeps the files of an
+# existing server, and can be repeated. With $IGNORE_ERRORS, it continues after errors.
+# It needs functions.sh and the type's script, and must run as the server's user.
+: "${data=}"
+
+# The mark tells the files of an interrupted load from those of a real server.
+mark=$data/cluster-backup.unfinished
+if [ ! -e "$mark" ] && data_files | while read -r _ pattern; do
+  # shellcheck disable=SC2086 # It is a pattern, which the empty IFS keeps in one piece.
+  (IFS=; ls -d -- "$data"/$pattern 2>/dev/null)
+done | grep -q .; then
+  echo "Kept: $data"
+  exit
+fi
+# shellcheck disable=SC2034 # The functions read them.
+run=/tmp/cluster-backup-$$ lenient=$IGNORE_ERRORS
+use_run_folder
+: >"$mark" && delete_data_files && create </dev/null && load && stop && rm "$mark" && echo "Loaded: $data"

@@ -1,0 +1,14 @@
+-- Prints the version, the settings that a new server needs, and what prevents a dump. It needs a superuser.
+SELECT 'problem', 'It is a replica, which gets its data from its primary.' WHERE pg_is_in_recovery();
+SELECT 'problem', 'A database other than template0 allows no connections.'
+  FROM pg_database WHERE NOT datallowconn AND datname <> 'template0' AND datconnlimit <> -2;
+SELECT 'problem', 'Its first superuser may not log in.' FROM pg_roles WHERE oid = 10 AND NOT (rolcanlogin AND rolsuper);
+SELECT 'version', split_part(current_setting('server_version'), ' ', 1);
+SELECT 'setting.superuser', rolname FROM pg_roles WHERE oid = 10;
+SELECT unnest(ARRAY['setting.encoding', 'setting.collate', 'setting.ctype']),
+  unnest(ARRAY[pg_encoding_to_char(encoding), datcollate, datctype]::text[]) FROM pg_database WHERE datname = 'template0';
+SELECT 'setting.checksums', current_setting('data_checksums');
+SELECT 'setting.libraries', current_setting('shared_preload_libraries');
+SELECT 'setting.conf', format('%s = ''%s''', name, replace(replace(setting, E'\\', E'\\\\'), '''', ''''''))
+  FROM pg_settings WHERE source IN ('configuration file', 'command line') AND name !~* 'password|secret|token'
+  AND (name LIKE '%.%' OR name IN ('max_locks_per_transaction', 'dynamic_library_path', 'extension_control_path'));

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Prepares the folder $HOME for a server without a network: mounts a tmpfs at "memory", and connects the unix socket
+# $socket to $port. It needs its own namespaces and "sh -e". $0 is Node.js, and $relay_js is relay.script.js.
+: "${socket:?}" "${port:?}" "${relay_js:?}"
+
+cd "$HOME" || exit
+mount -n -t tmpfs -o mode=700 tmpfs memory
+ELECTRON_RUN_AS_NODE=1 "$0" -e "$relay_js" "$socket" "$port" &
