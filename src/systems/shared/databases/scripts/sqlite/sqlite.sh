@@ -80,7 +80,7 @@ describe() {
 dump() {
   trap '$as rm -rf "$data/$work"' EXIT
   trap exit HUP INT TERM PIPE
-  copy_all && cd "$work" || return
+  cd "$data" && copy_all && cd "$work" || return
   # shellcheck disable=SC2016,SC2086 # The inner shell expands $0, and each name is an argument.
   count_rows | $as sh -c 'cat >"$0"' "$table_list" && $as tar cf - "$table_list" $setting_names
 }
