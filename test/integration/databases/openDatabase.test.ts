@@ -63,6 +63,12 @@ describe('An earlier state of a database', () => {
     assert.deepEqual(await objectsOn(at), [SHOP_DB, 'shop_db']);
   });
 
+  it('gives one table of the newest backup to a pipe, and is removed', async () => {
+    const { code, out, err } = await filter(at, '\\copy visits to stdout csv\n', 'shop');
+    assert.deepEqual([code, out], [0, '1\n2\n'], err);
+    assert.deepEqual(await objectsOn(at), [SHOP_DB, 'shop_db']);
+  });
+
   it('reports a failed statement, and an unknown dump or database', async () => {
     const failed = await filter(at, 'SELECT * FROM customers;', today, SHOP_DB);
     assert.notEqual(failed.code, 0);

@@ -1,6 +1,9 @@
 import { redisServer } from './support/redis';
-import { serverTrials } from './support/serverTrials';
+import { lossTrial, sheetTrial, useBusyServer } from './support/serverTrials';
 
 describe('A busy Redis with the append-only log and a password in its command', () => {
-  serverTrials(redisServer('redis'), true);
+  const server = redisServer('redis');
+  const busy = useBusyServer(server);
+  lossTrial(server, busy);
+  sheetTrial(busy);
 });

@@ -1,12 +1,26 @@
 import assert from 'node:assert/strict';
 import { redisServer } from './support/redis';
-import { ask, DB, problemOfBackup, serverTrials, startServer } from './support/serverTrials';
+import {
+  ask,
+  DB,
+  dumpTrials,
+  problemOfBackup,
+  sheetTrial,
+  startServer,
+  useBusyServer,
+} from './support/serverTrials';
 
-describe('A busy Valkey', () => void serverTrials(redisServer('valkey')));
+describe('Dumps and restores of Valkey', () => {
+  const server = redisServer('valkey');
+  const busy = useBusyServer(server);
+  sheetTrial(busy);
+  dumpTrials(server, busy);
+});
 
 describe('Redis', () => {
   const server = redisServer('redis');
-  const machine = serverTrials(server);
+  const busy = useBusyServer(server);
+  const machine = () => busy().at;
   const start = (service: string) => startServer(machine(), { ...server, service });
   const withScript = (script: string, more = '') =>
     start(`entrypoint: [sh, -c], command: [${JSON.stringify(script)}], ${more}`);
@@ -14,6 +28,8 @@ describe('Redis', () => {
     const { out } = await machine().cli.run(['inspect', await machine().backUp(), '--json']);
     assert.match(out, /dump\/shop-db-1\/redis/);
   };
+
+  dumpTrials(server, busy);
 
   it('finds its password in a variable, a configuration and an ACL file', async () => {
     await withScript('exec redis-server --requirepass "$$OWN"', 'environment: { OWN: a s3cret }');

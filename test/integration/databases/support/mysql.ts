@@ -32,7 +32,7 @@ const CHECKS = `SELECT count(*) = (SELECT n FROM total), (SELECT count(*) FROM j
   (SELECT count(*) FROM mysql.user WHERE user LIKE 'cluster%') FROM moves`;
 
 /** @param more statements of its own, and a query that then prints 1 */
-export function mysqlServer(
+function serverOf(
   type: 'mysql' | 'mariadb',
   service: string,
   more: { setUp: string; check: string },
@@ -64,3 +64,24 @@ export function mysqlServer(
   };
   return server;
 }
+
+export const mysqlServer = () =>
+  serverOf(
+    'mysql',
+    `environment: { MYSQL_ROOT_PASSWORD: s3cret, MYSQL_DATABASE: shop },
+    command: [--gtid-mode=ON, --enforce-gtid-consistency=ON, --lower-case-table-names=1]`,
+    { setUp: 'SET PERSIST max_connections = 77', check: 'SELECT @@max_connections = 77' },
+  );
+
+export const mariadbServer = () =>
+  serverOf(
+    'mariadb',
+    'environment: { MARIADB_ROOT_PASSWORD: s3cret, MARIADB_DATABASE: shop }, command: [--log-bin=own]',
+    {
+      setUp: `CREATE TABLE prices (n INT) WITH SYSTEM VERSIONING; INSERT INTO prices VALUES (1); UPDATE prices SET n = 2;
+        CREATE SEQUENCE tickets; CREATE TABLE seats (n INT DEFAULT NEXTVAL(tickets)); INSERT INTO seats VALUES ();
+        CREATE TRIGGER named BEFORE INSERT ON shop.seats FOR EACH ROW DO 1; CREATE TABLE aria ENGINE = Aria AS SELECT 4 n`,
+      check: `SELECT (SELECT sum(n) FROM prices FOR SYSTEM_TIME ALL) = 3 AND (SELECT sum(n) FROM prices) = 2
+        AND NEXTVAL(tickets) > 1 AND (SELECT n FROM seats) = 1 AND (SELECT n FROM aria) = 4`,
+    },
+  );

@@ -1,4 +1,4 @@
-/* What every database server must pass. Each test file describes one server. */
+/* What every database server must pass. Each server is described in a file next to this one. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -68,10 +68,20 @@ export async function problemOfBackup(at: DatabaseMachine): Promise<string> {
   return out + err;
 }
 
-/** Adds the tests to the calling suite. @param isShort only the main path. @returns the machine */
-export function serverTrials(server: ServerUnderTest, isShort = false): () => DatabaseMachine {
-  const dump = `dump/${DB}/${server.type}`;
-  const [name, otherName] = server.names;
+/** A server that is written to without end, and its backup. */
+interface BusyServer {
+  at: DatabaseMachine;
+  backup: string;
+  /** The number of moves before the backup began. */
+  committed: number;
+  startWriter: () => Promise<unknown>;
+  moves: (database?: string) => Promise<number>;
+  /** Waits for the server, and checks that it has all that the backup has. */
+  assertBack: () => Promise<void>;
+}
+
+/** Starts and backs up the server before the tests of the calling suite. */
+export function useBusyServer(server: ServerUnderTest): () => BusyServer {
   let at: DatabaseMachine;
   let committed: number;
   let backup: string;
@@ -90,28 +100,42 @@ export function serverTrials(server: ServerUnderTest, isShort = false): () => Da
     await server.setUp(at);
     await at.exec(DB, `cd ${server.folder} && mkdir notes && echo kept > notes/today.txt`);
     await startWriter();
-    await at.until(DB, `[ "$(${server.client(name, server.moves)})" -gt 2 ]`);
+    await at.until(DB, `[ "$(${server.client(server.names[0], server.moves)})" -gt 2 ]`);
     committed = await moves();
     backup = await at.backUp();
   });
   after(() => at.remove());
 
+  return () => ({ at, backup, committed, startWriter, moves, assertBack });
+}
+
+/** Adds the main path to the calling suite: a backup, a loss and a restore. */
+export function lossTrial(server: ServerUnderTest, busy: () => BusyServer): void {
   it('comes back on an empty machine, with all that was committed', async () => {
+    const { at, backup, assertBack } = busy();
     await at.machine.lose();
     assert.match(await at.restore(backup), /Loaded from a dump before anything starts/);
     await assertBack();
     assert.equal(await at.exec(DB, `cat ${server.folder}/notes/today.txt`), 'kept\n');
   });
+}
 
+export function sheetTrial(busy: () => BusyServer): void {
   it('comes back with the commands of the recovery sheet', async () => {
+    const { at, assertBack } = busy();
     await at.machine.lose();
     assert.match(await followSheetOn(at), /^Loaded: /m);
     await assertBack();
   });
+}
 
-  if (isShort) return () => at;
+/** Adds the other uses of a dump to the calling suite. Afterwards, the server has a database of each name. */
+export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): void {
+  const dump = `dump/${DB}/${server.type}`;
+  const [name, otherName] = server.names;
 
   it('loads into a temporary server, which counts, answers and finds damage', async () => {
+    const { at, committed } = busy();
     const { engine } = at.machine;
     const archive = `"$(ls ${at.cli.backupFolder}/shop/*.tar | head -n 1)"`;
     const manifest = await at.machine.sh(`tar -xOf ${archive} manifest.json`);
@@ -174,6 +198,7 @@ export function serverTrials(server: ServerUnderTest, isShort = false): () => Da
   });
 
   it('comes back over the running server, without a table that was added later', async () => {
+    const { at, backup, startWriter, assertBack } = busy();
     await ask(at, server, server.addTable);
     await startWriter();
     await at.restore(backup, '--conflict', 'replace');
@@ -182,6 +207,7 @@ export function serverTrials(server: ServerUnderTest, isShort = false): () => Da
   });
 
   it('gets one database back under another name, and keeps the others', async () => {
+    const { at, backup, committed, moves, assertBack } = busy();
     await ask(at, server, server.addTable);
     const only = `${dump}/${name}`;
     await at.restore(backup, '--only', only, '--rename', `${only}=${otherName}`);
@@ -190,8 +216,6 @@ export function serverTrials(server: ServerUnderTest, isShort = false): () => Da
     assert.equal(await ask(at, server, server.hasTable), '1');
     assert.equal(await ask(at, server, server.hasTable, otherName), '0');
   });
-
-  return () => at;
 }
 
 /** Returns a script that overwrites the middle of each file. @param files a pattern of the shell */
