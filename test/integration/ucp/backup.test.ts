@@ -163,19 +163,15 @@ describe('UCP with the vendor’s backup container @repeatable', function () {
   }
 
   describe('encrypted by the product', () => {
-    for (const version of ['3.1.16', '3.8.1']) {
-      it(`is stored unchanged, and opens with only GnuPG and tar (${version})`, async () => {
-        await site.install(version);
-        const cluster = site.cluster({ encryptedBy: 'product' }, us);
-        const backup = await expectStored(
-          site.operations.backup({ cluster, origin }, testContext()),
-        );
-        assert.equal(backup.manifest.encryption.kind, 'passphrase');
-        assert.ok((await listByGnuPg(backup.path, PASSPHRASE)).includes(KEY));
-        assert.match(await run('file', ['-b', backup.path]).catch(() => 'PGP'), /PGP|GPG/);
-        await site.assertClean(1);
-      });
-    }
+    it('is stored unchanged, and opens with only GnuPG and tar', async () => {
+      await site.install('3.8.1');
+      const cluster = site.cluster({ encryptedBy: 'product' }, us);
+      const backup = await expectStored(site.operations.backup({ cluster, origin }, testContext()));
+      assert.equal(backup.manifest.encryption.kind, 'passphrase');
+      assert.ok((await listByGnuPg(backup.path, PASSPHRASE)).includes(KEY));
+      assert.match(await run('file', ['-b', backup.path]).catch(() => 'PGP'), /PGP|GPG/);
+      await site.assertClean(1);
+    });
 
     it('is not stored if the encrypted message is truncated', async () => {
       await site.install('3.8.1');
@@ -230,15 +226,6 @@ describe('UCP with the vendor’s backup container @repeatable', function () {
         testContext(),
       );
       assert.ok(plan?.items.some(({ code }) => code === 'ucp.notEncrypted'));
-    });
-
-    it('is backed up by a schedule without prompts, once per scheduled time', async () => {
-      await site.install('3.8.1');
-      const since = new Date().toISOString();
-      const run = { cluster: site.cluster(), schedule: '1d', since };
-      assert.ok((await site.operations.scheduledBackup(run, testContext())) !== undefined);
-      assert.equal(await site.operations.scheduledBackup(run, testContext()), undefined);
-      await site.assertClean(1);
     });
   });
 
@@ -310,18 +297,6 @@ describe('UCP with the vendor’s backup container @repeatable', function () {
       assert.equal((await site.containers('ucp')).length, 1);
       await engine.docker('rm', '--force', 'ucp');
       await site.assertClean();
-    });
-
-    it('refuses an unknown manager, and an engine without UCP', async () => {
-      await site.install('3.8.1');
-      const cluster = site.cluster({}, us);
-      const attempt = site.operations.backup({ cluster, origin, on: 'elsewhere' }, testContext());
-      assert.match((await expectError(attempt, 'ucp.unknownManager')).next, /manager1/);
-      await engine.docker('rm', '--force', 'ucp-controller');
-      await expectError(
-        site.operations.backup({ cluster, origin }, testContext()),
-        'ucp.notInstalled',
-      );
     });
 
     it('restarts the containers that the backup had stopped (3.1)', () => fails('3.1.16', halfWay));

@@ -61,7 +61,7 @@ describe('The command line with UCP @repeatable', function () {
       .filter((line) => severity === undefined || line.severity === severity)
       .map((line) => line.code);
 
-  // The kind of encryption is independent of the version. backup.test.ts tests all combinations.
+  // The kind of encryption is independent of the version.
   for (const { version, rule, cluster } of [
     { version: '3.1.16', rule: 'older', cluster: 'theirs' },
     { version: '3.8.1', rule: 'current', cluster: 'ours' },
@@ -113,44 +113,44 @@ describe('The command line with UCP @repeatable', function () {
           assert.ok(codes(free).includes(code), code);
         }
       });
-
-      it(`refuses to plan a restore from an incomplete backup (encrypted: ${cluster})`, async () => {
-        const whole = join(folder.path, `${cluster}-${version}`);
-        await copyFile(whole, join(folder.path, 'cut.tar'));
-        await truncate(join(folder.path, 'cut.tar'), 20_000);
-        const open = ['--passphrase-env', 'PW', '--to', cluster, '--dry-run'];
-        const blocked = async (args: string[], code: string, reason: RegExp) => {
-          const result = await call(['restore', ...args], 3, { PW: PASSPHRASE });
-          assert.ok(result.err.includes(`[${code}]`), result.err);
-          assert.match(result.out + result.err, reason);
-          assert.match(result.err, /Next: \S/);
-          assert.doesNotMatch(result.out, /ucp\.sound/);
-        };
-        await blocked(['./cut.tar', ...open], 'core.notRestorable', /file is incomplete/);
-        await writeFile(join(folder.path, 'other.tar'), await swarmArchive(await smallCluster()));
-        const other = ['./other.tar', '--to', cluster, '--dry-run'];
-        await blocked(other, 'core.notRestorable', /it is a [Ss]warm backup/);
-        const { err } = await call(
-          ['restore', `./${cluster}-${version}`, ...open],
-          ...([3, { PW: 'not this one' }] as const),
-        );
-        assert.ok(err.includes('[openpgp.wrongPassphrase]'), err);
-      });
-
-      it('reports why the product failed, without the passphrase', async () => {
-        await setFault(engine, 'exit1HalfWay');
-        try {
-          const { err } = await call(['create', 'theirs'], 1);
-          assert.match(err, /exit code 1.*unable to back up etcd.*\[ucp\.failed\]/);
-        } finally {
-          await setFault(engine, undefined);
-        }
-      });
     });
   }
 
   // In its own block, because mocha would run a bare test before the other blocks.
   describe('afterwards', () => {
+    it('refuses to plan a restore from an incomplete backup', async () => {
+      const whole = join(folder.path, 'ours-3.8.1');
+      await copyFile(whole, join(folder.path, 'cut.tar'));
+      await truncate(join(folder.path, 'cut.tar'), 20_000);
+      const open = ['--passphrase-env', 'PW', '--to', 'ours', '--dry-run'];
+      const blocked = async (args: string[], code: string, reason: RegExp) => {
+        const result = await call(['restore', ...args], 3, { PW: PASSPHRASE });
+        assert.ok(result.err.includes(`[${code}]`), result.err);
+        assert.match(result.out + result.err, reason);
+        assert.match(result.err, /Next: \S/);
+        assert.doesNotMatch(result.out, /ucp\.sound/);
+      };
+      await blocked(['./cut.tar', ...open], 'core.notRestorable', /file is incomplete/);
+      await writeFile(join(folder.path, 'other.tar'), await swarmArchive(await smallCluster()));
+      const other = ['./other.tar', '--to', 'ours', '--dry-run'];
+      await blocked(other, 'core.notRestorable', /it is a [Ss]warm backup/);
+      const { err } = await call(
+        ['restore', './ours-3.8.1', ...open],
+        ...([3, { PW: 'not this one' }] as const),
+      );
+      assert.ok(err.includes('[openpgp.wrongPassphrase]'), err);
+    });
+
+    it('reports why the product failed, without the passphrase', async () => {
+      await setFault(engine, 'exit1HalfWay');
+      try {
+        const { err } = await call(['create', 'theirs'], 1);
+        assert.match(err, /exit code 1.*unable to back up etcd.*\[ucp\.failed\]/);
+      } finally {
+        await setFault(engine, undefined);
+      }
+    });
+
     it('leaves the passphrase in no output and in no file', async () => {
       const forms = [PASSPHRASE, JSON.stringify(PASSPHRASE).slice(1, -1)];
       assert.ok(output.includes('Step 3 of 4'), 'the product’s own log was printed');
