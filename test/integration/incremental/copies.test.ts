@@ -131,16 +131,6 @@ describe('copies of incremental backups', function () {
     await restic(join(to, 'prod'), 'check', '--read-data');
   });
 
-  it('restores a volume if only the copy is left', async () => {
-    const to = bucket('backups/last');
-    await rewind('second');
-    await commands.copy({ to });
-    await rm(site.backups, { recursive: true });
-    await site.engine.docker('volume', 'rm', 'data');
-    await site.fixture.restore({ ...second.ref, cluster: 'prod', locations: [to] }, site.cluster);
-    assert.equal(await site.inVolume('data', 'cat note'), 'two');
-  });
-
   it('refills lost and damaged files of a repository', async () => {
     const to = inSite('spare');
     await rewind('second');

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { useQuickResticKeys } from '../../programs/storage/restic';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { IncrementalSite } from './support/incrementalSite';
 
 describe('A large image that no registry has', () => {
+  useQuickResticKeys();
   let site: IncrementalSite;
   before(async () => (site = await IncrementalSite.make()));
   after(() => site.remove());

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { useQuickResticKeys } from '../../programs/storage/restic';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { IncrementalSite } from './support/incrementalSite';
@@ -8,6 +9,7 @@ import { IncrementalSite } from './support/incrementalSite';
 const ENV = { KEY: 'a passphrase for tests' };
 
 describe('An incremental cluster that is renamed in the configuration @repeatable', () => {
+  useQuickResticKeys();
   let site: IncrementalSite;
   before(async () => (site = await IncrementalSite.make()));
   after(() => site.remove());

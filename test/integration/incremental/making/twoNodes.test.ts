@@ -7,7 +7,7 @@ import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { freePort } from '../../../programs/ports';
 import { run } from '../../../programs/processes';
 import { startMinio, type RunningMinio } from '../../../programs/storage/minio';
-import { importResticImage } from '../../../programs/storage/restic';
+import { importResticImage, useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { testsAllCrashes } from '../../../support/crash/points';
 import { expectError } from '../../../support/expectError';
@@ -23,6 +23,7 @@ const WRITE_ROWS = `i=0; while i=$((i + 1)); do echo "insert into rows values ($
 
 describe('Incremental backups of a swarm of two nodes', function () {
   this.timeout(ROUNDS * 200_000);
+  useQuickResticKeys();
   const env = { ...process.env };
   let swarm: RunningSwarm;
   let manager: RunningEngine;
