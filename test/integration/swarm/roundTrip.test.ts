@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { createService, inVolume, specOf } from './support/adapterFixture';
+import { sharedSwarm } from './support/sharedSwarm';
+import { wipeEngine } from './support/swarmFixture';
 
 const FILES = 'find . -exec stat -c "%n %F %a %u:%g %s %Y" {} + | sort; cat orders/first';
 
@@ -19,9 +20,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
 
   before(async () => {
     folder = await temporaryFolder('swarm-round-trip');
-    engine = await startEngine();
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     const file = join(folder.path, 'site.conf');
     await writeFile(file, 'listen 80;\n');
     await engine.docker('config', 'create', 'site', file);
@@ -38,7 +37,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
   });
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await folder.remove();
   });
 

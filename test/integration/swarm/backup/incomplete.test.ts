@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { BackupRequest, ItemisedAdapter, RunContext } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
-import { formatById } from '../../../../src/systems/formats';
 import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';
 import {
   context,
@@ -39,23 +37,6 @@ describe('Docker Swarm: a backup with unreadable volumes', function () {
   });
   afterEach(() => station.close());
 
-  async function take(
-    adapter: ItemisedAdapter,
-    request: BackupRequest = { mode: 'live' },
-    run: RunContext = context(),
-  ) {
-    const source = await adapter.backup(request, run);
-    const checker = (await formatById('swarm')).checker();
-    const chunks: Buffer[] = [];
-    for await (const chunk of source.stream as AsyncIterable<Buffer>) {
-      chunks.push(chunk);
-      await checker.push(chunk);
-    }
-    const report = await checker.finish();
-    const { notes, incomplete } = source;
-    return { bytes: Buffer.concat(chunks), report, notes, incomplete };
-  }
-
   /** Makes a file of the volume seem truncated during every read. Returns a function that undoes this. */
   async function cutBig(): Promise<() => Promise<void>> {
     const big = join(engine.dataRoot, 'volumes/busy/_data/big');
@@ -66,7 +47,7 @@ describe('Docker Swarm: a backup with unreadable volumes', function () {
 
   it('leaves out and names a volume whose files keep shrinking, and keeps the rest', async () => {
     const leaveAlone = await cutBig();
-    const saved = await take(station.adapter({ host: engine.host })).finally(leaveAlone);
+    const saved = await save(station.adapter({ host: engine.host })).finally(leaveAlone);
     assert.deepEqual(saved.incomplete, ['volume/node1/busy'], saved.notes.join('\n'));
     assert.match(
       saved.notes.join('\n'),
@@ -99,7 +80,7 @@ describe('Docker Swarm: a backup with unreadable volumes', function () {
     const scope = { only: [{ kind: 'volume', name: 'busy' }] };
     const adapter = station.adapter({ host: engine.host });
     await assert.rejects(
-      take(adapter, { mode: 'live', scope, purpose: 'safety' }).finally(leaveAlone),
+      save(adapter, { mode: 'live', scope, purpose: 'safety' }).finally(leaveAlone),
       {
         message: /^The safety backup failed, so nothing was changed/,
         next: /^Stop the project/,
@@ -114,7 +95,7 @@ describe('Docker Swarm: a backup with unreadable volumes', function () {
       if (phase === 'Waiting to read volume busy on node1 again') calm ??= leaveAlone();
     };
     const run = { ...context(), progress };
-    const saved = await take(station.adapter({ host: engine.host }), { mode: 'live' }, run).finally(
+    const saved = await save(station.adapter({ host: engine.host }), { mode: 'live' }, run).finally(
       leaveAlone,
     );
     assert.ok(calm, 'the volume was never cut');
@@ -125,21 +106,25 @@ describe('Docker Swarm: a backup with unreadable volumes', function () {
   it('names a volume that cannot be mounted, and one that the configuration excludes', async () => {
     const options = ['-o', 'type=none', '-o', 'o=bind', '-o', 'device=/no/such/folder'];
     await engine.docker('volume', 'create', ...options, 'share');
-    const broken = await take(station.adapter({ host: engine.host }));
+    const broken = await save(station.adapter({ host: engine.host }));
     assert.deepEqual(broken.incomplete, ['volume/node1/share']);
     assert.match(broken.notes.join('\n'), /Left out: volume share on node1\. .*no such file/);
+    const [share] = manifestOf(broken).left;
+    assert.deepEqual([share?.name, share?.reason], ['share', 'notKept']);
+    assert.equal(broken.report.counts['Volume'], 2);
+    assert.equal(await leftoverIds(engine), '');
     const excludeVolumes = ['node1/sh*', 'busy'];
     const adapter = station.adapter({ host: engine.host, excludeVolumes });
     const saved = await save(adapter);
     const left = manifestOf(saved).left.map(({ name, reason }) => `${name} ${reason}`);
     assert.deepEqual(left, ['busy notChosen', 'share notChosen']);
     assert.match(saved.notes.join('\n'), /Left out: volume busy on node1\. .*excludeVolumes/);
-    const { incomplete } = await take(adapter);
+    const { incomplete } = await save(adapter);
     assert.deepEqual(incomplete, []);
     // A volume that is requested by name is included.
     const only = [{ kind: 'volume', name: 'busy' }];
     assert.equal(
-      (await take(adapter, { mode: 'live', scope: { only } })).report.counts['Volume'],
+      (await save(adapter, { mode: 'live', scope: { only } })).report.counts['Volume'],
       1,
     );
     await engine.docker('volume', 'rm', 'share');

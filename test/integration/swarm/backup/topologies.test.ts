@@ -22,6 +22,8 @@ import {
   AdapterFixture,
   leftoverIds,
 } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
+import { wipeEngine } from '../support/swarmFixture';
 import { asVersion1 } from '../../../support/snapshots/swarmVersion1';
 import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarmDefinition';
 import { listContents } from '../../../support/capabilities';
@@ -59,21 +61,6 @@ describe('Docker Swarm: a single engine, first without and then with a swarm @re
       'swarm.noManager',
     );
     assert.deepEqual(await adapter().inventory(context()), { counts: { Volume: 1 } });
-  });
-
-  it('names a volume that cannot be mounted, and backs up the others', async () => {
-    const options = ['-o', 'type=none', '-o', 'o=bind', '-o', 'device=/no/such/folder'];
-    await engine.docker('volume', 'create', ...options, 'broken');
-    const manifest = manifestOf(await save(adapter()));
-    assert.deepEqual(
-      manifest.volumes.map(({ name }) => name),
-      ['data'],
-    );
-    assert.equal(manifest.left[0]?.name, 'broken');
-    assert.equal(manifest.left[0].reason, 'notKept');
-    assert.match(manifest.left[0].message, /no such file/);
-    assert.equal(await leftoverIds(engine), '');
-    await engine.docker('volume', 'rm', 'broken');
   });
 
   it('fails when the engine dies during a backup, and cleans up in the next run', async () => {
@@ -219,16 +206,14 @@ describe('Docker Swarm: the adapter contract @repeatable', function () {
   let station: AdapterFixture;
   before(async () => {
     station = await AdapterFixture.make();
-    engine = await startEngine({ hostname: 'node1' });
-    await engine.importBusybox('shell:1');
-    await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
+    engine = await sharedSwarm('node1');
     await engine.docker('volume', 'create', 'data');
     const large = randomBytes(6).toString('hex');
     await inVolume(engine, 'data', `dd if=/dev/urandom of=${large} bs=1M count=24`);
   });
   after(async () => {
     await station.remove();
-    await engine.stop();
+    await wipeEngine(engine);
   });
 
   adapterContract(definition, () => ({

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { ensureDebianPackage } from '../../../programs/debian';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import { noLog } from '../../../programs/log';
-import { SwarmFixture } from '../support/swarmFixture';
+import { SwarmFixture, wipeEngine } from '../support/swarmFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 
 const long = (letter: string) => letter.repeat(120);
 
@@ -36,7 +36,7 @@ describe('Docker Swarm: the backup and restore of a volume’s files', function 
     await ensureDebianPackage('libcap2-bin', 'setcap', noLog);
     await ensureDebianPackage('python3-minimal', 'python3', noLog);
     site = await SwarmFixture.make();
-    engine = await startEngine({ hostname: 'alpha' });
+    engine = await sharedSwarm('alpha');
     await engine.docker('volume', 'create', 'data');
     await inFolder('data', FILL);
     const backup = await site.backUp(engine, {
@@ -49,7 +49,7 @@ describe('Docker Swarm: the backup and restore of a volume’s files', function 
   });
 
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await site.remove();
   });
 

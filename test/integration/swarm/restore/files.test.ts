@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { ConflictPolicy, RestoreChoices } from '../../../../src/core/model';
-import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
-import { actions, changeOf, SwarmFixture } from '../support/swarmFixture';
+import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
 import { inVolume } from '../support/adapterFixture';
 
 const VOLUME = 'volume/alpha/data';
@@ -40,7 +40,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
 
   before(async () => {
     site = await SwarmFixture.make();
-    engine = await startEngine({ hostname: 'alpha' });
+    engine = await sharedSwarm('alpha');
     await sh(FILL);
     await inVolume(
       engine,
@@ -50,7 +50,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     backup = await site.backUp(engine);
   });
   after(async () => {
-    await engine.stop();
+    await wipeEngine(engine);
     await site.remove();
   });
 

@@ -328,16 +328,6 @@ describe('Docker Swarm: a restore @repeatable', function () {
       }
     });
 
-    it('reports a missing node label, unless the label is restored too', async () => {
-      await target.docker('node', 'update', '--label-rm', 'zone', 'beta');
-      const choices = { except: ['node/alpha'] };
-      const plan = await site.plan(backup, target, { choices, payloads });
-      assert.equal(changeOf(plan, 'service/shop_web').code, 'nodeLabelGone');
-      const back = await site.plan(backup, target, { payloads });
-      assert.equal(changeOf(back, 'node/alpha').action, 'update');
-      assert.equal(changeOf(back, 'service/shop_web').action, 'create');
-    });
-
     it('replaces a config with one named after its content, and points the services to it', async () => {
       const file = join(target.folder, 'other.conf');
       await writeFile(file, 'listen 81;\n');

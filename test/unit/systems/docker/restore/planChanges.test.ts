@@ -335,7 +335,9 @@ describe('the plan of a swarm restore', () => {
     ] as const) {
       const plan = planOf(source, targetWith({}), {}, { payloads: { 'secret/key': payload } });
       assert.equal(plan['secret/key']?.code, 'payloadUnusable');
+      assert.equal(plan['secret/key'].action, 'cannot');
       assert.match(plan['secret/key'].reason ?? '', why);
+      assert.ok(!JSON.stringify(plan).includes(payload));
     }
   });
 
