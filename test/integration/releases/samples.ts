@@ -1,0 +1,156 @@
+/**
+ * What each release has stored: a configuration, a backup folder, and in most an activity log and copies. The archives
+ * are in test/support/stored/releases. Never make one again with a later release. Their addresses lead nowhere.
+ */
+
+export const SAMPLE_SECRETS = {
+  COMPAT_PASS: 'a passphrase of 2026',
+  PREVIOUS_PASSPHRASE: 'a first passphrase',
+  VAULT_TOKEN: 'unused',
+};
+
+export interface SampleCluster {
+  backups: number;
+  /** The version in their manifests. */
+  version: number;
+  /** How many objects each backup has. Vault's are sealed. */
+  objects: number | 'sealed';
+  /** Values in the newest backup, by path. */
+  values?: Record<string, RegExp>;
+  /** The oldest backup is encrypted with the previous passphrase. */
+  changedPassphrase?: true;
+}
+
+export interface Sample {
+  name: string;
+  clusters: Record<string, SampleCluster>;
+  activities: number;
+}
+
+const consul = (backups: number): SampleCluster => ({
+  backups,
+  version: 1,
+  objects: 43,
+  values: { 'kv/app/key9': /^value 9$/ },
+});
+const encryptedConsul: SampleCluster = { ...consul(2), changedPassphrase: true };
+const firstConsul = (backups: number): SampleCluster => ({
+  backups,
+  version: 1,
+  objects: 45,
+  values: { 'kv/notes/Übersicht ☂': /^a key with other letters than ASCII$/ },
+});
+const swarm = (backups: number, version: number): SampleCluster => ({
+  backups,
+  version,
+  objects: 11,
+  values: { 'volume/node1/data/file': /^hello\n$/, 'dump/shop_web/dump': /^a dump\n$/ },
+});
+const compose = (backups: number, version: number, table: RegExp): SampleCluster => ({
+  backups,
+  version,
+  objects: 7,
+  values: { 'volume/node1/wiki_data/table': table, 'dump/wiki-web-1/dump': /^a dump\n$/ },
+});
+const postgres = (version: number): SampleCluster => ({
+  backups: 1,
+  version,
+  objects: 9,
+  values: { 'dump/shop-db-1/postgres': /^COPY public\.orders .*\n(?:\d.*\n){300}\\\.$/m },
+});
+const otherTypes: Record<string, SampleCluster> = {
+  apps: {
+    backups: 1,
+    version: 1,
+    objects: 5,
+    values: { 'namespace/shop/serviceaccounts/default': /^kind: ServiceAccount$/m },
+  },
+  keys: { backups: 1, version: 1, objects: 1 },
+  jobs: {
+    backups: 1,
+    version: 1,
+    objects: 5,
+    values: { 'namespace/default': /"Name": "default"/ },
+  },
+  secrets: { backups: 1, version: 1, objects: 'sealed' },
+};
+
+export const SAMPLES: readonly Sample[] = [
+  {
+    name: '0.1.0',
+    activities: 6,
+    clusters: {
+      prod: firstConsul(3),
+      'prod-sealed': firstConsul(1),
+      mke: { backups: 1, version: 1, objects: 37 },
+    },
+  },
+  {
+    name: '0.2.0',
+    activities: 19,
+    clusters: {
+      prod: consul(4),
+      'prod-sealed': encryptedConsul,
+      shop: {
+        backups: 2,
+        version: 1,
+        objects: 9,
+        values: { 'volume/node1/data/file': /^hello\n$/ },
+      },
+    },
+  },
+  {
+    name: '0.3.0',
+    activities: 29,
+    clusters: {
+      prod: consul(6),
+      'prod-sealed': encryptedConsul,
+      shop: swarm(2, 1),
+      'shop-sealed': swarm(1, 1),
+    },
+  },
+  {
+    name: '0.4.0',
+    activities: 60,
+    clusters: {
+      ...otherTypes,
+      prod: consul(6),
+      'prod-sealed': encryptedConsul,
+      shop: swarm(2, 2),
+      'shop-sealed': swarm(1, 2),
+      home: compose(1, 2, /^first row\n$/),
+      large: compose(2, 3, /^first row\nsecond row\n$/),
+    },
+  },
+  {
+    name: '0.5.0',
+    activities: 66,
+    clusters: {
+      ...otherTypes,
+      prod: consul(6),
+      'prod-sealed': encryptedConsul,
+      shop: swarm(2, 2),
+      home: compose(1, 2, /^first row\n$/),
+      orders: postgres(5),
+      'orders-large': postgres(6),
+    },
+  },
+  {
+    name: '0.5.0-formats-4-and-7',
+    activities: 0,
+    clusters: {
+      built: {
+        backups: 1,
+        version: 4,
+        objects: 3,
+        values: { 'volume/node1/data/table': /^rows\n$/ },
+      },
+      claims: {
+        backups: 1,
+        version: 7,
+        objects: 5,
+        values: { 'volume/shop/files/table': /^rows\n$/ },
+      },
+    },
+  },
+];
