@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { startConsul } from '../programs/consul/server';
 import type { RunningConsul } from '../programs/consul/server';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
@@ -8,8 +6,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const CHANGED_KEY = 'app/config/item-0';
 
-/** The shortest path through the whole product. */
-describe('A person with a Consul cluster @repeatable', function () {
+describe('A person who restores single keys of Consul @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let workbench: Workbench;
@@ -20,6 +17,16 @@ describe('A person with a Consul cluster @repeatable', function () {
     const { status, body } = await consul.request('GET', `/v1/kv/${key}?raw`);
     return status === 404 ? undefined : String(body);
   };
+
+  async function backUp(label: string): Promise<void> {
+    await workbench.contextMenu(VIEW, 'prod', 'Back Up Now…', workbench.quickPickItem('Label'));
+    await workbench.pick('Label');
+    await workbench.answer(label, { expect: 'Label' });
+    await workbench.pick('Back Up Now');
+    await workbench.notification('Backed up prod');
+    await workbench.expand(VIEW, /^prod/);
+    await workbench.row(VIEW, label);
+  }
 
   before(async () => {
     consul = await startConsul();
@@ -34,63 +41,13 @@ describe('A person with a Consul cluster @repeatable', function () {
       files: { 'cluster-backup.jsonc': JSON.stringify({ clusters }) },
     });
     await workbench.openView('Cluster Backup');
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
+    await backUp('before-upgrade');
   });
 
   after(async () => {
     await workbench.close();
     await consul.stop();
-  });
-
-  it('backs up by right-click, with mode and label', async () => {
-    const healthy = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
-    assert.match((await healthy.getAttribute('aria-label')) ?? '', /No backup/);
-    await workbench.contextMenu(
-      VIEW,
-      'prod',
-      'Back Up Now…',
-      workbench.quickPickItem('Back Up Now'),
-    );
-    await workbench.pick('Label');
-    await workbench.answer('   ', { expect: 'Label' });
-    await workbench.questionMessage(/one line of text/);
-    await workbench.answer('before-upgrade', { expect: 'Label' });
-    await workbench.pick('Back Up Now');
-    const told = await (await workbench.notification('Backed up prod')).innerText();
-    assert.match(told, /Backed up prod \([\d.]+ kB\)\./);
-    await workbench.expand(VIEW, /^prod/);
-    const row = await workbench.row(VIEW, 'before-upgrade');
-    assert.match(
-      (await row.getAttribute('aria-label')) ?? '',
-      /^Backup before-upgrade, .*not encrypted, verified/,
-    );
-    await workbench.row('Activity', /Back up prod.*done/);
-    const [clusters = 0, activity = 0] = await workbench.page
-      .locator('.part.sidebar .pane')
-      .evaluateAll((panes) => panes.map((pane) => pane.clientHeight));
-    assert.ok(clusters > 2 * activity, 'the clusters get most of the side bar');
-    const files = await readdir(join(workbench.folder, 'home'), { recursive: true });
-    assert.equal(files.filter((f) => f.endsWith('.snap')).length, 1);
-  });
-
-  it('opens the snapshot and looks at its keys', async () => {
-    await (await workbench.row(VIEW, 'before-upgrade')).click();
-    const frame = workbench.customEditorFrame();
-    await frame.getByRole('heading', { level: 1, name: 'before-upgrade' }).waitFor();
-    await frame.getByText('KVS').first().waitFor();
-    const grid = frame.getByRole('treegrid', { name: 'Contents' });
-    for (const name of [/^kv\//, /^app\//, /^config\//, /^item-39/]) {
-      await grid.getByRole('row', { name }).focus();
-      await workbench.page.keyboard.press('Enter');
-    }
-    await workbench.page.getByRole('tab', { name: /app∕config∕item-39/ }).waitFor();
-    await workbench.runCommand('View: Close Editor');
-    await frame.getByRole('button', { name: 'Browse Backup' }).click();
-    // The button moves the focus, so the user can keep typing.
-    await workbench.page.keyboard.type('ITEM-38');
-    await grid.getByRole('row', { name: /^kv\/app\/feature\/item-38/ }).hover();
-    await grid.getByRole('button', { name: 'More for kv/app/feature/item-38' }).click();
-    await workbench.pick('Show History across Backups');
-    await frame.getByRole('listitem', { name: /^Oldest version/ }).waitFor();
   });
 
   it('compares the backup with the cluster, and restores one key from the differences', async () => {
@@ -198,43 +155,16 @@ describe('A person with a Consul cluster @repeatable', function () {
     await frame.getByRole('button', { name: 'Restore…' }).waitFor();
   });
 
-  it('restores from the palette, with the plan first and a safety backup', async () => {
-    await workbench.runCommand('View: Close All Editors');
-    await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
-    await workbench.pick('prod');
-    await workbench.pick('before-upgrade');
-    const frame = workbench.customEditorFrame();
-    await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
-    assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
-    await frame.getByRole('button', { name: 'Restore…' }).click();
-    const question = await workbench.dialogText();
-    assert.match(question, /Replace everything in cluster "prod"\?/);
-    await workbench.answerDialog('Restore prod');
-    const told = await workbench.notification('Restored "prod" from before-upgrade.');
-    await frame
-      .getByRole('main')
-      .getByText(/matches the snapshot: .*KVS 40/)
-      .waitFor();
-    await told.getByRole('button', { name: 'Revert Restore…' }).click();
-    await frame.getByRole('heading', { name: 'Created: 1 key' }).waitFor();
-    assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
-    await workbench.row(VIEW, /^Safety backup/);
-    await workbench.assertFirstWordsVisible(VIEW);
-  });
-
   it('undoes the changes between two backups, and keeps a key that was changed again', async () => {
     const put = (key: string, body: string) => consul.request('PUT', `/v1/kv/${key}`, { body });
+    await consul.request('DELETE', '/v1/kv/late');
     await put(CHANGED_KEY, 'a mistake');
     await put('app/config/item-3', 'another mistake');
     await put('app/added', 'by mistake');
     await put('app/wanted', 'on purpose');
     await consul.request('DELETE', '/v1/kv/app/feature/item-1');
     await workbench.runCommand('View: Close All Editors');
-    await workbench.contextMenu(VIEW, 'prod', 'Back Up Now…', workbench.quickPickItem('Label'));
-    await workbench.pick('Label');
-    await workbench.answer('after-mistake', { expect: 'Label' });
-    await workbench.pick('Back Up Now');
-    await workbench.row(VIEW, 'after-mistake');
+    await backUp('after-mistake');
     await put('app/config/item-3', '{\n  "repaired": true\n}');
 
     const other = workbench.quickPickItem('before-upgrade');

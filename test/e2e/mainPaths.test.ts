@@ -1,0 +1,184 @@
+import assert from 'node:assert/strict';
+import { readFile, readdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { globSync } from 'glob';
+import { type RunningConsul, startConsul } from '../programs/consul/server';
+import { repositoryRoot } from '../programs/folders';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
+
+const VIEW = 'Clusters';
+const KEYS = 40;
+const KEY = 'app/config/item-0';
+
+/** The three ways in which the editor is used, and each of its pages. Variants belong to the other journeys. */
+describe('A person with the packaged extension @repeatable', function () {
+  this.timeout(240_000);
+  let consul: RunningConsul;
+  let workbench: Workbench;
+  const drawnPages = new Set<string>();
+  const page = () => workbench.customEditorFrame();
+
+  const readKey = async (key: string) => {
+    const { status, body } = await consul.request('GET', `/v1/kv/${key}?raw`);
+    return status === 404 ? undefined : String(body);
+  };
+
+  /** Waits for a text on the open page, and records which script has drawn it. */
+  async function seeOnPage(text: string | RegExp): Promise<void> {
+    await page().getByText(text).first().waitFor();
+    const script = await page().locator('script[src*="/dist/webview/"]').getAttribute('src');
+    drawnPages.add(basename(script ?? '', '.js'));
+  }
+
+  before(async () => {
+    consul = await startConsul();
+    for (let index = 0; index < KEYS; index++) {
+      await consul.request('PUT', `/v1/kv/app/config/item-${index}`, { body: `value ${index}` });
+    }
+    const prod = { system: 'consul', address: consul.address, encryption: 'none' };
+    workbench = await openWorkbench({
+      files: {
+        'cluster-backup.jsonc': JSON.stringify({ backupFolder: './backups', clusters: { prod } }),
+        'by-hand.snap': (await consul.request('GET', '/v1/snapshot')).body,
+      },
+    });
+  });
+
+  after(async () => {
+    await workbench.close();
+    await consul.stop();
+  });
+
+  it('opens a snapshot file from the Explorer, and sees its metadata and keys', async () => {
+    await (await workbench.row('Files Explorer', 'by-hand.snap')).click();
+    await page().getByRole('heading', { level: 1, name: 'by-hand.snap' }).waitFor();
+    await page()
+      .getByRole('row', { name: new RegExp(`^KVS\\b.*\\b${KEYS}\\b`) })
+      .waitFor();
+    await page().getByText('Technical details').click();
+    await seeOnPage(/^\d+-\d+-\d{13}$/);
+  });
+
+  it('backs up by right-click, with a label', async () => {
+    await workbench.openView('Cluster Backup');
+    const healthy = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
+    assert.match((await healthy.getAttribute('aria-label')) ?? '', /No backup/);
+    await workbench.contextMenu(
+      VIEW,
+      'prod',
+      'Back Up Now…',
+      workbench.quickPickItem('Back Up Now'),
+    );
+    await workbench.pick('Label');
+    await workbench.answer('   ', { expect: 'Label' });
+    await workbench.questionMessage(/one line of text/);
+    await workbench.answer('before-upgrade', { expect: 'Label' });
+    await workbench.pick('Back Up Now');
+    const told = await (await workbench.notification('Backed up prod')).innerText();
+    assert.match(told, /Backed up prod \([\d.]+ kB\)\./);
+    await workbench.expand(VIEW, /^prod/);
+    await workbench.row(VIEW, { spoken: /^Backup before-upgrade, .*not encrypted, verified/ });
+    await workbench.row('Activity', /Back up prod.*done/);
+    const [clusters = 0, activity = 0] = await workbench.page
+      .locator('.part.sidebar .pane')
+      .evaluateAll((panes) => panes.map((pane) => pane.clientHeight));
+    assert.ok(clusters > 2 * activity, 'the clusters get most of the side bar');
+    const files = await readdir(join(workbench.workspace, 'backups', 'prod'));
+    assert.equal(files.filter((name) => name.endsWith('.snap')).length, 1);
+  });
+
+  it('opens the backup, a value in it, and the history of a key', async () => {
+    await workbench.hideNotifications();
+    await (await workbench.row(VIEW, 'before-upgrade')).click();
+    await page().getByRole('heading', { level: 1, name: 'before-upgrade' }).waitFor();
+    const grid = page().getByRole('treegrid', { name: 'Contents' });
+    for (const name of [/^kv\//, /^app\//, /^config\//, /^item-0/]) {
+      await grid.getByRole('row', { name }).focus();
+      await workbench.page.keyboard.press('Enter');
+    }
+    await workbench.page.getByRole('tab', { name: /app∕config∕item-0/ }).waitFor();
+    await workbench.page
+      .locator('.editor-instance .view-lines')
+      .getByText(/value\s0/)
+      .waitFor();
+    await workbench.runCommand('View: Close Editor');
+    await page().getByRole('button', { name: 'Browse Backup' }).click();
+    // The button moves the focus, so the user can keep typing.
+    await workbench.page.keyboard.type('ITEM-38');
+    await grid.getByRole('row', { name: /^kv\/app\/config\/item-38/ }).hover();
+    await grid.getByRole('button', { name: 'More for kv/app/config/item-38' }).click();
+    await workbench.pick('Show History across Backups');
+    await page()
+      .getByRole('listitem', { name: /^Oldest version/ })
+      .waitFor();
+    await seeOnPage(/item-38/);
+  });
+
+  it('loses keys, and restores from the Command Palette after a plan and a question', async () => {
+    await consul.request('DELETE', '/v1/kv/app/?recurse');
+    await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
+    await workbench.pick('prod');
+    await workbench.pick('before-upgrade');
+    await seeOnPage('Restore plan: prod');
+    await page().getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
+    await page().getByRole('button', { name: 'Restore…' }).click();
+    assert.match(await workbench.dialogText(), /Replace everything in cluster "prod"\?/);
+    await workbench.answerDialog('Cancel');
+    await page().getByRole('button', { name: 'Restore…' }).click();
+    await workbench.dialogText();
+    assert.equal(await readKey(KEY), undefined);
+
+    await workbench.answerDialog('Restore prod');
+    await workbench.notification('Restored "prod" from before-upgrade.');
+    await seeOnPage(new RegExp(`matches the snapshot: .*KVS ${KEYS}`));
+    assert.deepEqual([await readKey(KEY), await readKey('late')], ['value 0', undefined]);
+    await workbench.row(VIEW, /^Safety backup/);
+    await workbench.assertFirstWordsVisible(VIEW);
+  });
+
+  it('reverts the restore, and has the later key again', async () => {
+    await workbench.answerNotification('Restored "prod"', 'Revert Restore…');
+    await page().getByRole('heading', { name: 'Created: 1 key' }).waitFor();
+    await page().getByRole('button', { name: 'Restore…', exact: true }).click();
+    await workbench.answerDialog('Restore prod');
+    await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
+    assert.equal(await readKey('late'), 'written after the backup');
+  });
+
+  it('sets how long backups are kept', async () => {
+    await workbench.hideNotifications();
+    const nothing = page().getByText('No automatic backups yet.');
+    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', nothing);
+    await page().getByRole('combobox', { name: 'Back up' }).selectOption({ index: 2 });
+    await seeOnPage('every day: 7 · every week: 4');
+    await page().getByRole('button', { name: 'Review the Change…' }).click();
+    await page().getByRole('button', { name: /^Save/ }).click();
+    await page().getByRole('heading', { name: 'Saved', exact: true }).waitFor();
+    const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
+    assert.match(text, /"interval": "1d",\s*"count": 7/);
+  });
+
+  it('sees the overview, and what is protected', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.contextMenu(
+      VIEW,
+      /^prod/,
+      'Overview',
+      page().locator('.lane', { hasText: 'prod' }),
+    );
+    await seeOnPage(/can be restored/);
+    await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
+    await workbench.pick('prod');
+    await page()
+      .getByRole('row', { name: /protected.*all objects/ })
+      .waitFor();
+    await seeOnPage('all objects');
+  });
+
+  it('has seen each page', () => {
+    const pages = globSync('src/webview/*/main.tsx', { cwd: repositoryRoot });
+    assert.deepEqual(drawnPages, new Set(pages.map((file) => basename(dirname(file)))));
+  });
+});
