@@ -16,16 +16,12 @@ concurrency:
 
 jobs:
   linux:
-    name: Tests of ${{ matrix.area }} on Linux
+    name: Tests on Linux
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 45 }}
-    strategy:
-      fail-fast: false
-      matrix:
-        area: [docker, swarm, kubernetes, hashicorp, cli, editor, core]
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     env:
-      # The nightly run has all long trials, and kills at every step instead of a sample.
-      CLUSTER_BACKUP_TEST_TRIALS: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
+      # The nightly run has more time, and kills at every step instead of a sample.
+      MINUTES: ${{ github.event_name == 'schedule' && 240 || 52 }}
       CLUSTER_BACKUP_TEST_CRASHES: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
     # The tests install Debian packages, and start Docker engines in their own network namespaces.
     container:
@@ -33,15 +29,23 @@ jobs:
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The history says which tests are affected, and whose turn it is.
+          fetch-depth: 0
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/cluster-backup-tests
+          key: passes-${{ github.run_id }}
+          restore-keys: passes-
       # For the servers that come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/run ${{ matrix.area }}
+      - run: bash .ci/run --minutes "$MINUTES"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output-${{ matrix.area }}
+          name: test-output-linux
           path: test-output
 
   desktop:

@@ -5,6 +5,8 @@ import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { createProgram } from '../../src/cli/program';
 import { manifestSchema } from '../../src/core/manifest';
+import { findJobs } from '../runner/choose';
+import { allJobs } from '../runner/jobs';
 import { referencePages } from '../support/reference/pages';
 
 const root = join(__dirname, '../../..');
@@ -24,6 +26,7 @@ const pages = [
   'README.md',
   ...codePages,
   'CONTRIBUTING.md',
+  'test/README.md',
   'CHANGELOG.md',
   'SECURITY.md',
   ...filesIn('docs', '.md'),
@@ -109,21 +112,17 @@ describe('the documentation', () => {
     assert.deepEqual(documented.sort(), Object.keys(manifestSchema.shape).sort());
   });
 
-  it('names only npm scripts and test steps that exist', () => {
+  it('names only npm scripts and tests that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
-    const steps = matches(read('test/steps.mjs'), /\bname: '(\w+)',(?=\s+title:)/g);
-    assert.ok(steps.includes('journeys'));
+    const jobs = allJobs();
     for (const page of pages) {
       const text = read(page);
       for (const name of matches(text, /(?:^ {4}|`)npm (?:run )?([a-z][\w:]*)/gm)) {
         const isOfNpm = ['install', 'uninstall', 'pack'].includes(name);
         assert.ok(name in scripts || isOfNpm, `${page}: npm run ${name}`);
       }
-      for (const step of matches(text, /node test\/run\.mjs ([a-z0-9 ]+)/g)
-        .join(' ')
-        .split(' ')) {
-        assert.ok(step === '' || steps.includes(step), `${page}: step ${step}`);
-      }
+      for (const names of matches(text, /`npm test -- ([\w/ ]+)`/g))
+        findJobs(jobs, names.split(' '));
     }
   });
 
@@ -131,7 +130,7 @@ describe('the documentation', () => {
     const workflow = read('.github/workflows/ci.yml');
     const { jobs } = parse(workflow) as { jobs: Record<string, { steps: { run?: string }[] }> };
     const commands = Object.values(jobs).flatMap(({ steps }) => steps.flatMap((s) => s.run ?? []));
-    assert.deepEqual(commands, ['bash .ci/run ${{ matrix.area }}', 'npm test']);
+    assert.deepEqual(commands, ['bash .ci/run --minutes "$MINUTES"', 'npm test']);
     for (const os of ['ubuntu', 'windows', 'macos']) assert.ok(workflow.includes(`${os}-latest`));
     assert.match(read('CONTRIBUTING.md'), /`\.ci\/run`/);
     assert.match(read('README.md'), /^ {4}npm test /m);

@@ -20,6 +20,7 @@ import { resticImageFiles } from './storage/restic';
 import { ensureSeaweed } from './storage/seaweed';
 import { ensureNewerGpg } from './tools/newerGpg';
 import { ensurePromtool } from './tools/promtool';
+import { ensureShellCheck } from './tools/shellcheck';
 import { ensureSqlite } from './tools/sqlite';
 import { ensureWindowsNode } from './tools/windowsNode';
 import { ensureVault } from './vault/server';
@@ -39,6 +40,7 @@ const fromDebian: Install[] = [
   ensureEtcd,
   ensurePromtool,
   ensureSqlite,
+  () => ensureShellCheck(),
   () => ensureNewerGpg(log),
   () => ensureWindowsNode(log),
   () => downloadDatabases(log),

@@ -1,5 +1,46 @@
 /** What users rely on. These jobs run for every commit, however long they take: never remove one to save time. */
-export const ALWAYS = ['lint', 'types', 'unit', 'contract'];
+
+/** A backup, a loss and a restore, by cluster type. OpenBao has no package, and shares all its code with Vault. */
+export const CLUSTER_TYPES = {
+  consul: ['consul/roundTrip'],
+  nomad: ['nomad/mainPath'],
+  vault: ['vault/mainPath'],
+  etcd: ['etcd/threeMembers'],
+  docker: ['compose/project', 'incremental/restore'],
+  swarm: ['swarm/roundTrip'],
+  kubernetes: ['kubernetes/restore/application', 'kubernetes/data/volumes'],
+  ucp: ['ucp/restore'],
+  dcos: ['dcos/hosted'],
+  upsun: ['upsun/restore'],
+};
+
+/** The same for each database, while it is written to. */
+export const DATABASES = {
+  postgres: ['databases/postgres', 'kubernetes/data/databases'],
+  mysql: ['databases/mysql'],
+  mariadb: ['databases/mariadb'],
+  mongo: ['databases/mongo'],
+  redis: ['databases/redis'],
+  valkey: ['databases/valkey'],
+  sqlite: ['databases/sqlite'],
+};
+
+const RECOVERY_FROM_A_BUCKET = ['compose/lostMachine', 'kubernetes/data/lostCluster'];
+
+const CHECKS = ['types', 'unit', 'contract'];
+
+export const ALWAYS = [
+  ...CHECKS,
+  'lint',
+  'scripts',
+  'package',
+  ...Object.values(CLUSTER_TYPES).flat(),
+  ...Object.values(DATABASES).flat(),
+  ...RECOVERY_FROM_A_BUCKET,
+  'modules/core/operations/replace/sequences',
+  'releases',
+  'e2e/mainPaths',
+];
 
 /** What `npm test` runs. */
-export const QUICK = ['types', 'unit', 'contract', 'consul/roundTrip', 'swarm/roundTrip'];
+export const QUICK = [...CHECKS, 'consul/roundTrip', 'swarm/roundTrip'];

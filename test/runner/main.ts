@@ -1,4 +1,4 @@
-/** The command line of the test runner. docs/contributing/tests.md explains its options. */
+/** The command line of the test runner. test/README.md explains its options. */
 import { mkdirSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -18,7 +18,7 @@ export interface Pass extends Estimate {
 /** Outside of the checkout, so that a clean clone goes on where the previous one ended. */
 const passFile = ({ name }: Job): string =>
   join(
-    process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
+    process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'),
     'cluster-backup-tests',
     `${name}.json`,
   );

@@ -1,6 +1,7 @@
 /** Runs jobs side by side, as far as the cores and the time allow. */
 import type { Job } from './jobs';
 import { hasFailed, type Outcome } from './outcome';
+import type { Suite } from './suites';
 
 export interface Estimate {
   seconds: number;
@@ -38,7 +39,8 @@ const mostLanes = (cores: number): number => cores * 4;
 export async function runJobs(queues: Queues, machine: Machine): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   const preparing = new Set(queues.required.map(({ name }) => name));
-  const lanes = new Set<Promise<void>>();
+  /** The suite of each running lane. */
+  const lanes = new Map<Promise<void>, Suite>();
   let wantedLanes = usualLanes(machine.cores);
   let notify = (): void => undefined;
 
@@ -66,7 +68,8 @@ export async function runJobs(queues: Queues, machine: Machine): Promise<Outcome
 
   /** A worker goes on with its suite, because its servers are running. A failed test may have left them in any state. */
   function takeAfter(last: Outcome): Job | undefined {
-    if (last.job.command !== undefined || hasFailed(last) || lanes.size > wantedLanes) return;
+    const isCrowded = lanes.size > wantedLanes + 1;
+    if (last.job.command !== undefined || hasFailed(last) || isCrowded) return;
     return take(({ suite }) => suite === last.job.suite);
   }
 
@@ -85,14 +88,16 @@ export async function runJobs(queues: Queues, machine: Machine): Promise<Outcome
 
   function fillLanes(): void {
     while (lanes.size < wantedLanes) {
-      const job = take(() => true);
+      // A second worker for a suite would start its servers again.
+      const open = new Set(lanes.values());
+      const job = take(({ suite }) => !open.has(suite)) ?? take(() => true);
       if (job === undefined) return;
       const lane: Promise<void> = runLane(job).then(() => {
         lanes.delete(lane);
         fillLanes();
         notify();
       });
-      lanes.add(lane);
+      lanes.set(lane, job.suite);
     }
   }
 

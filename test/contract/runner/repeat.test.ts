@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { globSync } from 'glob';
 import Mocha from 'mocha';
-import { repositoryRoot } from '../programs/folders';
-import { countRepeated, mayRunAgain } from '../support/repeat';
-import { collectCounts, emptyCounts, recordFailure } from '../support/reporter';
-import type { TestCounts } from '../support/reporter';
+import { repositoryRoot } from '../../programs/folders';
+import { countRepeated, mayRunAgain } from '../../support/repeat';
+import { collectCounts, emptyCounts, recordFailure } from '../../support/reporter';
+import type { TestCounts } from '../../support/reporter';
 
 /** Runs one test for each title, which fails at its first attempt. */
 function runFailing(titles: string[], retries = 0): Promise<TestCounts> {
