@@ -1,4 +1,4 @@
-// Builds out/ (every file on its own, for tests) and dist/ (what is packaged). See "The build" in ARCHITECTURE.md.
+// Builds out/ (every file on its own, for tests) and dist/ (what is packaged). See README.md in this folder.
 // Options: --production minifies, --watch builds again at each change, --only-tests skips dist/.
 import { context } from 'esbuild';
 import { statSync } from 'node:fs';

@@ -62,7 +62,8 @@ function readImports(file: string): string[] {
   if (known !== undefined) return known;
   const text = readFileSync(join(repositoryRoot, file), 'utf8');
   const imports = [...text.matchAll(/(?:from |import\()'(\.[^']+)'/g)]
-    .map(([, path = '']) => `${posix.join(posix.dirname(file), path)}.ts`)
+    .map(([, path = '']) => posix.join(posix.dirname(file), path))
+    .map((path) => (/\.(sh|sql|js|lua|py)$/.test(path) ? path : `${path}.ts`))
     .filter((path) => existsSync(join(repositoryRoot, path)));
   importsByFile.set(file, imports);
   return imports;
