@@ -153,11 +153,9 @@ export class PausingReader {
     const { rules, sizes, limitSeconds } = this.options;
     const users = usersOf(group, await listRunningContainers(engine, signal), rules);
     const running = users.filter(({ isRunning }) => isRunning);
-    if (running.length < users.length) {
-      if (isFirstAttempt) return undefined;
-      const records = await readPauseRecords(engine, signal);
-      if (![...records.values()].every(isExpired)) return undefined;
-    }
+    const idle = users.filter(({ isRunning }) => !isRunning);
+    if (idle.length > 0 && (isFirstAttempt || (await this.#mayBeOtherPause(engine, idle, watch))))
+      return undefined;
     if (running.length === 0) {
       watch.start(users);
       return { engine, watch, pause: undefined };
@@ -170,6 +168,22 @@ export class PausingReader {
     const node = group.volumes[0]?.node ?? engine.where;
     const pause = await this.#pause(engine, node, running, () => watch.start(users));
     return pause && { engine, watch, pause };
+  }
+
+  /** Whether another backup may be the reason why these containers did not run when they were listed. */
+  async #mayBeOtherPause(
+    engine: DockerEngine,
+    idle: readonly RunningContainer[],
+    watch: VolumeWatch,
+  ): Promise<boolean> {
+    const { signal } = this.context;
+    const records = await readPauseRecords(engine, signal);
+    if (![...records.values()].every(isExpired)) return true;
+    // A pause that has ended since the listing has no record either.
+    const now = await listRunningContainers(engine, signal);
+    return idle.some(
+      ({ id }) => watch.wasResumed(id) || now.some((one) => one.id === id && one.isRunning),
+    );
   }
 
   async #pause(

@@ -47,11 +47,16 @@ export class VolumeWatch {
   #pausedIds: ReadonlySet<string> = new Set();
   readonly #resumedIds = new Set<string>();
 
+  /** Whether the engine has reported during this watch that a container was resumed. */
+  wasResumed(id: string): boolean {
+    return this.#resumedIds.has(id);
+  }
+
   /** @param before the containers that use the volumes, as listed during this watch; those that run are paused next */
   start(before: readonly RunningContainer[]): void {
     this.#pausedIds = new Set(before.map(({ id }) => id));
     // A container that was listed as paused gets no pause from this backup, so it may be running now.
-    const resumed = before.find(({ id, isRunning }) => !isRunning && this.#resumedIds.has(id));
+    const resumed = before.find(({ id, isRunning }) => !isRunning && this.wasResumed(id));
     if (resumed !== undefined) this.#note(resumed.id, RESUMED);
   }
 

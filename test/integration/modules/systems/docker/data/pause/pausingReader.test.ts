@@ -30,11 +30,19 @@ class TwoWriters {
   readonly records = new Map<string, object>();
   readonly #subscribers: PassThrough[] = [];
   #created = 0;
+  /** What others do just before each of the next requests for a list. */
+  readonly beforeLists: (() => void)[] = [];
+  /** False if its events are late. */
+  sendsEvents = true;
 
-  json(path: string, { query }: EngineRequest): Promise<unknown> {
+  async json(path: string, { query }: EngineRequest): Promise<unknown> {
     const [, , id = '', action] = path.split('/');
+    if (id === 'json' && this.beforeLists.length > 0) {
+      this.beforeLists.shift()?.();
+      await nextTurn();
+    }
     if (action === 'pause' && this.paused.has(id))
-      return Promise.reject(new EngineStatusError(409, 'already paused', 'already paused'));
+      throw new EngineStatusError(409, 'already paused', 'already paused');
     if (action === 'pause') this.paused.add(id);
     else if (action === 'unpause') this.resume(id);
     else if (id !== 'json') this.records.delete(id);
@@ -45,7 +53,7 @@ class TwoWriters {
       State: this.paused.has(Id) ? 'paused' : 'running',
       Mounts: [{ Type: 'volume', Name: 'data' }],
     }));
-    return Promise.resolve(JSON.stringify(query ?? {}).includes('label') ? records : writers);
+    return JSON.stringify(query ?? {}).includes('label') ? records : writers;
   }
 
   stream() {
@@ -55,7 +63,7 @@ class TwoWriters {
   }
 
   resume(ID: string): void {
-    if (!this.paused.delete(ID)) return;
+    if (!this.paused.delete(ID) || !this.sendsEvents) return;
     const event = JSON.stringify({ Type: 'container', Action: 'unpause', Actor: { ID } });
     for (const one of this.#subscribers) one.write(`${event}\n`);
   }
@@ -65,6 +73,19 @@ class TwoWriters {
     this.records.set(id, { [RUN_LABEL]: run, ...labels });
     return id;
   }
+
+  readonly beginOtherPause = (): void => {
+    const since = new Date().toISOString();
+    const until = new Date(Date.now() + LIMIT_SECONDS * 1000).toISOString();
+    const containers = WRITERS.map((id) => ({ id, name: id }));
+    this.addRecord('other', pauseRecordLabel({ since, until, containers }));
+    for (const id of WRITERS) this.paused.add(id);
+  };
+
+  readonly endOtherPause = (): void => {
+    for (const id of WRITERS) this.resume(id);
+    this.records.clear();
+  };
 }
 
 describe('Docker: a read in a pause, while others pause the same containers', function () {
@@ -162,6 +183,22 @@ describe('Docker: a read in a pause, while others pause the same containers', fu
     const quick = await startBackup();
     const slow = await startBackup(() => quick.read(GROUP, assertPaused));
     assert.equal(await slow.read(GROUP, assertPaused), undefined);
+  });
+
+  it('gets a pause of its own if another ends between the lists of containers and of records', async () => {
+    const backup = await startBackup();
+    const { beginOtherPause: begin, endOtherPause: end } = engine;
+    engine.sendsEvents = false;
+    // Containers and records are listed in turn, so each list of containers finds them paused.
+    engine.beforeLists.push(begin, end, begin, end);
+    assert.equal(await backup.read(GROUP, assertPaused), undefined);
+  });
+
+  it('gets a pause of its own if the next pause begins just after the list of records', async () => {
+    const backup = await startBackup();
+    const { beginOtherPause: begin, endOtherPause: end } = engine;
+    engine.beforeLists.push(begin, end, begin, end, begin, end);
+    assert.equal(await backup.read(GROUP, assertPaused), undefined);
   });
 
   it('counts as live if a container that another had paused runs for a while', async () => {
