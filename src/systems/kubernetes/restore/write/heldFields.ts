@@ -8,7 +8,7 @@ import { VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
 import { claimOfVolume } from '../resources/volumes';
 import type { Step } from '../step';
 import { StepError, waitFor } from '../../cluster/waitFor';
-import { readAgain, writeStatus } from './writeObject';
+import { awaitEnforcement, readAgain, writeStatus } from './writeObject';
 
 /** Writes a reclaim policy or a quota, or resumes a Job or CronJob, on the very version for which that was found to be safe. */
 export async function writeHeldFields(
@@ -34,6 +34,7 @@ export async function writeHeldFields(
     if (result instanceof Refusal && result.status !== 409) throw result;
     return !(result instanceof Refusal);
   });
+  await awaitEnforcement(cluster, step, written);
 }
 
 async function isSafeFromReclaim(cluster: Cluster, volume: KubernetesObject): Promise<boolean> {

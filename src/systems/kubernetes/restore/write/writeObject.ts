@@ -46,16 +46,25 @@ export async function settleObject(
   object: KubernetesObject,
 ): Promise<KubernetesObject> {
   const { status } = step;
-  if (step.awaitsEnforcement === true)
-    await waitFor('no controller put it in force', async () =>
-      isEnforced(await readAgain(cluster, step, object)),
-    );
+  await awaitEnforcement(cluster, step, object);
   if (step.ref.resource === CRDS)
     await waitFor('it was not established', async () => isEstablished(await cluster.get(step)));
   const isSettled = step.ref.resource === 'jobs.batch' && endOf(object) !== undefined;
   return status === undefined || isSettled
     ? object
     : writeStatus(cluster, step, object, () => status);
+}
+
+/** Waits until the latest limits of a quota apply. */
+export async function awaitEnforcement(
+  cluster: Cluster,
+  step: Step,
+  written: KubernetesObject,
+): Promise<void> {
+  if (step.awaitsEnforcement !== true) return;
+  await waitFor('no controller put it in force', async () =>
+    isEnforced(await readAgain(cluster, step, written)),
+  );
 }
 
 function replace(cluster: Cluster, step: Step, live: KubernetesObject): Promise<KubernetesObject> {

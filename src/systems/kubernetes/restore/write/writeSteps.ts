@@ -11,6 +11,7 @@ import { finishObject, wasRemade } from './finishObject';
 import { StepError } from '../../cluster/waitFor';
 import { settleObject, writeObject } from './writeObject';
 import { Providers } from './providers';
+import { isCountedAgain, waitForQuietQuotas } from './quietQuotas';
 
 export interface Outcome {
   /** `conflict`: the object was changed after the plan was made. `left`: a controller has made it. */
@@ -142,8 +143,13 @@ export async function writeSteps(
       if (at === CLAIMS_STAGE && round === dataRound) await data?.afterClaims();
     }
   }
+  const quotas = steps.filter((step) => written.has(step) && isCountedAgain(step));
+  const others = steps.filter((step) => !isCountedAgain(step));
   // Volumes wait for their binding, so they come after the workloads.
-  await forEach(inStages(steps).flat().reverse(), finish);
+  await forEach(inStages(others).flat().reverse(), finish);
+  // A busy quota is finished too, and finishing reports a lost connection.
+  if (!hasEnded()) await waitForQuietQuotas(cluster, quotas).catch(() => undefined);
+  await forEach(quotas, finish);
   await forEach(last, write);
   await forEach(last, finish);
 }

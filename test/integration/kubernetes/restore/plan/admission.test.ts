@@ -87,7 +87,7 @@ describe('A Kubernetes restore under rights, quotas and defaults @repeatable', (
 
   it('holds a workload to its quota, and restores the objects that exceeded it', async () => {
     const site = await siteOf(cluster, 'plan-quota');
-    // Kubernetes counts anew when a quota changes, and may miss a new pod. Only a limit of 0 holds exactly.
+    // Kubernetes counts a new quota from a cache, which may lack the pod `bare`. Only a limit of 0 holds exactly.
     const hard = { pods: '0', 'count/replicasets.apps': '0' };
     const backup = await foreignBackup(site, [
       namespaceOf('plan-quota'),
