@@ -75,6 +75,7 @@ describe('Restores of PostgreSQL', () => {
     const before = await sql('shop', identity);
     await at.backUp();
     const backup = await at.backUp('--mode', 'consistent');
+    assert.doesNotMatch((await at.cli.run(['show', backup, '--json'])).out, /Read live/);
     await at.backUp();
     assert.doesNotMatch((await at.cli.run(['status'])).out, /Emptied/);
     await at.machine.lose();

@@ -36,7 +36,10 @@ export class DatabaseMachine {
   /** Dumps are on, unless the fields say otherwise. */
   configure(fields: object = {}): Promise<void> {
     const { host } = this.machine.engine;
-    return this.cli.configure({ shop: { system: 'docker', host, databases: true, ...fields } });
+    // A busy machine needs longer than the default pause for a server's files, which are then read live.
+    const timeouts = { pause: 120 };
+    const shop = { system: 'docker', host, databases: true, timeouts, ...fields };
+    return this.cli.configure({ shop });
   }
 
   /** The calling suite needs `useQuickResticKeys` or `ensureRestic`. */
