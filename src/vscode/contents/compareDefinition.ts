@@ -8,28 +8,30 @@ import type { BackupDocument } from './backupDocument';
 import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseBackup, chooseItem } from '../commands/choose';
+import { chooseBackup, chooseCluster, chooseItem } from '../commands/choose';
 import { openFileContents } from '../documents/openContents';
 import { compareObjectWithLive } from '../documents/compareObject';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
-import type { ClusterArgument } from '../commands/choose';
+import type { ClusterArgument, KindsOf } from '../commands/choose';
 import { notify } from '../ui/messages/notify';
 import { commands } from '../../ids';
+import { choosePath } from '../history/choosePath';
+import { configuredDecryption } from '../secrets/decryption';
+
+const comparedKinds: KindsOf = ({ contents }) => contents?.compare?.kinds ?? [];
+
+/** A cluster type compares the definitions of some kinds, or else any object by its path. */
+const canCompare = ({ definition: { capabilities } }: ClusterEntry) =>
+  comparedKinds(capabilities).length > 0 || capabilities.inside?.live !== undefined;
 
 /** *Compare with Live*: compares an object in a selected backup with its current state on the cluster. */
 export async function compareDefinition(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
-  const chosen = await chooseItem(
-    services,
-    argument,
-    ({ contents }) => contents?.compare?.kinds ?? [],
-    'Select an object to compare',
-  );
-  if (chosen === undefined) return;
-  const { entry } = chosen;
-  const item = await chooseComparable(services, entry, chosen.item);
+  const entry = await chooseCluster(services, argument, 'Select a cluster', canCompare);
+  if (entry === undefined) return;
+  const item = await chooseObject(services, { ...argument, entry });
   if (item === undefined) return;
   const noun = backupNounOf(entry);
   const backup = await chooseBackup(
@@ -41,6 +43,22 @@ export async function compareDefinition(
   const file = backup.backup.files[0].path;
   if (item.path === undefined) await openDiff(services, entry, item.id, file);
   else await compareByPath(services, entry, item.path, file);
+}
+
+/** Asks if there is no row. VS Code omits the row of a context menu while it redraws the rows above it. */
+async function chooseObject(
+  services: Services,
+  argument: { entry: ClusterEntry; item?: ContentsItem },
+): Promise<Pick<ContentsItem, 'id' | 'name' | 'path'> | undefined> {
+  const { entry, item } = argument;
+  if (item !== undefined || comparedKinds(entry.definition.capabilities).length > 0) {
+    const placeHolder = 'Select an object to compare';
+    const chosen = await chooseItem(services, argument, comparedKinds, placeHolder);
+    return chosen && chooseComparable(services, entry, chosen.item);
+  }
+  const known = await configuredDecryption(services, entry);
+  const chosen = await choosePath(services, entry, known, `Compare in ${entry.config.name}`);
+  return chosen && { id: chosen.path, name: chosen.path, path: chosen.path };
 }
 
 /** Reads only the part of the cluster that contains the object. */
@@ -119,7 +137,7 @@ async function chooseComparable(
   { definition }: ClusterEntry,
   item: ContentsItem,
 ): Promise<ContentsItem | undefined> {
-  const kinds = definition.capabilities.contents?.compare?.kinds ?? [];
+  const kinds = comparedKinds(definition.capabilities);
   if (item.path !== undefined || kinds.includes(item.kind)) return item;
   const inside = (item.children ?? []).filter(({ kind }) => kinds.includes(kind));
   if (inside.length < 2) return inside[0];

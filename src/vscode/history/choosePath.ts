@@ -20,6 +20,7 @@ export async function choosePath(
   services: Services,
   entry: ClusterEntry,
   decryption: DecryptionSecrets,
+  title = `History in ${entry.config.name}`,
 ): Promise<{ path: string; decryption: DecryptionSecrets } | undefined> {
   const { client, store, ui } = services;
   const { name } = entry.config;
@@ -41,13 +42,10 @@ export async function choosePath(
       });
       return (text: string): Item[] => [...pathItems(paths, text), ...leftOut];
     });
-  const options = {
-    title: `History in ${name}`,
-    placeHolder: 'Select an object, or type a part of its path',
-  };
+  const options = { title, placeHolder: 'Select an object, or type a part of its path' };
   const picked = await ui.pickOrType<Choice>({ ...options, itemsFor }).finally(() => abort.abort());
   if (picked === undefined) return undefined;
   if ('path' in picked) return { path: picked.path, decryption };
   const unlocked = await unlockBackup(services, store.entryOfBackup(picked.locked), decryption);
-  return choosePath(services, entry, unlocked ?? decryption);
+  return choosePath(services, entry, unlocked ?? decryption, title);
 }

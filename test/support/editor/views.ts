@@ -125,7 +125,7 @@ export class Views extends Questions {
 
   /**
    * Right-clicks a row and picks a menu entry. If the list refreshes while the menu is open, the command runs without
-   * its row and asks for a cluster, so it is retried.
+   * its row and asks for a cluster or a path, so it is retried.
    *
    * @param entry the title, or for an entry of a submenu or a quick pick both titles: `Manage… > Prune Backups…`
    * @param expected an element that appears when the command has run
@@ -172,7 +172,7 @@ export class Views extends Questions {
     call: () => Promise<void>,
     expected: Locator,
   ): Promise<void> {
-    const question = this.page.getByPlaceholder(/^Select a cluster\b/);
+    const question = this.page.getByPlaceholder(/^Select a cluster\b|a part of its path$/);
     for (let attempt = 1; ; attempt++) {
       await call();
       // Only one of the two appears, and the expected one may be inside a webview's frame.

@@ -120,6 +120,15 @@ describe('Browsing a backup @repeatable', function () {
     assert.match(input.modified.path, /not in prod now/);
   });
 
+  it('asks which object to compare if VS Code omits the row of the menu', async () => {
+    const ui = scriptedUi({ picks: ['prod', 'app/config', 'before'] });
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.compareDefinition, undefined);
+    assert.deepEqual(ui.told, []);
+    const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
+    assert.match(tab?.label ?? '', /^kv\/app\/config: .*before ↔ prod now$/);
+  });
+
   it('shows which objects have changed since the backup', async () => {
     const ui = scriptedUi({ picks: ['prod now'] });
     services.ui = ui;
