@@ -7,7 +7,7 @@ import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
 import { ensureEnginePrograms } from './docker/binaries';
 import { ensureCompose } from './docker/compose';
 import { downloadDatabases } from './docker/databaseImage';
-import { ensurePodman } from './docker/podman';
+import { ensureNameServer, ensurePodman } from './docker/podman';
 import { ensureRegistry } from './docker/registry';
 import { ensureChromium } from './editor/chromium';
 import { ensureCodeServer } from './editor/codeServer';
@@ -38,6 +38,7 @@ const fromDebian: Install[] = [
   () => ensureRcloneOf('bullseye', log),
   () => ensureRcloneOf('sid', log),
   ensureEtcd,
+  ensureNameServer,
   ensurePromtool,
   ensureSqlite,
   () => ensureShellCheck(),

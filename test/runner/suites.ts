@@ -19,7 +19,7 @@ export interface Suite {
 const DOCKER = ['systems/docker/', 'systems/shared/tar/', 'systems/shared/objects/'];
 const DATA = ['systems/shared/databases/', 'core/operations/replace/', 'core/protection/'];
 const RAFT = ['systems/shared/raft/', 'systems/shared/http/'];
-const PLATFORM = ['systems/shared/http/', 'systems/shared/platformTask', 'core/operations/hosted'];
+const PLATFORM = ['systems/shared/http/', 'systems/shared/platformTask'];
 const EDITOR = ['vscode/', 'webview/', 'extension.ts', 'runtime/calls/', 'runtime/workers/'];
 
 /** By suite, below `src`. */

@@ -72,7 +72,7 @@ describe('The schedule of a test run', () => {
   it('gives a worker the next file of its suite, unless a test has failed in it', async () => {
     const shared = suite('shared');
     const required = [job('a', shared), job('x'), job('y'), job('bad', shared), job('b', shared)];
-    const { lanes } = await play({ required, optional: [] }, 0);
+    const { lanes } = await play({ required: [...required], optional: [] }, 0);
     assert.deepEqual(lanes[0], ['a', 'bad']);
     assert.equal(lanes.flat().length, required.length);
   });

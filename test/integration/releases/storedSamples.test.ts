@@ -3,14 +3,17 @@ import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { NEWEST_MANIFEST_VERSION } from '../../../src/core/manifest';
+import { NEWEST_MANIFEST_VERSION, manifestSchema } from '../../../src/core/manifest';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { ensureRestic } from '../../programs/storage/restic';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { outputSchemas } from '../cli/support/outputSchemas';
 import { SAMPLES, SAMPLE_SECRETS, type Sample } from './samples';
 
+const backupSchema = z.object({ manifest: manifestSchema });
+const listSchema = z.object({ backups: z.array(backupSchema) });
+const showSchema = z.object({ backup: backupSchema });
+const activitiesSchema = z.object({ activities: z.array(z.unknown()) });
 const listingSchema = z.object({ entries: z.array(z.object({ things: z.number().default(1) })) });
 
 /** Unpacks a sample, and returns the command line with the sample's configuration and activity log. */
@@ -48,8 +51,7 @@ for (const sample of SAMPLES) {
     async function assertIntact(id: string, options: string[]): Promise<void> {
       const startedAt = new Date().toISOString();
       await cli.json(['verify', id, ...options]);
-      const { verification } = outputSchemas.show.parse(await cli.json(['show', id])).backup
-        .manifest;
+      const { verification } = showSchema.parse(await cli.json(['show', id])).backup.manifest;
       assert.equal(verification?.result, 'ok', id);
       assert.ok(verification.at >= startedAt, id);
       assert.deepEqual([verification.of, verification.notUnderstood], [undefined, undefined], id);
@@ -61,15 +63,13 @@ for (const sample of SAMPLES) {
     }
 
     it('has its activity log', async () => {
-      const { activities } = outputSchemas.activities.parse(
-        await cli.json(['activities', '--limit=100']),
-      );
+      const { activities } = activitiesSchema.parse(await cli.json(['activities', '--limit=100']));
       assert.equal(activities.length, sample.activities);
     });
 
     for (const [name, expected] of Object.entries(sample.clusters)) {
       it(`has intact backups of "${name}", with their objects and values`, async () => {
-        const { backups } = outputSchemas.list.parse(await cli.json(['list', name]));
+        const { backups } = listSchema.parse(await cli.json(['list', name]));
         const ids = backups.map(({ manifest }) => manifest.id);
         assert.deepEqual(
           backups.map(({ manifest }) => manifest.version),

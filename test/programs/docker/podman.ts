@@ -78,7 +78,7 @@ export async function startPodman(): Promise<RunningPodman> {
 }
 
 /** Returns the folder with aardvark-dns, which Podman's networks need and conda-forge lacks. */
-async function ensureNameServer(): Promise<string> {
+export async function ensureNameServer(): Promise<string> {
   const name = 'aardvark-dns';
   return ensureCachedFolder(join(cacheFolder(), name), async (made) => {
     const work = join(made, 'apt');
