@@ -64,6 +64,8 @@ describe('UCP: recovery from lost quorum', function () {
     assert.equal(stepOf(well, 'ucpRestore').state, 'done');
     assert.match(JSON.stringify(stepOf(well, 'ucpHealthy').facts), /does not have UCP installed/);
 
+    // The fault is stored in a volume, which a manager without a leader can't replace.
+    await setFault(two, 'unhealthy');
     await Promise.all([one.kill(), three.kill()]);
     const lost = await until(({ state }) => state === 'lost');
     for (const id of ['ucpBackup', 'ucpUninstall', 'ucpRestore', 'ucpHealthy', 'ucpNodes']) {
@@ -71,7 +73,6 @@ describe('UCP: recovery from lost quorum', function () {
     }
     await assert.rejects(take('ucpUninstall'), { code: 'recovery.notNow' });
 
-    await setFault(two, 'unhealthy');
     await take('forceNewCluster');
     const ill = await until((walk) => stepOf(walk, 'ucpUninstall').state === 'next');
     assert.match(ill.summary, /UCP 3\.2\.6 is not healthy/);
