@@ -163,7 +163,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
       },
     });
     const create = ['create', 'prod', '--part', 'secrets', '--mode', 'consistent', '--json'];
-    const made = await at.run(create);
+    const made = await at.runProcess(create);
     assert.equal(made.code, 0, made.err + made.out);
     const { path } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     const logs = [made.out, made.err, source.output()];
@@ -182,7 +182,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
     await other.configure({ next: { system: 'swarm', host: target.host } });
     const file = join(other.folder, basename(path));
     await copyFile(path, file);
-    const restored = await other.run([
+    const restored = await other.runProcess([
       'restore',
       file,
       '--to',
