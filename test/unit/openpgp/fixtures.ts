@@ -23,8 +23,9 @@ export async function readAll(stream: AsyncIterable<unknown>): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-export async function encryptBytes(plain: Uint8Array): Promise<Buffer> {
-  const { stream } = await encryptor.encrypt(streamOf(plain), { kind: 'passphrase', passphrase });
+export async function encryptBytes(plain: Uint8Array, sizes?: readonly number[]): Promise<Buffer> {
+  const source = streamOf(plain, sizes);
+  const { stream } = await encryptor.encrypt(source, { kind: 'passphrase', passphrase });
   return readAll(stream);
 }
 

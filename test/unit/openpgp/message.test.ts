@@ -70,12 +70,13 @@ describe('OpenPGP messages', function () {
   });
 
   it('survive a round trip, whatever their size and chunking', async () => {
-    // Sizes around the boundary of a part (128 KiB, of which the literal's header takes 6 bytes).
-    for (const size of [0, 1, 2, 21, 22, 23, 131_065, 131_066, 131_067, 131_072, 300_000]) {
+    // Sizes around the boundary of a part (1 MiB, of which the literal's header takes 6 bytes).
+    const part = 1 << 20;
+    for (const size of [0, 1, 2, 21, 22, 23, part - 7, part - 6, part - 5, part, 3 * part + 1]) {
       const plain = randomBytes(size);
-      const encrypted = await encryptBytes(plain);
-      assert.deepEqual(await decryptBytes(encrypted), plain);
-      assert.deepEqual(await decryptBytes(encrypted, { passphrase }, [100_000, 1]), plain);
+      const encrypted = await encryptBytes(plain, [65_536, 1, 2 * part]);
+      assert.ok(plain.equals(await decryptBytes(encrypted)), `${size} bytes`);
+      assert.ok(plain.equals(await decryptBytes(encrypted, { passphrase }, [100_000, 1])));
     }
   });
 
