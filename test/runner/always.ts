@@ -2,7 +2,7 @@
 
 /** A backup, a loss and a restore, by cluster type. OpenBao has no package, and shares all its code with Vault. */
 export const CLUSTER_TYPES = {
-  consul: ['consul/roundTrip'],
+  consul: ['consul/roundTrip', 'consul/restoreObjects'],
   nomad: ['nomad/mainPath'],
   vault: ['vault/mainPath'],
   etcd: ['etcd/threeMembers'],
@@ -11,7 +11,7 @@ export const CLUSTER_TYPES = {
   kubernetes: ['kubernetes/restore/application', 'kubernetes/data/volumes'],
   ucp: ['ucp/restore'],
   dcos: ['dcos/hosted'],
-  upsun: ['upsun/restore'],
+  upsun: ['upsun/backups', 'upsun/restore'],
 };
 
 /** The same for each database, while it is written to. */
@@ -27,6 +27,26 @@ export const DATABASES = {
 
 const RECOVERY_FROM_A_BUCKET = ['compose/lostMachine', 'kubernetes/data/lostCluster'];
 
+const DAILY_WORK = [
+  'cli/commands',
+  'agent/agent',
+  'gpg/gpg',
+  'backupFolder/copies',
+  'operations/policy',
+  'incremental/upkeep/folder',
+];
+
+const CRASHES_AND_EMERGENCIES = [
+  'backupFolder/crash',
+  'swarm/crash',
+  'kubernetes/data/killedRestore',
+  'compose/waysOut',
+  'compose/recoverySheet',
+  'consul/runbook',
+  'etcd/printedSteps',
+  'modules/core/operations/replace/sequences',
+];
+
 const CHECKS = ['types', 'unit', 'contract'];
 
 export const ALWAYS = [
@@ -37,7 +57,8 @@ export const ALWAYS = [
   ...Object.values(CLUSTER_TYPES).flat(),
   ...Object.values(DATABASES).flat(),
   ...RECOVERY_FROM_A_BUCKET,
-  'modules/core/operations/replace/sequences',
+  ...DAILY_WORK,
+  ...CRASHES_AND_EMERGENCIES,
   'releases',
   'e2e/mainPaths',
 ];

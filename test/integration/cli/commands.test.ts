@@ -38,6 +38,7 @@ describe('The command line against a real Consul', function () {
 
   beforeEach(async () => {
     at = new CliWorkspace(join(folder.path, String(++places)), { TOKEN: MASTER });
+    at.usesProcesses = true;
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' } },
     });

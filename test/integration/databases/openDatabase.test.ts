@@ -48,7 +48,7 @@ describe('An earlier state of a database', () => {
     }
   });
 
-  it('is opened in a terminal, which follows the size of the window and gets Ctrl+C', async () => {
+  it('is opened in a terminal, which follows the size of the window and gets Ctrl+C @repeatable', async () => {
     // The window changes once the client is open, which puts the terminal into raw mode.
     const resize = `(until stty -a </dev/tty | grep -q -e -icanon; do sleep 0.1; done; stty cols 99 </dev/tty) &`;
     const line = `stty cols 123 rows 45; ${resize} cluster-backup manage open-database ${tuesday}; stty -a`;

@@ -23,6 +23,8 @@ export interface RunningCli {
 export class CliWorkspace {
   readonly config: string;
   readonly backupFolder: string;
+  /** Whether each command is a process, made from the files that users get. */
+  usesProcesses: boolean;
 
   constructor(
     readonly folder: string,
@@ -31,6 +33,7 @@ export class CliWorkspace {
   ) {
     this.config = join(folder, 'clusters.jsonc');
     this.backupFolder = join(folder, 'vault');
+    this.usesProcesses = script !== CLI || testsAllCrashes();
   }
 
   /** Writes the configuration; `encryption` and so on as in the file. */
@@ -58,13 +61,8 @@ export class CliWorkspace {
   /** Runs a command to its end: in this process, if it needs none of its own. */
   run(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
     return this.needsProcess(args, env)
-      ? this.runProcess(args, env)
+      ? this.start(args, { env }).result
       : runInThisProcess(this.script, args, { env: this.environment(env), cwd: this.folder });
-  }
-
-  /** Runs a command to its end as a process, from the files that users get. */
-  runProcess(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
-    return this.start(args, { env }).result;
   }
 
   private needsProcess(args: string[], env: Record<string, string>): boolean {
@@ -72,7 +70,7 @@ export class CliWorkspace {
     const setsUpNode =
       args.includes('agent') ||
       Object.keys({ ...this.env, ...env }).some((name) => name.startsWith('NODE_'));
-    return setsUpNode || this.script !== CLI || isCommandRunning() || testsAllCrashes();
+    return this.usesProcesses || setsUpNode || isCommandRunning();
   }
 
   /** Like `run` with --json. Returns the parsed stdout. */

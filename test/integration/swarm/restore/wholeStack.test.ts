@@ -155,6 +155,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
     ]);
     const env = { TMPDIR: temporary, CLUSTER_BACKUP_SECRET_BACKUPS: PASSPHRASE };
     const at = new CliWorkspace(join(work, 'before'), env);
+    at.usesProcesses = true;
     await at.configure({
       prod: {
         system: 'swarm',
@@ -163,7 +164,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
       },
     });
     const create = ['create', 'prod', '--part', 'secrets', '--mode', 'consistent', '--json'];
-    const made = await at.runProcess(create);
+    const made = await at.run(create);
     assert.equal(made.code, 0, made.err + made.out);
     const { path } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     const logs = [made.out, made.err, source.output()];
@@ -179,10 +180,11 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
     }
     const target = await start('empty');
     const other = new CliWorkspace(join(work, 'after'), env);
+    other.usesProcesses = true;
     await other.configure({ next: { system: 'swarm', host: target.host } });
     const file = join(other.folder, basename(path));
     await copyFile(path, file);
-    const restored = await other.runProcess([
+    const restored = await other.run([
       'restore',
       file,
       '--to',
