@@ -59,6 +59,8 @@ describe('Five hundred clusters on a busy machine', function () {
 
   it('are all reported without errors, because each timeout starts with its own request', async () => {
     const at = new CliWorkspace(folder.path);
+    // In this process, the command would delay the mocks.
+    at.usesProcesses = true;
     const clusters: Record<string, Record<string, unknown>> = {};
     for (let i = 0; i < CLUSTERS; i++) {
       clusters[`c${i}`] = { system: 'consul', address: await start() };

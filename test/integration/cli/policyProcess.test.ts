@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -31,6 +32,7 @@ describe('The policy commands as a process', function () {
 
   it('pin, prune and verify what is due, with the right exit codes', async () => {
     const at = new CliWorkspace(join(folder.path, 'one'));
+    at.usesProcesses = true;
     const policy = { manualCount: 1, verify: { every: '1s' } };
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     const ids: string[] = [];
@@ -62,6 +64,8 @@ describe('The policy commands as a process', function () {
       [oldest],
     );
 
+    // The policy's interval has to pass after the last backup.
+    await sleep(1000);
     const due = await at.run(['verify', 'prod', '--due']);
     assert.equal(due.code, 0, due.err);
     await at.configure({
