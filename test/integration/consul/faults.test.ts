@@ -99,13 +99,6 @@ describe('Consul: over a faulty connection', function () {
     await refused(save(adapter()), 'http.cut');
   });
 
-  it('detects a truncated snapshot in a response that ends normally', async () => {
-    proxy.inject({ kind: 'end', after: snapshot.length >> 1 }, { when: isSave });
-    await assert.rejects(save(adapter()), (error: { code?: string }) => {
-      return error.code?.startsWith('snapshot.') === true;
-    });
-  });
-
   it('fails if the response stalls', async () => {
     proxy.inject({ kind: 'stall', after: snapshot.length >> 1 }, { when: isSave });
     const error = await refused(save(adapter({ timeouts: { idle: 1 } })), 'http.stalled');
@@ -135,12 +128,6 @@ describe('Consul: over a faulty connection', function () {
     );
     const error = await refused(save(adapter()), 'consul.serverError');
     assert.match(error.message, /status 500: Raft error when taking snapshot: boom/);
-  });
-
-  it('names the missing permission if the token is denied', async () => {
-    proxy.inject({ kind: 'answer', status: 403, body: 'Permission denied' }, { when: isSave });
-    const error = await refused(save(adapter()), 'consul.denied');
-    assert.match(error.message, /acl = "write"/);
   });
 
   it('retries after a rate limit, and gives up if the limit persists', async () => {

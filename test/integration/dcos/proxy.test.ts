@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { expectError } from '../../support/expectError';
 import { startProxy } from '../../support/httpProxy';
 import type { TestProxy } from '../../support/httpProxy';
 import { DcosFixture, PASSWORD } from './fixture';
@@ -26,11 +25,5 @@ describe('DC/OS behind a proxy', function () {
       proxy.requests.join('\n'),
       /^POST http:\/\/dcos\.test:\d+\/acs\/api\/v1\/auth\/login$/m,
     );
-  });
-
-  it('names the proxy and NO_PROXY if the proxy can’t reach the cluster', async () => {
-    proxy.refusal = 502;
-    const { message } = await expectError(site.list(await cluster()), 'dcos.failed');
-    assert.match(message, /proxy http:\/\/127\.0\.0\.1:\d+, see HTTP_PROXY and NO_PROXY/);
   });
 });

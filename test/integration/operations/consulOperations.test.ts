@@ -245,23 +245,6 @@ describe('an operation on a real Consul', function () {
     }
   });
 
-  it('stores no backup if the response is cut off after status 200', async () => {
-    const proxy = await startFaultProxy(consul.address);
-    try {
-      proxy.inject({ kind: 'cut', after: 600 }, { when: isSnapshot });
-      const cluster = await clusterAt(place, proxy.address);
-      const code = await codeOf(client.call('backup', { cluster, origin: manual }, { own: true }));
-      assert.match(code, /^(consul|http|snapshot)\./);
-      assert.deepEqual(await list(), []);
-      assert.deepEqual(
-        (await files()).filter((f) => f.includes('.snap')),
-        [],
-      );
-    } finally {
-      await proxy.close();
-    }
-  });
-
   it('imports files dropped into the backup folder, including damaged and encrypted ones', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(

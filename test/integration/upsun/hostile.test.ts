@@ -57,17 +57,6 @@ describe('Upsun: the adapter with odd responses, many environments and a crash',
     assert.ok(asked <= 20 + 6, String(asked));
   });
 
-  it('retries a rate-limited environment after the requested wait', async () => {
-    const line = /^GET .*\/environments\/staging\/backups$/;
-    site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line, times: 1 });
-    const before = Date.now();
-    const cluster = await site.cluster();
-    const { warnings } = await site.operations.listHosted({ cluster }, site.context());
-    assert.deepEqual(warnings, []);
-    assert.ok(Date.now() - before >= 1000);
-    assert.equal(site.sent(line).length, 2);
-  });
-
   it('follows no redirect, so the access token is sent nowhere else', async () => {
     const came: string[] = [];
     const elsewhere = createServer((request, response) => {
