@@ -32,6 +32,8 @@ jobs:
         with:
           # The history says which tests are affected, and whose turn it is.
           fetch-depth: 0
+      # The container's root does not own the checkout.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4
         with:
           path: ~/.cache/cluster-backup-tests

@@ -130,7 +130,10 @@ describe('the documentation', () => {
     const workflow = read('.github/workflows/ci.yml');
     const { jobs } = parse(workflow) as { jobs: Record<string, { steps: { run?: string }[] }> };
     const commands = Object.values(jobs).flatMap(({ steps }) => steps.flatMap((s) => s.run ?? []));
-    assert.deepEqual(commands, ['bash .ci/run --minutes "$MINUTES"', 'npm test']);
+    assert.deepEqual(
+      commands.filter((command) => !command.startsWith('git ')),
+      ['bash .ci/run --minutes "$MINUTES"', 'npm test'],
+    );
     for (const os of ['ubuntu', 'windows', 'macos']) assert.ok(workflow.includes(`${os}-latest`));
     assert.match(read('CONTRIBUTING.md'), /`\.ci\/run`/);
     assert.match(read('README.md'), /^ {4}npm test /m);

@@ -9,16 +9,17 @@ const DAY_SECONDS = 24 * 60 * 60;
 
 /** A checkout, as it is when this is constructed. Without git, nothing counts as changed. */
 export class Checkout {
-  /** Git's ID for all files, including those that are not committed. Empty without git. */
+  /** Git's ID for all files, including those that are not committed. Empty if git can't tell. */
   readonly tree: string;
   private readonly changesByBase = new Map<string, string[] | undefined>();
+  private lastDay: string[] | undefined;
 
   constructor(private readonly folder = repositoryRoot) {
     const scratch = mkdtempSync(join(tmpdir(), 'cluster-backup-index-'));
     const env = { GIT_INDEX_FILE: join(scratch, 'index') };
     this.git(['read-tree', 'HEAD'], env);
-    this.git(['add', '--all'], env);
-    this.tree = this.git(['write-tree'], env) ?? '';
+    const isAdded = this.git(['add', '--all'], env) !== undefined;
+    this.tree = (isAdded ? this.git(['write-tree'], env) : undefined) ?? '';
     rmSync(scratch, { recursive: true });
   }
 
@@ -30,8 +31,6 @@ export class Checkout {
   changedSince(tree: string | undefined): string[] {
     return (tree === undefined ? undefined : this.diff(tree)) ?? this.changesOfLastDay();
   }
-
-  private lastDay: string[] | undefined;
 
   private changesOfLastDay(): string[] {
     if (this.lastDay !== undefined) return this.lastDay;

@@ -15,6 +15,8 @@ export interface Request {
   skipsPassed: boolean;
 }
 
+export class UsageError extends Error {}
+
 const NEED_PACKAGE = ['e2e', 'package'];
 
 /** Returns the jobs with these names. Throws for a name without a job, so that a renamed test is not left out. */
@@ -24,7 +26,9 @@ export function findJobs(jobs: readonly Job[], names: readonly string[]): Job[] 
     if (name === 'always') return findJobs(jobs, ALWAYS);
     const named = jobs.filter((job) => isNamed(job, name));
     if (named.length === 0)
-      throw new Error(`No test is called ${name}. To see the names, run: npm test -- all --list`);
+      throw new UsageError(
+        `No test is called ${name}. To see the names, run: npm test -- all --list`,
+      );
     return named;
   });
   return [...new Set(found)];
@@ -67,7 +71,8 @@ export function chooseJobs(
   // The quick tests install their two servers themselves, instead of waiting for all.
   const isNeeded = ({ name }: Job): boolean =>
     name === 'build' ||
-    (names.length > 0 && suites.some(({ needs }) => needs.some((need) => need === name)));
+    ((names.length > 0 || fillsTime) &&
+      suites.some(({ needs }) => needs.some((need) => need === name)));
   const first = preparations(suites.some(({ name }) => NEED_PACKAGE.includes(name))).filter(
     isNeeded,
   );

@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import spawn from 'cross-spawn';
 import { signalGroup } from '../programs/cleanup';
@@ -9,18 +10,20 @@ import { emptyCounts, type TestCounts } from '../support/reporter';
 import { measureProcessTree } from './cpuTime';
 import { builtFile, type Job } from './jobs';
 import type { Outcome } from './outcome';
+import type { Estimate } from './schedule';
 import type { WorkerRequest } from './worker';
 
 export const outputFolder = join(repositoryRoot, 'test-output', 'jobs');
 
-const JOB_MINUTES = testsAllCrashes() ? 300 : 25;
+/** A job is stopped after three times its usual time, but not before this. */
+const LEAST_JOB_MINUTES = testsAllCrashes() ? 300 : 20;
 const END_MINUTES = 2;
 const KILL_AFTER_MS = 15_000;
 
 const running = new Set<JobProcess>();
 let started = 0;
 
-/** Stops all jobs. Each stops its own servers first. */
+/** Stops all jobs. Each kills its own servers as it exits. */
 export function stopAllProcesses(): void {
   for (const jobProcess of running) jobProcess.stop();
 }
@@ -31,11 +34,14 @@ export class JobProcess {
   /** Resolves with the exit code, or with a text that says why there is none. */
   private readonly exit: Promise<number | string>;
   private readonly takeCpuSeconds: () => number;
-  private readonly log = join(outputFolder, `process-${++started}.txt`);
+  private readonly log = join(tmpdir(), `cluster-backup-job-${process.pid}-${++started}.txt`);
   private readonly countsFile = `${this.log}.json`;
   private loggedBytes = 0;
 
-  constructor({ command, suite }: Job) {
+  constructor(
+    { command, suite }: Job,
+    private readonly estimate: (job: Job) => Estimate,
+  ) {
     const worker = { program: process.execPath, args: [join(__dirname, 'worker.js')] };
     const { program, args } = command ?? worker;
     const out = openSync(this.log, 'a');
@@ -62,7 +68,8 @@ export class JobProcess {
   async run(job: Job): Promise<Outcome> {
     const began = performance.now();
     const work = job.command === undefined ? this.runFile(job) : this.waitForCommand();
-    const { counts, problem } = await this.within(JOB_MINUTES, work);
+    const minutes = Math.max(LEAST_JOB_MINUTES, Math.ceil((3 * this.estimate(job).seconds) / 60));
+    const { counts, problem } = await this.within(minutes, work);
     const seconds = (performance.now() - began) / 1000;
     const output = this.takeOutput();
     const file = join(outputFolder, `${job.name}.txt`);

@@ -114,7 +114,7 @@ export function allJobs(): Job[] {
   ];
 }
 
-/** Whether `name` is the job's name, or one of its folders. */
+/** Whether `name` is the job's name or one of its folders. It may be written as a path. */
 export function isNamed(job: Pick<Job, 'name'>, name: string): boolean {
-  return `${job.name}/`.startsWith(`${name}/`);
+  return `${job.name}/`.startsWith(`${nameOfFile(name).replace(/\/$/, '')}/`);
 }

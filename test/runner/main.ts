@@ -1,16 +1,16 @@
 /** The command line of the test runner. test/README.md explains its options. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { mayRunAgain } from '../support/repeat';
 import { Checkout } from './changes';
-import { chooseJobs } from './choose';
+import { chooseJobs, UsageError } from './choose';
 import { measureMachine } from './cpuTime';
 import { JobProcess, outputFolder, stopAllProcesses } from './jobProcess';
 import { allJobs } from './jobs';
 import { findProblem, hasFailed, hasPassed, type Outcome } from './outcome';
-import { currentVariant, readEstimates, saveTimes, writePass } from './records';
+import { readEstimates, recordOutcome, saveTimes } from './records';
 import { printOutcome, printSummary } from './report';
 import { type Machine, runJobs } from './schedule';
 
@@ -29,24 +29,25 @@ const { values: options, positionals: names } = parseArgs({
   },
 });
 
+const minutes = Number(options.minutes ?? 0);
+let isInterrupted = false;
+
 /** The time includes installing and building, which this process did first. */
 const elapsedSeconds = (): number => process.uptime();
 
 function describeMachine(checkout: Checkout): Machine {
   const usedShare = measureMachine();
+  const estimate = readEstimates();
   return {
     cores: availableParallelism(),
-    openLane: (job) => new JobProcess(job),
-    estimate: readEstimates(),
-    secondsLeft: () => Number(options.minutes ?? 0) * 60 - elapsedSeconds(),
+    openLane: (job) => new JobProcess(job, estimate),
+    estimate,
+    secondsLeft: () => minutes * 60 - elapsedSeconds(),
     watchIdle: () =>
       sleep(WATCH_IDLE_MS, undefined, { ref: false }).then(() => usedShare() < IDLE_BELOW),
     onOutcome: (outcome) => {
       printOutcome(outcome);
-      if (!hasPassed(outcome)) return;
-      const { job, seconds, cpuSeconds } = outcome;
-      const { tree } = checkout;
-      writePass(job, { tree, variant: currentVariant(), at: Date.now(), seconds, cpuSeconds });
+      recordOutcome(outcome, checkout.tree);
     },
   };
 }
@@ -59,6 +60,7 @@ async function repeatFailed(outcomes: Outcome[], machine: Machine): Promise<Outc
   if (failed.length > MAX_REPEATED_JOBS || !failed.every(isRepeatable)) return outcomes;
   const counted = outcomes.filter((outcome) => !failed.includes(outcome));
   for (const first of failed) {
+    if (isInterrupted) break;
     console.log(`\nRunning ${first.job.name} again, alone`);
     const [second] = await runJobs({ required: [first.job], optional: [] }, machine);
     counted.push(
@@ -73,7 +75,13 @@ async function main(): Promise<number> {
     saveTimes(allJobs());
     return 0;
   }
+  if (Number.isNaN(minutes)) throw new UsageError('--minutes takes a number, such as 20.');
   const checkout = new Checkout();
+  if (checkout.tree === '') {
+    console.log(
+      "Git can't read this checkout, so no file counts as changed, and no job as passed.",
+    );
+  }
   const { queues, reasons } = chooseJobs(checkout, {
     names,
     fillsTime: options.minutes !== undefined,
@@ -85,7 +93,8 @@ async function main(): Promise<number> {
     }
     return 0;
   }
-  let isInterrupted = false;
+  // Jobs lead their own process groups, so they would outlive a crash of this process.
+  process.once('exit', stopAllProcesses);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {
       isInterrupted = true;
@@ -94,7 +103,6 @@ async function main(): Promise<number> {
     });
   }
   rmSync(outputFolder, { recursive: true, force: true });
-  mkdirSync(outputFolder, { recursive: true });
   const usedShare = measureMachine();
   const machine = describeMachine(checkout);
   const required = new Set(queues.required);
@@ -121,4 +129,10 @@ async function main(): Promise<number> {
   return outcomes.some(hasFailed) ? 1 : 0;
 }
 
-void main().then((code) => (process.exitCode = code));
+void main().then(
+  (code) => (process.exitCode = code),
+  (error: unknown) => {
+    console.error(error instanceof UsageError ? error.message : error);
+    process.exit(2);
+  },
+);

@@ -21,7 +21,7 @@ export const REASONS = [
 ] as const;
 export type Reason = (typeof REASONS)[number];
 
-/** A run has time for more than this share of the optional jobs. */
+/** After this many commits, the start is back at the top. A run has time for more than one such share of the list. */
 export const COMMITS_FOR_ALL = 8;
 
 export function findReason({ files, uses, covers, changed }: Candidate): Reason {
@@ -33,7 +33,7 @@ export function findReason({ files, uses, covers, changed }: Candidate): Reason 
 
 /**
  * Orders by reason, and then the job that has not passed for the longest time first. A new machine has no such
- * records, so each commit starts further down the list, and consecutive commits reach every job.
+ * records, so each commit starts further down the list.
  */
 export function orderByNeed<T extends Candidate>(candidates: readonly T[], commits: number): T[] {
   const start = Math.floor(((commits % COMMITS_FOR_ALL) * candidates.length) / COMMITS_FOR_ALL);

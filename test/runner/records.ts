@@ -1,9 +1,10 @@
 /** What is known from earlier runs. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { repositoryRoot } from '../programs/folders';
 import type { Job } from './jobs';
+import { hasFailed, hasPassed, type Outcome } from './outcome';
 import type { Estimate } from './schedule';
 
 /** A job's last success on this machine. */
@@ -32,13 +33,21 @@ export function readPass(job: Job): Pass | undefined {
   }
 }
 
-export function writePass(job: Job, pass: Pass): void {
-  mkdirSync(dirname(passFile(job)), { recursive: true });
-  writeFileSync(passFile(job), JSON.stringify(pass));
+/** Records a pass, also if some tests lacked a program. A failure deletes the previous pass, so that the job runs again. */
+export function recordOutcome(outcome: Outcome, tree: string): void {
+  const { job, counts, seconds, cpuSeconds } = outcome;
+  const file = passFile(job);
+  if (hasFailed(outcome) || (counts.passed === 0 && !hasPassed(outcome))) {
+    rmSync(file, { force: true });
+    return;
+  }
+  const pass: Pass = { tree, variant: currentVariant(), at: Date.now(), seconds, cpuSeconds };
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, JSON.stringify(pass));
 }
 
 export function currentVariant(): string {
-  return ['SEED', 'ROUNDS', 'CRASHES', 'VERSION', 'ENGINE']
+  return ['SEED', 'ROUNDS', 'CRASHES', 'VERSION', 'ENGINE', 'GREP']
     .map((name) => process.env[`CLUSTER_BACKUP_TEST_${name}`] ?? '')
     .join();
 }
@@ -68,11 +77,13 @@ export function readEstimates(): (job: Job) => Estimate {
   return (job) => times.get(job.name) ?? (isQuick(job) ? QUICK : GUESS);
 }
 
-/** Writes the times of this machine's last passes to times.tsv. */
+/** Writes the times of this machine's last passes to times.tsv: only those on Linux, and without test variables. */
 export function saveTimes(jobs: readonly Job[]): void {
   const times = readTimes();
   const rows = jobs.flatMap((job) => {
-    const time = readPass(job) ?? times.get(job.name);
+    const pass = readPass(job);
+    const isUsual = process.platform === 'linux' && /^,*$/.test(pass?.variant ?? '');
+    const time = (isUsual ? pass : undefined) ?? times.get(job.name);
     if (time === undefined || (isQuick(job) && time.cpuSeconds < 1)) return [];
     return `${job.name}\t${Math.ceil(time.cpuSeconds)}\t${Math.ceil(time.seconds)}`;
   });

@@ -29,7 +29,7 @@ const COVERED: Record<string, readonly string[]> = {
   cli: ['cli/', 'runtime/newMachine/', 'runtime/setup/'],
   compose: [...DOCKER, ...DATA, 'core/mountedFolders/'],
   consul: ['systems/consul/', ...RAFT],
-  databases: DATA,
+  databases: [...DATA, 'restic/', 'systems/docker/data/'],
   dcos: ['systems/dcos/', ...PLATFORM],
   docker: ['systems/docker/engine/'],
   e2e: EDITOR,

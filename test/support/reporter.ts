@@ -40,7 +40,8 @@ export function collectCounts(runner: Mocha.Runner): TestCounts {
   const lacking = new Map<Mocha.Suite | undefined, MissingPart>();
   runner.on(events.EVENT_TEST_FAIL, (test: Mocha.Runnable, error: unknown) => {
     // If a suite lacks a program, its cleanup hooks fail for the same reason.
-    const known = test instanceof Mocha.Hook ? lacking.get(test.parent) : undefined;
+    const isCleanup = test instanceof Mocha.Hook && test.title.startsWith('"after');
+    const known = isCleanup ? lacking.get(test.parent) : undefined;
     const missing = isMissingPart(error) ? error : known;
     if (missing !== undefined) lacking.set(test.parent, missing);
     fail(test, missing ?? error);

@@ -30,6 +30,14 @@ describe('The jobs of the test runner', () => {
     }
   });
 
+  it('are found by their path too', () => {
+    const paths = ['test/integration/consul/roundTrip.test.ts', 'test/integration/releases/'];
+    assert.deepEqual(
+      findJobs(jobs, paths).map(({ name }) => name),
+      ['consul/roundTrip', 'releases/storedSamples'],
+    );
+  });
+
   it('are not found by a name that no test has', () => {
     assert.throws(() => findJobs(jobs, ['consul/round']), /No test is called consul\/round\./);
   });

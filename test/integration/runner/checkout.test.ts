@@ -5,7 +5,8 @@ import { temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { Checkout } from '../../runner/changes';
 import { chooseJobs } from '../../runner/choose';
-import { currentVariant, writePass } from '../../runner/records';
+import { recordOutcome } from '../../runner/records';
+import { emptyCounts } from '../../support/reporter';
 
 describe('The test runner in a checkout', () => {
   const { XDG_CACHE_HOME = '' } = process.env;
@@ -47,7 +48,12 @@ describe('The test runner in a checkout', () => {
     }
   });
 
-  it('goes on after an interruption, unless a file has changed', async () => {
+  it('has no ID for files that git fails to add', async () => {
+    await run('git', ['init', '--template=', 'nested'], { cwd: clone });
+    assert.equal(new Checkout(clone).tree, '');
+  });
+
+  it('goes on after an interruption, unless the job has failed since or a file has changed', async () => {
     const required = (skipsPassed: boolean) =>
       chooseJobs(new Checkout(clone), { names: ['lint', 'types'], fillsTime: false, skipsPassed })
         .queues.required;
@@ -58,10 +64,21 @@ describe('The test runner in a checkout', () => {
     const lint = required(true).find(({ name }) => name === 'lint');
     assert.ok(lint);
     const { tree } = new Checkout(clone);
-    writePass(lint, { tree, variant: currentVariant(), at: 1, seconds: 1, cpuSeconds: 1 });
+    const passed = {
+      job: lint,
+      counts: emptyCounts(),
+      problem: undefined,
+      output: '',
+      seconds: 1,
+      cpuSeconds: 1,
+    };
+    recordOutcome(passed, tree);
 
     assert.deepEqual(names(true), ['build', 'types']);
     assert.deepEqual(names(false), ['build', 'lint', 'types']);
+    recordOutcome({ ...passed, problem: 'ended with 1' }, tree);
+    assert.deepEqual(names(true), ['build', 'lint', 'types']);
+    recordOutcome(passed, tree);
     await writeFile(join(clone, 'old'), 'changed');
     assert.deepEqual(names(true), ['build', 'lint', 'types']);
   });

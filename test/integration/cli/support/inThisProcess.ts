@@ -1,5 +1,6 @@
 /** Runs the command line without a new process, whose start takes longer than most commands. */
 import { Readable, Writable } from 'node:stream';
+import { inspect } from 'node:util';
 import { runCli } from '../../../../src/cli/runCli';
 import { createServices } from '../../../../src/cli/services';
 import type { Terminal } from '../../../../src/cli/terminal/terminal';
@@ -65,11 +66,18 @@ export async function runInThisProcess(
   };
   const previous = enter({ env, cwd, argv: [process.execPath, script, ...args] });
   ofTests = previous;
+  // This would end a process of the command line, but Mocha ignores it.
+  const unhandled: unknown[] = [];
+  const onUnhandled = (reason: unknown) => unhandled.push(reason);
+  process.on('unhandledRejection', onUnhandled);
   try {
     const services = createServices(terminal, { listener: undefined });
     const code = await runCli(args, terminal, services, new AbortController().signal);
+    if (unhandled.length > 0)
+      throw new Error(`A rejection was not handled: ${inspect(unhandled[0])}`);
     return { code, out: Buffer.concat(out).toString(), err: Buffer.concat(err).toString() };
   } finally {
+    process.off('unhandledRejection', onUnhandled);
     ofTests = undefined;
     enter(previous);
   }
