@@ -17,8 +17,16 @@ const amountSchema = z.object({
   node: z.string().optional(),
   /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
   isTransient: z.boolean().optional(),
-  /** A database's tables are counted instead of its files. */
+  /** Only in backups of earlier releases: a server's files were left out, and its dump's tables are counted instead. */
   isDumped: z.boolean().optional(),
+  /** It has a server's files, whose size swings with the server's log. Its databases are entries of their own. */
+  hasDatabase: z.boolean().optional(),
+  /** For a database: its tables. `bytes` is their size on disk. */
+  tables: count.optional(),
+  /** For a database: the ID of the place that has its files. */
+  place: z.string().optional(),
+  /** It is drained as a matter of course, like Redis. */
+  isVolatile: z.boolean().optional(),
 });
 
 /** A field of the configuration that limits what is backed up. */
@@ -39,6 +47,8 @@ const lackSchema = z.object({
   detail: z.string().optional(),
   /** Sentences that say why, and what to do. */
   problem: z.string().optional(),
+  /** Allowing the short pause would end it. */
+  needsPause: z.boolean().optional(),
 });
 
 const databaseSchema = z.object({
@@ -49,6 +59,8 @@ const databaseSchema = z.object({
   path: z.string().optional(),
   /** A `DatabaseState`. Later versions may have others. */
   state: z.string(),
+  /** The backup has logged in to its server, so a rehearsal starts the server. */
+  isFound: z.boolean().optional(),
 });
 
 const lossSchema = amountSchema.extend({
@@ -87,13 +99,23 @@ export type DatabaseEntry = z.infer<typeof databaseSchema>;
 export type Loss = z.infer<typeof lossSchema>;
 
 /**
- * - `dumped`: by us. `ownDump`: by a command of the user.
+ * - `logged`: its files and its log were read by the server's backup protocol.
+ * - `paused`: its files were read in our pause, or under the server's own lock.
+ * - `dumped`: a restore loads our dump. `ownDump`: a command of the user has dumped it.
  * - `quiet`: its files were read while no program could write to them.
  * - `live`: they were read while one could. `declined`: the same, and the user has set `dump: false`.
  */
-export type DatabaseState = 'dumped' | 'ownDump' | 'quiet' | 'live' | 'declined';
+export type DatabaseState =
+  'logged' | 'paused' | 'dumped' | 'ownDump' | 'quiet' | 'live' | 'declined';
 
+/**
+ * - `databaseNotDumped`: there are neither safe files nor a dump.
+ * - `dumpOnly`: the server's files were not read safely, so a restore would load the dump.
+ * - `rewritten`: the files of an unknown store were rewritten while they were read.
+ */
 export type LackCause =
+  | 'dumpOnly'
+  | 'rewritten'
   | 'liveDatabase'
   | 'databaseNotDumped'
   | 'databaseCrashed'
@@ -120,7 +142,7 @@ export interface FoundInventory extends Pick<
   lacking?: (Lack & { cause: LackCause })[];
   /** Whether the configuration leaves something out, also if it no longer exists. */
   isExcluded(id: string): boolean;
-  /** Whether something exists, but could not be read, or only in part. */
+  /** Whether something exists, but could not be read, or only in part. For a database: whether its server was not asked. */
   isUnread?(id: string): boolean;
   /** For what is left out only because of its labels: the field of `selection` that they do not match. */
   unmatchedField?(id: string): string | undefined;

@@ -4,6 +4,8 @@ import type { Table, Tone } from '../core/sheet';
 import { truncatedListText } from '../text/figures';
 
 const STATES: Readonly<Record<string, { text: string; tone: Tone }>> = {
+  logged: { text: 'files and log', tone: 'good' },
+  paused: { text: 'files, in a short pause', tone: 'good' },
   dumped: { text: 'dump', tone: 'good' },
   ownDump: { text: 'your dump command', tone: 'good' },
   quiet: { text: 'files, while nothing wrote', tone: 'good' },

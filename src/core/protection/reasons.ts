@@ -74,6 +74,16 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     text: 'These databases were not dumped, and their files were read while they could change',
     fix: 'Fix that, or give them a dump command of your own',
   },
+  dumpOnly: {
+    label: 'dump not rehearsed',
+    text: 'The files of these databases were not read safely, so a restore loads their dumps, which no rehearsal has proved',
+    fix: 'Fix that',
+  },
+  rewritten: {
+    label: 'files changed while read',
+    text: 'Files in these places were rewritten while they were read, so a restore may give damaged data',
+    fix: 'Stop their programs during the backup',
+  },
   databaseCrashed: {
     label: 'database has crashed',
     text: 'The servers of these databases have failed, so they were not dumped, and their files may be damaged',

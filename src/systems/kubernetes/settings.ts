@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { incrementalField } from '../../core/incremental/settings';
-import { databasesField } from '../shared/databases/field';
+import { databasesField, pauseField } from '../shared/databases/field';
 import { connectionFields } from './connection/fields';
 import { parseLabelSelector } from './objects/labelSelector';
 import { podField } from './podField';
@@ -59,6 +59,7 @@ export const settingsSchema = z.object({
     ),
   incremental: incrementalField,
   databases: databasesField,
+  pause: pauseField,
   claims: z
     .strictObject({
       include: claims

@@ -65,6 +65,8 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   liveDatabase: remedy(commands.dumpDatabases, 'Turn On Dumps…', 'turn on'),
   databaseNotDumped: REVIEW,
   databaseCrashed: REVIEW,
+  dumpOnly: REVIEW,
+  rewritten: REVIEW,
   dumpInexact: REVIEW,
   notReached: REVIEW,
   writtenOutside: REVIEW,

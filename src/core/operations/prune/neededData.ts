@@ -38,6 +38,6 @@ function mayHideData({ incremental, inventory, version, origin, snapshot }: Mani
   if (incremental !== undefined) return false;
   // Version 5 is always in one file, and the later ones are also those of clusters without volumes.
   const hasNoData = inventory && Object.values(inventory.stored).every(({ bytes }) => bytes === 0);
-  if (version === 5 || (version > 5 && hasNoData)) return false;
+  if (version === 5 || version === 8 || (version > 5 && hasNoData)) return false;
   return version >= 3 || (origin.kind === 'adopted' && snapshot === undefined);
 }

@@ -3,7 +3,7 @@ import { incrementalField } from '../../../core/incremental/settings';
 import { foldersField } from './folderFields';
 import { dockerConnectionSchema, enginesField } from '../engine/connectionFields';
 import { dumpsField } from './dumpsField';
-import { databasesField } from '../../shared/databases/field';
+import { databasesField, pauseField } from '../../shared/databases/field';
 
 const seconds = z.number().positive().max(86_400);
 
@@ -35,6 +35,7 @@ export const dockerSchema = z.object({
         'volumes are read while they run.',
     ),
   databases: databasesField,
+  pause: pauseField,
   dumps: dumpsField,
   timeouts: dockerConnectionSchema.shape.timeouts
     .unwrap()

@@ -2,6 +2,7 @@ import * as z from 'zod';
 
 const serverSettingsSchema = z.strictObject({
   dump: z.boolean().optional().describe('With false, no command runs in its container.'),
+  filesOnly: z.boolean().optional().describe('With true, backups have its files, but no dump.'),
   user: z.string().min(1).optional().describe('A user who may read everything.'),
   passwordVariable: z
     .string()
@@ -30,8 +31,17 @@ export const databasesField = z
   .union([z.boolean(), z.record(z.string(), serverSettingsSchema)])
   .optional()
   .describe(
-    'With true, each backup finds the databases in running containers, and dumps them. An object does the same, and has ' +
+    'With true, each backup finds the databases in running containers, reads their files safely, and dumps them. An object does the same, and has ' +
       'settings by the name of a container, service or workload: "shop-db-1", "shop/db".',
+  );
+
+/** The field `pause` in a cluster's configuration. */
+export const pauseField = z
+  .boolean()
+  .optional()
+  .describe(
+    'With true, a backup may briefly pause the writes of databases other than PostgreSQL, to read their files safely. ' +
+      'On Docker, it also pauses containers whose files are rewritten while they are read.',
   );
 
 export type DatabasesField = z.infer<typeof databasesField>;

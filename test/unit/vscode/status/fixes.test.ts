@@ -49,6 +49,8 @@ const FIXES: Record<VerdictReason['code'], keyof typeof commands> = {
   unmounted: 'showProtection',
   databaseNotDumped: 'showProtection',
   databaseCrashed: 'showProtection',
+  dumpOnly: 'showProtection',
+  rewritten: 'showProtection',
   dumpInexact: 'showProtection',
   notReached: 'showProtection',
   writtenOutside: 'showProtection',
