@@ -25,6 +25,12 @@ export const DATABASES = {
   sqlite: ['databases/sqlite'],
 };
 
+const SERVER_FILES = [
+  'databases/postgresFiles',
+  'databases/unknownStore',
+  'kubernetes/data/lockedDatabases',
+];
+
 const RECOVERY_FROM_A_BUCKET = ['compose/lostMachine', 'kubernetes/data/lostCluster'];
 
 const DAILY_WORK = [
@@ -56,6 +62,7 @@ export const ALWAYS = [
   'package',
   ...Object.values(CLUSTER_TYPES).flat(),
   ...Object.values(DATABASES).flat(),
+  ...SERVER_FILES,
   ...RECOVERY_FROM_A_BUCKET,
   ...DAILY_WORK,
   ...CRASHES_AND_EMERGENCIES,

@@ -18,3 +18,11 @@ export function parentOf(
   const candidates = new Set(newest.map(({ snapshot }) => snapshot));
   return [...candidates].sort((a, b) => bytesIn(b) - bytesIn(a))[0];
 }
+
+/**
+ * Whether every write that a content lacks has changed the time of its file. Only such a parent is safe for the files of a
+ * database, because restic skips a file that has its parent's time.
+ */
+export function isExact({ flushed, quiet }: DataContent): boolean {
+  return flushed === true || quiet === true;
+}

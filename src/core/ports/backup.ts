@@ -5,7 +5,7 @@ import type { EncryptionRequest } from './encryption';
 import type { Repositories } from './repositories';
 import type { SnapshotReport } from './snapshot';
 import type { Standstill } from './places';
-import type { FoundInventory } from '../inventory';
+import type { FoundInventory, DatabaseEntry } from '../inventory';
 
 /** The choices as an adapter gets them. */
 export interface BackupRequest extends BackupChoices {
@@ -14,6 +14,8 @@ export interface BackupRequest extends BackupChoices {
   encryption?: EncryptionRequest | undefined;
   /** The mounted folders as the cluster's recent backups found them. A folder that was included stays included. */
   knownFolders?: Manifest['folders'];
+  /** The databases that the previous backup has noticed. Some show only while their files are read. */
+  knownDatabases?: readonly DatabaseEntry[];
   /** Where an incremental backup stores its data. Without them, everything is in the stream. */
   repositories?: Repositories | undefined;
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
@@ -52,8 +54,10 @@ export interface BackupSource {
   needs?: Manifest['needs'];
   /** Lists what the cluster has. Called after the stream has ended, and only if `isCompared`. */
   inventory?(report: SnapshotReport): Promise<FoundInventory>;
+  /** Whether a backup with the inventory's databases as `knownDatabases` would be safer. It is then made instead. */
+  hasMissedPause?(databases: readonly DatabaseEntry[]): boolean;
   /**
-   * The IDs of objects that a consistent backup read while something may have written to them, each with a note. The
+   * The IDs of objects that were to be read in a pause, but may have been written to, each with a note. The
    * backup still counts as complete. May grow until the stream has ended.
    */
   readLive?: string[];

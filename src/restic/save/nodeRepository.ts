@@ -1,4 +1,5 @@
 import type { DataContent, RepositoryRef } from '../../core/incremental/incrementalData';
+import { isExact } from '../../core/incremental/parent';
 import { DATA_ROOT } from '../../core/ports';
 import type {
   DataEntry,
@@ -190,11 +191,6 @@ export class ResticNodeRepository implements NodeRepository {
     }
     return { snapshot, contents, problems, unread, added: summary.data_added_packed };
   }
-}
-
-/** Whether every write that a content lacks has changed the time of its file. */
-function isExact({ flushed, quiet }: DataContent): boolean {
-  return flushed === true || quiet === true;
 }
 
 /** Any change counts for all folders above it. */

@@ -26,7 +26,8 @@ describe('Dumps and restores of MariaDB', () => {
     assert.equal(await machine().exec(DB, 'healthcheck.sh && echo healthy'), 'healthy\n');
   });
 
-  it('is at risk once a FLOAT has more digits than its dump', async () => {
+  it('is at risk without a pause once a FLOAT has more digits than its dump', async () => {
+    await machine().configure({ pause: false });
     const statusAfter = async (statements: string) => {
       await ask(machine(), server, statements);
       await machine().backUp();

@@ -17,12 +17,17 @@ volumes: { db: {} }
 `;
 const DB = 'shop-db-1';
 const DUMP = `dump/${DB}/postgres`;
+const IDENTITY = 'SELECT system_identifier FROM pg_control_system()';
+/** No dump has such a table. */
+const OF_AN_EXTENSION =
+  'CREATE TABLE articles AS SELECT generate_series(1, 300); ALTER EXTENSION plpgsql ADD TABLE articles';
 
 describe('A busy PostgreSQL without labels', () => {
   let at: DatabaseMachine;
   let sql: Sql;
   let committed: string;
   let backup: string;
+  let identity: string;
 
   before(async () => {
     at = await DatabaseMachine.make('postgres:17');
@@ -31,6 +36,8 @@ describe('A busy PostgreSQL without labels', () => {
     await sql('shop', `CREATE ROLE clerk LOGIN PASSWORD 'secret'`);
     await sql('shop', 'CREATE DATABASE "old blog" OWNER clerk');
     await at.exec(DB, 'echo "work_mem = 7MB" >> "$PGDATA/postgresql.conf"');
+    await sql('shop', OF_AN_EXTENSION);
+    identity = await sql('shop', IDENTITY);
     await startTransfers(at, DB, sql);
     committed = await sql('shop', 'SELECT n FROM total');
     backup = await at.backUp();
@@ -39,7 +46,9 @@ describe('A busy PostgreSQL without labels', () => {
 
   it('comes back on an empty machine with its transactions, roles and settings', async () => {
     await at.machine.lose();
-    assert.match(await at.restore(backup), /Loaded from a dump before anything starts: shop-db-1/);
+    assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
+    assert.equal(await sql('shop', IDENTITY), identity);
+    assert.equal(await sql('shop', 'SELECT count(*) FROM articles'), '300');
     await assertTransfers(sql, committed);
     assert.equal(await sqlIn(at, DB, 'clerk')('old blog', 'SHOW work_mem'), '7MB');
     assert.equal(await at.machine.engine.docker('volume', 'ls', '--quiet'), 'shop_db\n');

@@ -39,15 +39,15 @@ describe('Restores of PostgreSQL', () => {
     const committed = await start(IN_VOLUME);
     const backup = await at.backUp();
     const { out } = await at.cli.run(['ls', backup, 'volume/node1/shop_db/']);
-    assert.match(out, /pg_hba\.conf/);
-    assert.doesNotMatch(out, /pg_wal|PG_VERSION/);
+    assert.match(out, /PG_VERSION/);
+    assert.doesNotMatch(out, /pg_wal/);
     await sql('shop', 'CREATE TABLE later (n int REFERENCES moves)');
     await at.restore(backup, '--conflict', 'replace');
     await assertTransfers(sql, committed);
     assert.equal(await sql('shop', `SELECT to_regclass('later') IS NULL`), 't');
   });
 
-  it('bring back a mounted folder, and the image that loads its dump', async () => {
+  it('bring back a mounted folder, and the image that unpacks its log', async () => {
     await at.machine.write({ 'shop/data/notes.txt': 'kept' });
     const committed = await start(project('postgres:18', './data:/var/lib/postgresql'));
     const backup = await at.backUpWithImages();
@@ -92,7 +92,7 @@ describe('Restores of PostgreSQL', () => {
        CREATE FUNCTION valid(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN helper() = 1; END';
        CREATE TABLE picky (n int CHECK (valid(n))); INSERT INTO picky VALUES (7)`,
     );
-    await at.restore(await at.backUp(), '--conflict', 'replace');
+    await at.restore(await at.backUp(), '--only', DUMP);
     // The search path of a load is empty, unless all functions are a superuser's.
     await sql('shop', 'CREATE ROLE clerk; ALTER FUNCTION helper OWNER TO clerk');
     const backup = await at.backUp();
@@ -100,7 +100,7 @@ describe('Restores of PostgreSQL', () => {
     assert.match(single.err, /helper\(\) does not exist/);
     assert.doesNotMatch(single.err, /Half restored/i);
     await sql('shop', 'INSERT INTO picky VALUES (8)');
-    const failed = await at.tryRestore(backup, '--conflict', 'replace');
+    const failed = await at.tryRestore(backup, '--only', DUMP);
     assert.notEqual(failed.code, 0);
     assert.match(failed.err, /helper\(\) does not exist[^]*ignoreLoadErrors=yes[^]*--go-back/);
     assert.equal(await at.machine.engine.docker('ps', '--quiet'), '');
@@ -108,7 +108,7 @@ describe('Restores of PostgreSQL', () => {
     assert.equal(back.code, 0, back.err);
     assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '15');
 
-    await at.restore(backup, '--conflict', 'replace', '--answer', 'ignoreLoadErrors=yes');
+    await at.restore(backup, '--only', DUMP, '--answer', 'ignoreLoadErrors=yes');
     assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '7');
   });
 

@@ -33,7 +33,7 @@ describe('The recovery sheet of a cluster with dumps', () => {
 
     await assert.rejects(
       followSheetOn(at, { programs, edit: withoutLoad }),
-      /Not loaded: dumps\/shop-db-1\/postgres/,
+      /Not loaded: dumps\/shop-db-1\/postgres\.log/,
     );
     assert.deepEqual(await at.machine.containers(), []);
     assert.match(await followSheetOn(at, { programs }), /^Loaded: /m);

@@ -36,12 +36,12 @@ describe('A rehearsal of a database', () => {
   }
 
   /** Makes a backup for which the output of pg_dump passes through a filter. */
-  async function backUpThrough(filter: string): Promise<string> {
+  async function backUpThrough(filter: string, ...args: string[]): Promise<string> {
     const find = 'program=$(readlink -f "$(command -v pg_dump)")';
     const wrapper = `printf '#!/bin/sh\\n"%s.real" "$@" | %s\\n' "$program" "${filter}"`;
     await at.exec(SHOP_DB, `${find}; mv $program $program.real; ${wrapper} >$program`);
     await at.exec(SHOP_DB, 'chmod 755 "$(find / -xdev -name pg_dump.real | sed s/.real$//)"');
-    await at.cli.run(['create', 'shop', '--no-part', 'images']);
+    await at.cli.run(['create', 'shop', '--no-part', 'images', ...args]);
     await at.exec(SHOP_DB, `${find}; mv $program.real $program`);
     return (await manifestOf()).id;
   }
@@ -100,20 +100,29 @@ describe('A rehearsal of a database', () => {
     }
   });
 
-  it('fails for a dump that is cut within its rows', async () => {
-    const { code, recorded } = await rehearse(await backUpThrough('sed /^500$/q'));
-    assert.notEqual(code, 0);
-    assert.equal(recorded?.message, 'shop-db-1: its dump is not complete.');
+  it('passes with a dump that is cut within its rows, because a restore uses the files', async () => {
+    const id = await backUpThrough('sed /^500$/q');
+    const { incomplete, notes = [] } = await manifestOf(id);
+    assert.equal(incomplete, undefined);
+    assert.match(notes.join(), /dump\/shop-db-1\/postgres has failed/);
+    assert.equal((await rehearse(id)).recorded?.databases?.[0]?.rows, 1002);
   });
 
-  it('fails for a dump that does not load, and stores no name or row', async () => {
-    const { text, recorded } = await rehearse(await backUpThrough('sed s/^500$/private/'));
+  it('names a dump that does not load, and stores no name or row', async () => {
+    const { code, text, recorded } = await rehearse(await backUpThrough('sed s/^500$/private/'));
+    assert.equal(code, 0, text);
     assert.match(text, /invalid input syntax.*private/s);
-    assert.equal(recorded?.message, 'shop-db-1, from its dump: the server did not load it.');
+    assert.match(recorded?.message ?? '', /shop-db-1, from its dump: the server did not load it\./);
+    assert.doesNotMatch(JSON.stringify(recorded), /private/);
   });
 
-  it('fails if rows do not come back', async () => {
-    const id = await backUpThrough(`sed '/^COPY public.orders/s/;/ WHERE n > 5;/'`);
+  it('fails if a backup has only a dump, and rows do not come back', async () => {
+    await at.configure({ neverPause: [SHOP_DB] });
+    const id = await backUpThrough(
+      `sed '/^COPY public.orders/s/;/ WHERE n > 5;/'`,
+      '--mode',
+      'consistent',
+    );
     const { text, recorded } = await rehearse(id);
     assert.match(text, /public\.orders in shop \(995 of 1000 rows\)/);
     assert.match(recorded?.message ?? '', /dump: 1 table did not come back completely\.$/);
@@ -146,7 +155,7 @@ describe('A rehearsal of a database', () => {
       SHOP_DB,
       `dd if=/dev/urandom of=$PGDATA/${index} bs=8192 seek=1 count=1 conv=notrunc`,
     );
-    const { recorded } = await rehearse(await at.backUp('--mode', 'consistent'));
+    const { recorded } = await rehearse(await at.backUp());
     assert.equal(
       recorded?.message,
       'shop-db-1, from its files: the check of PostgreSQL has found damage.',

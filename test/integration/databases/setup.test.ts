@@ -34,7 +34,7 @@ describe('Setting up dumps', () => {
   });
 
   it('ends the risk of an existing configuration, and keeps its comments', async () => {
-    await at.configure({ databases: undefined });
+    await at.configure({ databases: undefined, pause: undefined });
     await writeFile(at.cli.config, `// mine\n${await readFile(at.cli.config, 'utf8')}`);
     await at.backUp();
     assert.deepEqual(await codes(), ['liveDatabase']);
@@ -46,13 +46,11 @@ describe('Setting up dumps', () => {
     assert.deepEqual(await codes(), []);
   });
 
-  it('says why a server was not dumped', async () => {
+  it('says why a server was not dumped, which is no risk if its files are safe', async () => {
     await at.configure();
     await sqlIn(at, 'shop-db-1')('shop', 'CREATE DATABASE closed ALLOW_CONNECTIONS false');
-    await at.backUp();
-    const [reason] = await reasonsOf(at);
-    assert.equal(reason?.code, 'databaseNotDumped');
-    assert.match(reason.text, /shop_db \(PostgreSQL\)\. A database .* allows no connections/);
-    assert.match((await at.cli.run(['databases', 'shop'])).err, /allows no connections/);
+    const { out } = await at.cli.run(['show', await at.backUp(), '--json']);
+    assert.match(out, /was not dumped\. A database .* allows no connections/);
+    assert.deepEqual(await codes(), []);
   });
 });

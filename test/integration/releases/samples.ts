@@ -3,6 +3,9 @@
  * are in test/support/stored/releases. Never make one again with a later release. Their addresses lead nowhere.
  */
 
+/** Raise it with each release that has a new format version. */
+export const NEWEST_RELEASED_VERSION = 7;
+
 export const SAMPLE_SECRETS = {
   COMPAT_PASS: 'a passphrase of 2026',
   PREVIOUS_PASSPHRASE: 'a first passphrase',

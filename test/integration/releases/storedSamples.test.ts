@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { NEWEST_MANIFEST_VERSION, manifestSchema } from '../../../src/core/manifest';
+import { manifestSchema } from '../../../src/core/manifest';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { ensureRestic } from '../../programs/storage/restic';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { SAMPLES, SAMPLE_SECRETS, type Sample } from './samples';
+import { SAMPLES, SAMPLE_SECRETS, type Sample, NEWEST_RELEASED_VERSION } from './samples';
 
 const backupSchema = z.object({ manifest: manifestSchema });
 const listSchema = z.object({ backups: z.array(backupSchema) });
@@ -27,11 +27,11 @@ async function unpack({ name }: Sample, folder: string): Promise<CliWorkspace> {
 }
 
 describe('The stored samples', () => {
-  it('have a backup of each format version', () => {
+  it('have a backup of each released format version', () => {
     const clusters = SAMPLES.flatMap((sample) => Object.values(sample.clusters));
     assert.deepEqual(
       new Set(clusters.map(({ version }) => version)),
-      new Set(Array.from({ length: NEWEST_MANIFEST_VERSION }, (_, index) => index + 1)),
+      new Set(Array.from({ length: NEWEST_RELEASED_VERSION }, (_, index) => index + 1)),
     );
   });
 });

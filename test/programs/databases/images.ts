@@ -1,5 +1,6 @@
 /** Stand-ins for the vendors' images: the real servers and clients, started as the originals start them. */
 import type { RunningEngine } from '../docker/engine';
+import { ETCD } from './etcd';
 import { ensureImage } from './layers';
 import { MONGO } from './mongo';
 import { MARIADB, MYSQL } from './mysql';
@@ -18,6 +19,7 @@ const IMAGES = {
   'redis:8': REDIS,
   'valkey/valkey:9': VALKEY,
   'sqlite-app:1': SQLITE_APP,
+  'etcd:3': ETCD,
 };
 
 export type DatabaseImage = keyof typeof IMAGES;

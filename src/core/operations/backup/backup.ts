@@ -1,9 +1,10 @@
 import { ulid } from 'ulid';
 import { encryptionAdvice } from '../../advice';
+import type { DatabaseEntry } from '../../inventory';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
-import { readKnownFolders } from '../../mountedFolders/knownFolders';
+import { readKnownFolders, knownFoldersOf, readManifests } from '../../mountedFolders/knownFolders';
 import { labelProblem } from '../../model';
 import type { BackupFile, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
 import { prepareIndexUpdate } from '../../index/updateIndex';
@@ -41,7 +42,14 @@ export interface BackupOptions extends BackupChoices, ClusterCheckOptions {
   standstill?: Standstill | undefined;
 }
 
-type RunOptions = BackupOptions & Pick<BackupRequest, 'checkCluster'>;
+type RunOptions = BackupOptions & Pick<BackupRequest, 'checkCluster'> & { isRepeated?: boolean };
+
+/** Ends an attempt that has read a store without the pause that it needs. */
+class MissedPause extends Error {
+  constructor(readonly databases: readonly DatabaseEntry[]) {
+    super('The backup starts again, because it has found a database that needs a short pause.');
+  }
+}
 
 /**
  * Backs up a cluster into its backup folder. The bytes stream once from the cluster through hashing, verification and
@@ -88,27 +96,34 @@ export async function backUpLocked(
     return {
       hosted: await hostedBackupsOf(deps).create(deps.adapter.connections, request, context),
     };
-  const knownFolders = await readKnownFolders(deps, context);
+  const earlier = await readManifests(deps, context);
+  const knownFolders = knownFoldersOf(earlier);
   const purpose = options.origin?.kind === 'safety' ? ('safety' as const) : undefined;
   // Runs once: when the adapter asks for it, or else before the backup is stored.
   let checked: Promise<void> | undefined;
   const checkCluster: RunOptions['checkCluster'] = (isSame) =>
     (checked ??= guardClusterChange(deps, isSame, options, context));
-  const openSource = () =>
-    deps.adapter.backup?.(
-      {
-        ...request,
-        checkCluster,
-        ...defined({ knownFolders, purpose, standstill: options.standstill }),
-      },
+  const attempt = (knownDatabases: BackupRequest['knownDatabases'], isRepeated: boolean) => {
+    const known = defined({
+      knownFolders,
+      knownDatabases,
+      purpose,
+      standstill: options.standstill,
+    });
+    const openSource = () => deps.adapter.backup?.({ ...request, checkCluster, ...known }, context);
+    return streamToBackupFolder(
+      deps,
+      { ...options, mode, checkCluster, isRepeated },
+      openSource,
       context,
     );
-  const making = streamToBackupFolder(
-    deps,
-    { ...options, mode, checkCluster },
-    openSource,
-    context,
-  );
+  };
+  const previous = earlier.find(({ inventory }) => inventory?.databases);
+  const making = attempt(previous?.inventory?.databases, false).catch((error: unknown) => {
+    if (!(error instanceof MissedPause)) throw error;
+    context.log.info(error.message);
+    return attempt(error.databases, true);
+  });
   const backup = await making.catch(async (error: unknown) => {
     await deps.repositories?.finish({ error }, context);
     throw error;
@@ -183,6 +198,8 @@ async function writeAndCommit(
     const origin = options.origin ?? { kind: 'manual' };
     const scope = options.scope && manifestScope(options.scope, definition);
     const found = isCompared({ origin, scope }) && (await source.inventory?.(report));
+    const databases = (found && found.databases) || [];
+    if (!options.isRepeated && source.hasMissedPause?.(databases)) throw new MissedPause(databases);
     const { incomplete } = source;
     const inventory =
       found &&

@@ -1,15 +1,12 @@
 import type { Amount } from '../../../core/inventory';
-import { dataOf, imagesOf, type SwarmManifest, type SwarmSummary, databaseDumpsOf } from './layout';
-import { withTables } from '../../shared/databases/dumpContents';
+import { dataOf, imagesOf, type SwarmManifest, type SwarmSummary } from './layout';
 
 /** Returns how much each completely stored volume, folder, dump and image has, by its ID. */
 export function amountsOf(manifest: SwarmManifest, summary: SwarmSummary): Record<string, Amount> {
   const images = imagesOf(manifest);
   // A task's volume without a name is deleted with the task.
   const ofTasks = manifest.volumes.filter(({ mountedBy }) => mountedBy !== undefined);
-  const databases = databaseDumpsOf(manifest);
-  // A database is missed through its place.
-  const transient = new Set([...images, ...ofTasks, ...databases].map(({ id }) => id));
+  const transient = new Set([...images, ...ofTasks].map(({ id }) => id));
   const incomplete = new Set(summary.incomplete?.map(({ folder }) => folder));
   const inFile = new Map(summary.contents.map((one) => [one.folder, one]));
   const inRepository = new Map(summary.incremental?.contents.map((one) => [one.id, one]));
@@ -23,13 +20,6 @@ export function amountsOf(manifest: SwarmManifest, summary: SwarmSummary): Recor
       ? { files: 1, bytes: content.bytes }
       : { files: content.files + content.links, bytes: pieces?.fileBytes ?? content.bytes };
     amounts[id] = { ...amount, ...(transient.has(id) && { isTransient: true }) };
-  }
-  for (const { id, database } of databases) {
-    const amount = amounts[database.place];
-    const contents = summary.databases?.[id];
-    if (amount === undefined || database.hasFiles) continue;
-    if (contents === undefined) Reflect.deleteProperty(amounts, database.place);
-    else amounts[database.place] = withTables(amount, contents);
   }
   return amounts;
 }

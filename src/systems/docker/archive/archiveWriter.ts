@@ -39,6 +39,8 @@ const READ_AHEAD_BYTES = 1 << 18;
 /** How many pieces are compressed or wait for the consumer. Node has four threads for zlib and all files. */
 const MAX_PIECES_IN_FLIGHT = 3;
 
+export type DatabaseSummary = Pick<SwarmSummary, 'databases' | 'loads' | 'unneeded'>;
+
 /** Writes one content, such as a volume's tar, to an archive. */
 export interface ContentWriter {
   /**
@@ -68,7 +70,9 @@ export interface SwarmArchiveWriter {
   secret(id: string, value: Buffer): Promise<void>;
   /** @param yaml the stack as a Compose file */
   stack(name: string, yaml: string): Promise<void>;
-  /** Begins the next content: the manifest's volumes in their order, then the Raft folder. */
+  /** The folder of the content that has to follow. Undefined before the manifest, and after the last content. */
+  readonly nextContent: string | undefined;
+  /** Begins that content. */
   content(folder: string): ContentWriter;
   /** Stores pieces at level 0 while `isPaused` returns true, so that no container waits for compression. */
   skipCompressionWhile(isPaused: () => boolean): void;
@@ -76,7 +80,7 @@ export interface SwarmArchiveWriter {
   readLive(folder: string, message: string): void;
   /** Names the snapshots of an incremental backup, and the contents that they lack. */
   incremental(data: IncrementalData, incomplete: { folder: string; message: string }[]): void;
-  finish(finished: Date, databases?: SwarmSummary['databases']): Promise<void>;
+  finish(finished: Date, databases?: DatabaseSummary): Promise<void>;
   /** Aborts the archive, and fails its stream with the error. */
   fail(error: Error): void;
 }
@@ -204,9 +208,13 @@ class ArchiveWriter implements SwarmArchiveWriter {
     await this.head(stackMember(name), yaml);
   }
 
+  get nextContent(): string | undefined {
+    return this.expected[this.contents.length];
+  }
+
   content(folder: string): ContentWriter {
     this.enter('contents');
-    const next = this.expected[this.contents.length];
+    const next = this.nextContent;
     if (this.open || folder !== next) {
       throw new Error(`${folder} can't be written now; ${next ?? 'nothing'} is the next content.`);
     }
@@ -240,7 +248,10 @@ class ArchiveWriter implements SwarmArchiveWriter {
       this.incomplete.push({ folder, message: message.slice(0, 4096) });
   }
 
-  async finish(finished: Date, databases?: SwarmSummary['databases']): Promise<void> {
+  async finish(
+    finished: Date,
+    { databases, loads, unneeded }: DatabaseSummary = {},
+  ): Promise<void> {
     this.enter('contents');
     if (this.open || this.contents.length !== this.expected.length) {
       throw new Error('Not all contents that the manifest names were written.');
@@ -251,7 +262,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
       contents: this.contents,
       ...(this.incomplete.length > 0 && { incomplete: this.incomplete }),
       ...(this.live.length > 0 && { readLive: this.live }),
-      ...defined({ incremental: this.data, databases }),
+      ...defined({ incremental: this.data, databases, loads, unneeded }),
     };
     await this.text(SUMMARY_MEMBER, toJson(summary));
     await this.text(SUMS_MEMBER, this.sums.join(''));

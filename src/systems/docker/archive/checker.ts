@@ -10,13 +10,14 @@ import { dataSummaries } from './listedData';
 import { ArchiveReader } from './archiveReader';
 import { valueAt } from '../../shared/jsonValues';
 import {
-  databaseDumpsOf,
   isPlainContent,
   type ContentSummary,
   type Definition,
   type DefinitionKind,
   type SwarmManifest,
   type SwarmSummary,
+  serversOf,
+  streamsOf,
 } from './layout';
 import { leftOutOf } from './leftOutOf';
 import { amountsOf } from './amountsOf';
@@ -73,7 +74,8 @@ class ReportFacts {
     const imageFolders = new Set(manifest?.images?.map(({ folder }) => folder));
     const isComplete = ({ folder }: { folder: string }) =>
       folder !== manifest?.raft?.folder && !lost.has(folder);
-    const dumps = contents.filter((one) => isComplete(one) && isPlainContent(one.folder));
+    const dumpFolders = new Set(manifest?.dumps?.map(({ folder }) => folder));
+    const dumps = contents.filter((one) => isComplete(one) && dumpFolders.has(one.folder));
     const isImage = ({ folder }: { folder: string }) => imageFolders.has(folder);
     const images = contents.filter((one) => isComplete(one) && isImage(one));
     const mounted = new Set(manifest?.folders?.map(({ folder }) => folder));
@@ -122,7 +124,7 @@ class ReportFacts {
       ...defined({ leftOut: manifest && leftOutOf(manifest, reader.summary) }),
       ...(manifest && reader.summary && { amounts: amountsOf(manifest, reader.summary) }),
       ...(manifest &&
-        databaseDumpsOf(manifest).length > 0 && { databases: reader.summary?.databases ?? {} }),
+        serversOf(manifest).length > 0 && { databases: reader.summary?.databases ?? {} }),
       servers: this.servers,
       stats,
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),
@@ -154,9 +156,10 @@ function checksumLine({ sha256, bytes, folder }: ContentSummary): string {
 }
 
 /** What a restore needs from the end of the archive, before it gets there. */
-function summaryFacts({ readLive = [], databases }: SwarmSummary): SnapshotReport['facts'] {
+function summaryFacts({ readLive = [], databases, loads }: SwarmSummary): SnapshotReport['facts'] {
   if (databases === undefined) return {};
   return {
+    ...defined({ loads }),
     readLive: readLive.map(({ folder }) => folder),
     databases: Object.entries(databases).flatMap(([id, one]) =>
       one.databases.map((name) => `${id}/${name}`),
@@ -168,8 +171,8 @@ function manifestFacts(
   manifest: SwarmManifest,
   incomplete: { folder: string; message: string }[],
 ): SnapshotReport['facts'] {
-  const { swarm, engine, mode, parts, volumes, folders = [], dumps = [] } = manifest;
-  const dumpAt = new Map(dumps.map((one) => [one.folder, one]));
+  const { swarm, engine, mode, parts, volumes, folders = [] } = manifest;
+  const dumpAt = new Map(streamsOf(manifest).map((one) => [one.folder, one]));
   const volumeAt = new Map<string, { kind: string; name: string; node?: string }>([
     ...volumes.map((one) => [one.folder, { ...one, kind: 'volume' }] as const),
     ...folders.map((one) => [one.folder, { ...one, kind: 'folder' }] as const),

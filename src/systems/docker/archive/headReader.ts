@@ -24,6 +24,7 @@ import {
   volumeFolder,
   type Definition,
   type SwarmManifest,
+  streamsOf,
 } from './layout';
 
 /** Everything in an archive that comes before the contents. */
@@ -167,7 +168,7 @@ function parseManifest(bytes: Buffer): SwarmManifest {
       folder === mountedFolderFolder(node, name) && id === `folder/${node}/${name}`;
     claim('a folder', folder, isExpectedFolder);
   }
-  for (const { id, service, name, folder } of manifest.dumps ?? []) {
+  for (const { id, service, name, folder } of streamsOf(manifest)) {
     claim('a dump', folder, folder === dumpFolder(service, name) && id === dumpId(service, name));
   }
   for (const { name, folder } of manifest.images ?? []) {

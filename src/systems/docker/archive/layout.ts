@@ -33,6 +33,7 @@ import {
  * In version 1, pieces are not compressed and have no `.gz`. Version 3 is an incremental backup: it has no pieces of
  * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either. Versions 5
  * and 6 are 2 and 4 with dumps that stand for the files of databases. Their images come first, because a load needs one.
+ * Versions 8 and 9 are 5 and 6 with the files and logs of databases. Their `order` also places the dumps and logs.
  */
 
 /** The version of a backup in one file. All earlier ones are read. */
@@ -41,26 +42,34 @@ const INCREMENTAL_VERSION = 3;
 /** An incremental backup whose images are in the repositories too. */
 const SHARED_IMAGES_VERSION = 4;
 const DATABASES_VERSION = 5;
-export const NEWEST_VERSION = 6;
+const INCREMENTAL_DATABASES_VERSION = 6;
+const ORDERED_VERSION = 8;
+export const NEWEST_VERSION = 9;
 
 /** Returns the oldest version that no reader of it would misread. */
 export function versionFor(has: {
   repositories: boolean;
   largeImages: boolean;
-  databases: boolean;
+  orderedDumps: boolean;
 }) {
-  if (has.databases) return has.repositories ? NEWEST_VERSION : DATABASES_VERSION;
+  if (has.orderedDumps) return has.repositories ? NEWEST_VERSION : ORDERED_VERSION;
   if (!has.repositories) return FORMAT_VERSION;
   return has.largeImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION;
 }
 
-export function isIncremental({ version }: Pick<SwarmManifest, 'version'>): boolean {
-  return version >= INCREMENTAL_VERSION && version !== DATABASES_VERSION;
+/** Returns the version that an incremental backup has as one file. */
+export function versionInOneFile({ version }: Pick<SwarmManifest, 'version'>) {
+  if (version === NEWEST_VERSION) return ORDERED_VERSION;
+  return version === INCREMENTAL_DATABASES_VERSION ? DATABASES_VERSION : FORMAT_VERSION;
+}
+
+export function isIncremental(manifest: Pick<SwarmManifest, 'version'>): boolean {
+  return manifest.version === INCREMENTAL_VERSION || sharesImages(manifest);
 }
 
 /** Whether the images are in the repositories too. */
 export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boolean {
-  return version === SHARED_IMAGES_VERSION || version === NEWEST_VERSION;
+  return [SHARED_IMAGES_VERSION, INCREMENTAL_DATABASES_VERSION, NEWEST_VERSION].includes(version);
 }
 export const SWARM_EXTENSION = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
@@ -241,6 +250,18 @@ const leftOutSchema = z.object({
   undecided: text.optional(),
 });
 
+const dumpSchema = z.object({
+  /** `dump/<service>/<name>`. */
+  id: text,
+  service: text,
+  name: text,
+  folder: text,
+  /** The command that loads the dump from standard input, in a task of the service. */
+  load: text.optional(),
+  /** Set for a database that the backup has found by itself. */
+  database: storedDatabaseSchema.optional(),
+});
+
 /** The archive's `manifest.json`, written before any content. */
 export const swarmManifestSchema = z.object({
   format: z.literal('cluster-backup/swarm'),
@@ -250,6 +271,8 @@ export const swarmManifestSchema = z.object({
     INCREMENTAL_VERSION,
     SHARED_IMAGES_VERSION,
     DATABASES_VERSION,
+    INCREMENTAL_DATABASES_VERSION,
+    ORDERED_VERSION,
     NEWEST_VERSION,
   ]),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
@@ -321,25 +344,15 @@ export const swarmManifestSchema = z.object({
     .optional(),
   /** The patterns of `folders.exclude`. */
   excludedPaths: z.array(text).optional(),
-  /** The `folder` of each volume and mounted folder, in the order of the contents. By default, volumes come first. */
+  /** The `folder` of contents, in their order. By default, volumes come first, then mounted folders, then dumps. */
   order: z.array(text).optional(),
-  /** The output of dump commands. These contents follow the volumes and folders. */
-  dumps: z
-    .array(
-      z.object({
-        /** `dump/<service>/<name>`. */
-        id: text,
-        service: text,
-        name: text,
-        folder: text,
-        /** The command that loads the dump from standard input, in a task of the service. */
-        load: text.optional(),
-        /** Set for a database that the backup has found by itself. */
-        database: storedDatabaseSchema.optional(),
-      }),
-    )
-    .optional(),
-  /** Images that are in no registry; the contents follow the dumps. */
+  /** The output of dump commands. */
+  dumps: z.array(dumpSchema).optional(),
+  /** What completes the files of PostgreSQL. Each is stored like a dump, but can't be restored alone. */
+  logs: z.array(dumpSchema.required({ database: true })).optional(),
+  /** The servers of which no dump was made, for rehearsals. Their `folder` has no content. */
+  servers: z.array(dumpSchema.required({ database: true })).optional(),
+  /** Images that are in no registry. */
   images: z
     .array(
       z.object({
@@ -384,16 +397,30 @@ export function databaseDumpsOf({ dumps = [] }: Pick<SwarmManifest, 'dumps'>): D
   return dumps.filter((one): one is DatabaseDump => one.database !== undefined);
 }
 
+/** Lists each server that the backup has found, with or without a dump. */
+export function serversOf(manifest: SwarmManifest): DatabaseDump[] {
+  return [...databaseDumpsOf(manifest), ...(manifest.servers ?? [])];
+}
+
+/** Lists the dumps and the logs. */
+export function streamsOf({
+  dumps = [],
+  logs = [],
+}: Pick<SwarmManifest, 'dumps' | 'logs'>): StoredDump[] {
+  return [...dumps, ...logs];
+}
+
 /** Folders of the contents, in the order in which they follow. */
 export function contentFolders(manifest: SwarmManifest): string[] {
-  const { volumes, folders: mounted = [], dumps = [], images = [], raft } = manifest;
-  const places = new Map(manifest.order?.map((folder, at) => [folder, at]));
-  const data = [...volumes, ...mounted].sort(
-    (a, b) => (places.get(a.folder) ?? 0) - (places.get(b.folder) ?? 0),
+  const { volumes, folders: mounted = [], images = [], order = [], raft } = manifest;
+  const ranks = new Map(order.map((folder, at) => [folder, at]));
+  const rankOf = ({ folder }: { folder: string }) => ranks.get(folder) ?? order.length;
+  const data = [...volumes, ...mounted, ...streamsOf(manifest)].sort(
+    (a, b) => rankOf(a) - rankOf(b),
   );
   const folders = [
-    ...(manifest.version === DATABASES_VERSION ? images : []),
-    ...(isIncremental(manifest) ? [] : [...data, ...dumps]),
+    ...([DATABASES_VERSION, ORDERED_VERSION].includes(manifest.version) ? images : []),
+    ...(isIncremental(manifest) ? [] : data),
     ...(manifest.version < SHARED_IMAGES_VERSION ? images : []),
   ].map(({ folder }) => folder);
   return raft === undefined ? folders : [...folders, raft.folder];
@@ -401,9 +428,9 @@ export function contentFolders(manifest: SwarmManifest): string[] {
 
 /** The volumes, mounted folders and dumps of a backup, and the images that it shares. An incremental backup has them in repositories. */
 export function dataOf(manifest: SwarmManifest): { id: string; folder: string }[] {
-  const { volumes, folders = [], dumps = [] } = manifest;
+  const { volumes, folders = [] } = manifest;
   const images = sharesImages(manifest) ? imagesOf(manifest) : [];
-  return [...images, ...volumes, ...folders, ...dumps];
+  return [...images, ...volumes, ...folders, ...streamsOf(manifest)];
 }
 
 export function imagesOf({ images = [] }: SwarmManifest): { id: string; folder: string }[] {
@@ -437,12 +464,16 @@ export const swarmSummarySchema = z.object({
    * far and the device `INCOMPLETE_MARK`. That device makes versions without this field refuse to restore it.
    */
   incomplete: z.array(z.object({ folder: text, message: maskedText })).optional(),
-  /** Contents of a consistent backup that may have been written to while they were read, and why. They are complete. */
+  /** Contents that were to be read in a pause, but may have been written to, and why. They are complete. */
   readLive: z.array(z.object({ folder: text, message: maskedText })).optional(),
   /** A volume, folder or dump of the manifest that is not among these contents is listed in `incomplete`. */
   incremental: incrementalDataSchema.optional(),
   /** The tables in each complete dump of a database, by the dump's ID. */
   databases: z.record(z.string(), dumpContentsSchema).optional(),
+  /** The IDs of the dumps and logs that a restore loads into their places. */
+  loads: z.array(text).optional(),
+  /** The IDs of those that have failed, and that no restore of their places needs. */
+  unneeded: z.array(text).optional(),
 });
 export type SwarmSummary = z.infer<typeof swarmSummarySchema>;
 

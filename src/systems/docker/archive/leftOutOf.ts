@@ -1,23 +1,28 @@
 import type { SnapshotReport } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
-import type { SwarmManifest, SwarmSummary } from './layout';
+import { type SwarmManifest, type SwarmSummary, streamsOf } from './layout';
 
 /** Returns the scope, the missing objects and the mounted folders that an archive records, if it has any. */
 export function leftOutOf(
-  { parts, only, left, volumes, folders: mounted = [], dumps = [], halfRestored }: SwarmManifest,
+  manifest: SwarmManifest,
   summary: SwarmSummary | undefined,
 ): SnapshotReport['leftOut'] {
+  const { parts, only, left, volumes, folders: mounted = [], halfRestored } = manifest;
   // An archive does not list the part `dumps` if no service has a dump command.
   const hasDefaultParts = parts.includes('definitions') && parts.includes('volumes');
   const scope = defined({ parts: hasDefaultParts ? undefined : parts, only });
-  const ids = new Map([...volumes, ...mounted, ...dumps].map(({ folder, id }) => [folder, id]));
+  const ids = new Map(
+    [...volumes, ...mounted, ...streamsOf(manifest)].map(({ folder, id }) => [folder, id]),
+  );
   const incomplete = [
     ...left
       .filter(({ reason }) => reason === 'notKept')
       .map(({ kind, node, name }) =>
         [kind, node, name].filter((one) => one !== undefined).join('/'),
       ),
-    ...(summary?.incomplete ?? []).map(({ folder }) => ids.get(folder) ?? folder),
+    ...(summary?.incomplete ?? [])
+      .map(({ folder }) => ids.get(folder) ?? folder)
+      .filter((id) => !summary?.unneeded?.includes(id)),
     ...(halfRestored ?? []),
   ];
   const isPartial = Object.keys(scope).length > 0;

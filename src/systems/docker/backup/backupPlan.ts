@@ -6,7 +6,13 @@ import type { BackupRequest, RunContext } from '../../../core/ports';
 import { hasCode, messageOf } from '../../../core/errors';
 import { markedPlaces } from '../../../core/restoreRecord';
 import { unknownDumps } from '../data/dumps/dumpCommands';
-import { versionFor, type Definition, type LeftOut, type SwarmManifest } from '../archive/layout';
+import {
+  versionFor,
+  type Definition,
+  type LeftOut,
+  type SwarmManifest,
+  streamsOf,
+} from '../archive/layout';
 import {
   incrementalPlanOf,
   type IncrementalPlan,
@@ -33,6 +39,13 @@ import type { ContentSizes } from '../data/pause/pauseLimit';
 import type { PauseRules } from '../data/pause/pauseRules';
 import { parseServices, type EngineOf } from '../inventory/volumes';
 import { resolveBackupScope, requestedParts, type BackupPart } from '../inventory/scope';
+import {
+  type StagedGroups,
+  contentOrder,
+  placesToPause,
+  stageGroups,
+  withShortPauses,
+} from './planStages';
 import { planServiceParts, type ServiceParts } from './serviceParts';
 import { nodeSchema } from '../engine/apiSchemas';
 import type { DockerConnections } from '../cluster/connections';
@@ -50,6 +63,8 @@ export interface BackupPlan extends Pick<
   'groups' | 'rules' | 'sizes' | 'unusedExclusions'
 > {
   manifest: SwarmManifest;
+  /** The same as `groups`. */
+  staged: StagedGroups;
   definitions: Definition[];
   stacks: { name: string; yaml: string }[];
   /** For the manifest of a whole backup: the included and the undecided folders. */
@@ -105,8 +120,8 @@ export async function planBackup(
   );
   const from = { connections, reached, cluster };
   const contents = await planContents(from, chosen, request, context);
-  const { groups, rules, sizes, folders } = contents;
-  const read = new Set(groups.flatMap((group) => group.volumes));
+  const { folders } = contents;
+  const read = new Set(contents.groups.flatMap((group) => group.volumes));
   const newer = newerManagerText(reached.manager?.info.ServerVersion, cluster.definitions);
   if (newer !== undefined) {
     notes.push(`Settings that only a newer Docker knows may be missing: ${newer}.`);
@@ -133,6 +148,16 @@ export async function planBackup(
     { ...scoped, fileValues: files.secrets, places },
     context,
   );
+  const mayPause = connections.connection.pause === true && !request.purpose;
+  const { groups, rules, sizes } = mayPause
+    ? await withShortPauses(
+        contents,
+        placesToPause(serviceParts, request.knownDatabases ?? []),
+        from,
+        context,
+      )
+    : contents;
+  const staged = stageGroups(groups, serviceParts);
   out.push(serviceParts.misnamed);
   notes.push(...files.notes, ...serviceParts.notes, ...leftOutNotes(serviceParts.misnamed));
   const raft = parts.includes('raft') ? planRaftCopy(reached, cluster) : undefined;
@@ -155,10 +180,13 @@ export async function planBackup(
   let size: number | undefined;
   if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
-  const { dumps, images } = serviceParts;
-  const databases = dumps.some(({ found }) => found !== undefined);
+  const { dumps, servers, images } = serviceParts;
+  const databases = servers.length > 0;
   const largeImages = images.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_IMAGES_BYTES;
-  const dataCount = read.size + dumps.length + (largeImages || databases ? images.length : 0);
+  const dataCount =
+    read.size +
+    streamsOf(serviceParts.manifest).length +
+    (largeImages || databases ? images.length : 0);
   let isIncremental = incremental !== undefined && dataCount > 0;
   if (incremental !== undefined && isIncremental && isSafety) {
     const nodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
@@ -167,15 +195,20 @@ export async function planBackup(
     isIncremental = problem === undefined;
   }
   if (isIncremental) assertContentCount(dataCount, 'excludeVolumes');
+  // Earlier versions of the format have the dumps after the files that their rows name.
+  const orderedDumps =
+    databases || (!isIncremental && !request.purpose && dumps.length > 0 && read.size > 0);
+  const order = contentOrder(staged, orderedDumps ? serviceParts.manifest : {});
   return {
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
-      version: versionFor({ repositories: isIncremental, largeImages, databases }),
+      version: versionFor({ repositories: isIncremental, largeImages, orderedDumps }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
       ...defined({ only: chosen.only }),
       definitions: countByKind(definitions),
       ...contents.manifest,
+      ...((orderedDumps || folders.folders.length > 0 || groups !== contents.groups) && { order }),
       ...serviceParts.manifest,
       left: [...out.flatMap((one) => one.left), ...serviceParts.left],
       ...defined({ raft: raft?.manifest }),
@@ -184,6 +217,7 @@ export async function planBackup(
     definitions,
     stacks,
     groups,
+    staged,
     rules,
     sizes,
     incomplete: [...out, files].flatMap((one) => one.incomplete),
@@ -227,8 +261,8 @@ async function incrementalProblem(
 }
 
 /** Empty parts are not listed in the manifest, so that released versions can read the backup. */
-function isEmptyPart(part: BackupPart, { dumps, images }: ServiceParts): boolean {
-  return (part === 'dumps' && dumps.length === 0) || (part === 'images' && images.length === 0);
+function isEmptyPart(part: BackupPart, { manifest, images }: ServiceParts): boolean {
+  return (part === 'dumps' && !manifest.dumps) || (part === 'images' && images.length === 0);
 }
 
 function isRecentDocker(on: NodeEngine): boolean {

@@ -1,6 +1,7 @@
 import { type ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { retry, type RetryPolicy } from '../../../core/util/retry';
+import type { LookAtFiles } from '../../shared/databases/rewrittenFiles';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 import { RAFT_FOLDER, type Definition } from '../archive/layout';
 import { FolderFilter } from '../data/folders/backup/folderFilter';
@@ -13,10 +14,11 @@ import { HelperContainers, type HelperMount } from '../helperContainers/helperCo
 import { ContentSpool } from '../data/pause/contentSpool';
 import type { SqlitePause } from '../data/pause/sqlitePause';
 import type { DockerConnections } from '../cluster/connections';
+import { lookThroughEngine } from './lookThroughEngine';
 import { SqliteFilter } from './sqliteFilter';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
 import type { EngineOf } from '../inventory/volumes';
-import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/dumpedFiles';
+import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/serverFiles';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;
@@ -26,7 +28,7 @@ interface PausedRead {
   done?: () => Promise<void>;
   /** Stores the contents until then. */
   buffer?: ContentSpool | undefined;
-  isPaused?: boolean;
+  isPaused?: () => boolean;
 }
 
 /** A content that is being copied. */
@@ -38,10 +40,12 @@ interface ContentCopy {
   /** Whether the content is buffered until the containers are resumed. */
   isBuffered: boolean;
   tar: JoinedTar;
-  /** For a mounted folder, and for the volume of a dumped database. */
+  /** For a mounted folder, and for the volume of a database that has a log or a copy. */
   filter?: FolderFilter | undefined;
   /** Comes after `filter`. */
   sqlite?: SqliteFilter | undefined;
+  /** Notices files that were rewritten meanwhile. */
+  lookAgain?: (look: LookAtFiles) => Promise<void>;
 }
 
 /**
@@ -72,7 +76,7 @@ export class ContentCopier {
   async copyVolumes(
     volumes: readonly Definition[],
     engineOf: EngineOf,
-    { done, buffer, isPaused = false }: PausedRead = {},
+    { done, buffer, isPaused = () => false }: PausedRead = {},
   ): Promise<void> {
     const ends: Promise<void>[] = [];
     for (const volume of volumes) {
@@ -122,13 +126,15 @@ export class ContentCopier {
     return closed.every(({ status }) => status === 'fulfilled');
   }
 
-  #begin(volume: Definition, isPaused: boolean, buffer?: ContentSpool): ContentCopy {
+  #begin(volume: Definition, isPaused: () => boolean, buffer?: ContentSpool): ContentCopy {
     const copy = this.#open(volume.id, contentsText([volume]), contentFolderOf(volume), buffer);
     const isDumped = dumpedPathTest(volume);
     const folder = isPlannedFolder(volume) ? volume.source.folder : undefined;
     const filter = (folder ?? isDumped) && new FolderFilter(folder, isDumped);
-    const sqlite = this.sqlite && new SqliteFilter(volume, this.sqlite, isPaused);
-    return { ...copy, filter, sqlite };
+    const sqlite = this.sqlite && new SqliteFilter(volume, this.sqlite, isPaused());
+    const lookAgain = async (look: LookAtFiles) =>
+      isPaused() ? undefined : this.sqlite?.lookAgain(volume, look, this.context);
+    return { ...copy, filter, sqlite, lookAgain };
   }
 
   #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
@@ -209,6 +215,7 @@ export class ContentCopier {
         if (isBuffered) progress({ phase: `Reading ${subject}` });
       }
       for (const part of tar.end()) await write(reading, part);
+      await reading.lookAgain?.(lookThroughEngine(engine, helpers, container, signal));
     } finally {
       // Not awaited. If this fails, the container is deleted at the end of this run or by the next one.
       const removal = helpers

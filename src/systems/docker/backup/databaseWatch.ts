@@ -1,12 +1,19 @@
 import { posix } from 'node:path';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
-import type { DatabaseState } from '../../../core/inventory';
+import type { DatabaseState, DatabaseEntry } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
+import { SQLITE } from '../../../core/protection/databaseFiles';
 import { counted, listText } from '../../../text/figures';
 import { databaseInventory } from '../../shared/databases/databaseInventory';
-import { serverSettingsOf, type DatabasesField } from '../../shared/databases/field';
-import { NoticedDatabases, type NoticedDatabase } from '../../shared/databases/noticedDatabases';
+import { serverSettingsOf } from '../../shared/databases/field';
+import {
+  NoticedDatabases,
+  type NoticedDatabase,
+  STORE,
+} from '../../shared/databases/noticedDatabases';
+import type { ServerOutcome } from '../../shared/databases/serverBackup';
 import type { Definition } from '../archive/layout';
+import type { DockerConnections } from '../cluster/connections';
 import { databaseKeysOf } from '../data/databases/findDatabases';
 import { ownerId } from '../data/dumps/dumpOwners';
 import { isPlannedFolder } from '../data/folders/backup/planFolders';
@@ -15,17 +22,18 @@ import { pauseLimitHint } from '../data/pause/pauseLimit';
 import { findPauseExclusion } from '../data/pause/pauseRules';
 import type { PausingReader } from '../data/pause/pausingReader';
 import type { SqlitePause } from '../data/pause/sqlitePause';
-import { sharedStorageKey } from '../data/pause/volumeGroups';
+import { sharedStorageKey, wantsPause } from '../data/pause/volumeGroups';
 import { writersOf } from '../data/pause/volumeWatch';
 import type { DockerEngine } from '../engine/engine';
 import { isWithin } from '../objects/folders/folder';
 import type { BackupPlan } from './backupPlan';
 import { placesUsedBy } from '../changes/placeIds';
 import { valueAt } from '../../shared/jsonValues';
+import { isPausedWhole } from './planStages';
 
 /** Finds out which databases a backup has read while a program could write to them. */
 export class DatabaseWatch {
-  readonly noticed = new NoticedDatabases();
+  readonly noticed: NoticedDatabases;
   /** The containers that ran before or after the reading. An engine is missing if it did not list them. */
   readonly #containers = new Map<DockerEngine, RunningContainer[]>();
   /** For SQLite files: why no pause has protected them, or undefined if one has. */
@@ -34,8 +42,13 @@ export class DatabaseWatch {
 
   constructor(
     private readonly plan: BackupPlan,
-    private readonly field: DatabasesField,
+    private readonly connection: DockerConnections['connection'],
+    /** As `BackupRequest.knownDatabases`. */
+    private readonly known: readonly DatabaseEntry[] = [],
   ) {
+    this.noticed = new NoticedDatabases(
+      plan.serviceParts.servers.map(({ backup }) => backup.database),
+    );
     const places = plan.groups.flatMap(({ volumes }) => volumes);
     this.#places = new Map(places.map((one) => [one.id, one]));
   }
@@ -60,6 +73,10 @@ export class DatabaseWatch {
   sqlitePause(pausing: { reader: PausingReader; limit: number } | undefined): SqlitePause {
     return {
       noticed: this.noticed,
+      lookAgain: async (place, look, context) => {
+        if (this.#writersOf(place)?.length !== 0)
+          await this.noticed.lookAgain(place.id, look, context);
+      },
       appliesTo: (place) => pausing !== undefined && this.#writersOf(place)?.length !== 0,
       accepts: (place, file, seconds) => {
         if (pausing === undefined || this.#stateOf(file) !== 'live') return false;
@@ -74,32 +91,75 @@ export class DatabaseWatch {
     };
   }
 
+  /** @param live why the pauses of some places have failed */
+  outcomes(live: ReadonlyMap<string, string>): ServerOutcome[] {
+    return this.plan.serviceParts.servers.map(({ backup }) =>
+      backup.outcome((place) => this.#wasStill(place, live)),
+    );
+  }
+
   /**
-   * @param readLive the places of a consistent backup that were not read in a pause
+   * @param live as for `outcomes`
    * @param incomplete the verdict reports these anyway
    */
-  async inventory(readLive: readonly string[], incomplete: readonly string[], context: RunContext) {
-    const { manifest, serviceParts } = this.plan;
-    const noticed = this.noticed.all().filter(({ place }) => !incomplete.includes(place));
+  async inventory(
+    live: ReadonlyMap<string, string>,
+    incomplete: readonly string[],
+    context: RunContext,
+  ) {
+    const noticed = [...this.noticed.all(), ...this.#pausedStores(live)].filter(
+      ({ place }) => !incomplete.includes(place),
+    );
     if (noticed.length > 0) await this.listContainers(context);
     return databaseInventory({
       noticed,
-      dumps: serviceParts.dumps.flatMap(({ found }) => found?.database ?? []),
-      undumped: serviceParts.undumped,
-      areDumpsOn: Boolean(this.field),
-      stateOf: (one) => {
-        const problem = this.#pauses.get(keyOf(one));
-        const isPaused =
-          (manifest.mode === 'consistent' && !readLive.includes(one.place)) ||
-          (this.#pauses.has(keyOf(one)) && problem === undefined);
-        const state = this.#stateOf(one);
+      servers: this.outcomes(live),
+      unasked: this.plan.serviceParts.unasked,
+      areDumpsOn: Boolean(this.connection.databases),
+      readingOf: (files) => {
+        const problem = this.#pauses.get(keyOf(files));
+        const hadOwnPause = this.#pauses.has(keyOf(files)) && problem === undefined;
+        const isPaused = hadOwnPause || this.#wasStill(files.place, live);
+        const state = this.#stateOf(files);
+        const ifPaused = state === 'live' && files.title !== SQLITE ? 'paused' : 'quiet';
         return {
-          state: isPaused && state !== 'ownDump' ? 'quiet' : state,
-          problem: problem ?? this.#scopeProblemOf(one),
-          hasCrashed: state === 'quiet' && this.#hasCrashed(one),
+          state: isPaused && state !== 'ownDump' ? ifPaused : state,
+          problem:
+            problem ??
+            live.get(files.place) ??
+            (files.title === STORE ? undefined : this.#scopeProblemOf(files)),
+          hasCrashed: state === 'quiet' && this.#hasCrashed(files),
+          needsPause:
+            !this.connection.pause && !this.#wantsPause(files.place) && files.title !== SQLITE,
         };
       },
     });
+  }
+
+  /** Whether a backup that knew these databases would give one of them the pause that it has not had. */
+  hasMissedPause(databases: readonly DatabaseEntry[]): boolean {
+    return (
+      this.connection.pause === true &&
+      databases.some((entry) => isPausedWhole(entry) && !this.#wantsPause(entry.id))
+    );
+  }
+
+  #wantsPause(place: string): boolean {
+    return this.plan.groups.some(
+      (group) => wantsPause(group) && group.volumes.some(({ id }) => id === place),
+    );
+  }
+
+  #wasStill(place: string, live: ReadonlyMap<string, string>): boolean {
+    return this.#wantsPause(place) && !live.has(place);
+  }
+
+  /** A paused store does not show how it writes, so each backup passes it on to the next. */
+  #pausedStores(live: ReadonlyMap<string, string>): NoticedDatabase[] {
+    return this.known
+      .filter(({ id, title }) => title === STORE && this.#wasStill(id, live))
+      .filter(({ id }) => !this.noticed.in(id).some(({ title }) => title === STORE))
+      .map(({ id: place }) => ({ place, title: STORE, path: '', bytes: 0 }));
   }
 
   /** Without regard to pauses. */
@@ -108,16 +168,16 @@ export class DatabaseWatch {
     if (writers === undefined) return 'live';
     if (writers.length === 0) return 'quiet';
     const { dumps, tasks } = this.plan.serviceParts;
-    const dumping = dumps
-      .filter(({ found }) => found === undefined)
-      .map(({ serviceId }) => tasks.find((task) => task.service === serviceId && task.engine));
+    const dumping = dumps.map(({ serviceId }) =>
+      tasks.find((task) => task.service === serviceId && task.engine),
+    );
     if (writers.some(({ id }) => dumping.some((task) => task?.container === id))) return 'ownDump';
     const isDeclined = (one: RunningContainer) => {
       const owner = this.#ownerOf(one);
       const keys = owner ? databaseKeysOf(owner) : [one.service ?? one.name];
-      return serverSettingsOf(this.field, keys) === undefined;
+      return serverSettingsOf(this.connection.databases, keys) === undefined;
     };
-    return this.field && writers.some(isDeclined) ? 'declined' : 'live';
+    return this.connection.databases && writers.some(isDeclined) ? 'declined' : 'live';
   }
 
   /** Whether a program of a place that nothing writes to has failed, or should run. */

@@ -35,10 +35,10 @@ const VOLUME_SIZES_TIMEOUT_SECONDS = 30;
 
 /** How a backup reads its volumes and mounted folders. */
 export interface ContentsPlan extends LeftOut {
-  manifest: Pick<SwarmManifest, 'volumes' | 'folders' | 'excludedPaths' | 'order'>;
-  /** The volumes and folders to be read, in the archive's order. */
+  manifest: Pick<SwarmManifest, 'volumes' | 'folders' | 'excludedPaths'>;
+  /** The volumes and folders to be read. */
   groups: VolumeGroup[];
-  /** Which containers may be paused. Undefined for a live backup. */
+  /** Which containers may be paused. Undefined if no group is paused. */
   rules: PauseRules | undefined;
   /** Without the sizes that are not known in time. */
   sizes: Promise<ContentSizes>;
@@ -105,7 +105,6 @@ export async function planContents(
         .map((volume) => ({ ...volumeEntry(volume, services), ...unnamed.get(volume.id) })),
       ...(isWanted && { folders: folders.folders.map(folderEntry) }),
       ...defined({ excludedPaths: connection.folders?.exclude }),
-      ...(folders.folders.length > 0 && { order: inOrder.map(contentFolderOf) }),
     },
     groups,
     rules,

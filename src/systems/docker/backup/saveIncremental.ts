@@ -3,6 +3,7 @@ import type { IncrementalData } from '../../../core/incremental/incrementalData'
 import type { NodeRepository, Progress, ProgressUpdate, RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { afterAll } from '../../../core/util/afterAll';
+import { type DataStore, type Stage, backUpData } from '../../shared/databases/backUpData';
 import type { HelperContainers } from '../helperContainers/helperContainers';
 import type { DockerEngine } from '../engine/engine';
 import type { BackupPlan } from './backupPlan';
@@ -43,12 +44,55 @@ export async function saveData(
     opened.set(node, repository);
     return repository;
   };
-  const steps = [
-    () => saveNodes(backup, repositoryOf, data, context),
-    () => saveStreams(backup.plan, repositoryOf, data, context),
-  ];
-  // A stopped program makes no dump.
-  for (const step of backup.stopPrograms ? steps.toReversed() : steps) await step();
+  const { serviceParts, engines, manifest } = backup.plan;
+  const { dumps, servers, images, tasks } = serviceParts;
+  // Only the engine has a command's output and an image's tar, so these pass through this machine.
+  const saveStream = async (
+    id: string,
+    open: () => [node: string, bytes: AsyncIterable<Buffer>],
+    fail: (error: Error) => unknown = (error) => data.failed.set(id, error),
+  ) => {
+    try {
+      const [node, bytes] = open();
+      const saved = await (await repositoryOf(node)).saveStream(id, bytes, context.signal);
+      for (const content of saved.contents) data.contents.set(content.id, content);
+      data.added += saved.added;
+    } catch (error) {
+      throwIfCancelled(context.signal);
+      fail(asError(error));
+    }
+  };
+  const store: DataStore = {
+    async storeOwnDumps() {
+      for (const dump of dumps)
+        await saveStream(dump.id, () => {
+          const task = dumpTaskOf(dump, tasks);
+          const [node = ''] = [...engines].find(([, engine]) => engine === task.engine) ?? [];
+          return [node, dumpOutput(dump, task, context)];
+        });
+    },
+    async storeStreams(streams) {
+      for (const stream of streams) {
+        const node = servers.find((server) => server.backup === stream.server)?.node ?? '';
+        await saveStream(
+          stream.id,
+          () => [node, stream.read(context)],
+          (error) => (stream.failure = error),
+        );
+      }
+    },
+    storePlaces: (stage) => saveNodes(backup, stage, repositoryOf, data, context),
+  };
+  await backUpData(
+    servers.map((server) => server.backup),
+    store,
+    context,
+  );
+  for (const image of sharesImages(manifest) ? images : [])
+    await saveStream(imageId(image.name), () => [
+      image.nodes[0] ?? '',
+      imageTar(image, engines, context),
+    ]);
   const { failed, live, added } = data;
   const contents = [...data.contents.values()];
   const failure = [...failed.values()].find((error) => hasCode(error, /^restic\./));
@@ -62,15 +106,19 @@ export async function saveData(
 /** All nodes work at once. An error that concerns the whole backup stops the others. */
 async function saveNodes(
   { plan, incremental: { image, bucket }, helpers, pausing, sqlite, stopPrograms }: DataBackup,
+  stage: Stage,
   repositoryOf: RepositoryOf,
   data: SavedData,
   context: RunContext,
 ): Promise<void> {
+  if (plan.staged[stage].length === 0) return;
   const stop = new AbortController();
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const progressOf = jointProgress(context.progress);
   const nodes = [...plan.engines].flatMap(([node, engine]) => {
-    const groups = plan.groups.filter(({ volumes: [one] }) => one && plan.engineOf(one) === engine);
+    const groups = plan.staged[stage].filter(
+      ({ volumes: [one] }) => one && plan.engineOf(one) === engine,
+    );
     return groups.length === 0 ? [] : { node, engine, groups };
   });
   const jointStop = stopPrograms && {
@@ -87,7 +135,9 @@ async function saveNodes(
     };
     const own = { ...context, signal, progress: progressOf(node) };
     const backup = new NodeBackup(host, await repositoryOf(node), data, own, sqlite);
-    await (jointStop ? backup.runWithStop(groups, jointStop) : backup.run(groups, pausing));
+    await (jointStop
+      ? backup.runWithStop(groups, jointStop)
+      : backup.run(groups, pausing, stage === 'logged'));
   };
   await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));
   throwIfCancelled(context.signal);
@@ -106,37 +156,4 @@ function jointProgress(progress: Progress): (node: string) => Progress {
       latest.size < 2 ? update : { phase, done: sum('done'), total: sum('total'), unit: 'bytes' },
     );
   };
-}
-
-/** Only the engine has a command's output and an image's tar, so these pass through this machine. */
-async function saveStreams(
-  { serviceParts: { dumps, images, tasks }, engines, manifest }: BackupPlan,
-  repositoryOf: RepositoryOf,
-  data: SavedData,
-  context: RunContext,
-): Promise<void> {
-  const save = async (id: string, open: () => [node: string, bytes: AsyncIterable<Buffer>]) => {
-    try {
-      const [node, bytes] = open();
-      const repository = await repositoryOf(node);
-      const { contents, added } = await repository.saveStream(id, bytes, context.signal);
-      for (const content of contents) data.contents.set(content.id, content);
-      data.added += added;
-    } catch (error) {
-      throwIfCancelled(context.signal);
-      data.failed.set(id, asError(error));
-    }
-  };
-  for (const dump of dumps) {
-    await save(dump.id, () => {
-      const task = dumpTaskOf(dump, tasks);
-      const [node = ''] = [...engines].find(([, engine]) => engine === task.engine) ?? [];
-      return [node, dumpOutput(dump, task, context)];
-    });
-  }
-  for (const image of sharesImages(manifest) ? images : [])
-    await save(imageId(image.name), () => [
-      image.nodes[0] ?? '',
-      imageTar(image, engines, context),
-    ]);
 }

@@ -1,3 +1,4 @@
+import type { DatabaseStream, ServerBackup } from '../../shared/databases/serverBackup';
 import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import type { RunContext } from '../../../core/ports';
@@ -10,6 +11,7 @@ import {
   type Definition,
   type SwarmManifest,
   imageId,
+  dumpId,
 } from '../archive/layout';
 import {
   dumpCommands,
@@ -25,28 +27,28 @@ import { readMountedSecrets } from './readMountedSecrets';
 import { isMountedFile } from '../objects/mountedFiles';
 import type { DockerConnections } from '../cluster/connections';
 import { messageOf } from '../../../core/errors';
-import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import { JoinedTar } from '../../shared/tar/joinedTar';
-import { findDatabases, type Undumped } from '../data/databases/findDatabases';
+import { findDatabases, type DockerServer, type Unasked } from '../data/databases/findDatabases';
 
 /** What a backup reads from running services, in addition to their definitions and volumes. */
 export interface ServiceParts {
   /** Values of secrets, by the secret's ID. */
   secrets: ReadonlyMap<string, Buffer>;
+  /** The user's own. */
   dumps: readonly DumpCommand[];
+  servers: readonly DockerServer[];
   /** Whether the part `dumps` was requested. */
   wantsDumps: boolean;
   images: readonly LocalImage[];
   /** The names of the images that are neither in the backup nor known to be in a registry. */
   unsavedImages: readonly string[];
-  manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'images'>;
+  manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'logs' | 'servers' | 'images'>;
   left: SwarmManifest['left'];
   /** Requested dumps that are configured incorrectly. */
   misnamed: LeftOut;
   notes: Note[];
   tasks: readonly RunningTask[];
-  /** The running database servers that are not dumped, although `databases` is on. */
-  undumped: readonly Undumped[];
+  unasked: readonly Unasked[];
 }
 
 interface Scope {
@@ -80,8 +82,7 @@ export async function planServiceParts(
     tasks.push(...(await listRunningTasks(reached, context.signal)));
   }
   const search = { ...places, field, owners: labelled, labelled: dumps, tasks, engines };
-  const { found: databases, undumped } = await findDatabases(search, context);
-  dumps.push(...databases);
+  const { servers, unasked } = await findDatabases(search, context);
   const { values, missing } = wantsSecrets
     ? await readMountedSecrets(secrets, tasks, context)
     : { values: new Map<string, Buffer>(), missing: new Map<string, string>() };
@@ -100,11 +101,12 @@ export async function planServiceParts(
     images,
     unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
     tasks,
-    undumped,
+    servers,
+    unasked,
     misnamed: misnamedDumps(labelled),
     manifest: {
       ...(values.size > 0 && { secrets: [...values.keys()] }),
-      ...(dumps.length > 0 && { dumps: dumps.map(dumpEntry) }),
+      ...dumpEntries(dumps, servers),
       ...(images.length > 0 && {
         images: images.map(imageEntry),
       }),
@@ -122,27 +124,28 @@ export async function planServiceParts(
         object: id,
         text: `Left out: the value of ${id}. ${reason}`,
       })),
-      ...undumped.map(
-        ({ service, problem }) => `The database in ${service} was not dumped. ${problem}`,
+      ...[
+        ...unasked,
+        ...servers.map(({ service, backup: { found } }) => ({
+          service,
+          problem: found.wantsDump && found.dumpProblem,
+        })),
+      ].flatMap(({ service, problem }) =>
+        problem ? `The database in ${service} was not dumped. ${problem}` : [],
       ),
       ...localImageNotes(found, images.length > 0),
     ],
   };
 }
 
-/** Writes dumps, then images. @returns why each failed one could not be read, by ID */
-export async function writeServiceParts(
-  { dumps, images, tasks }: ServiceParts,
+/** Writes the images. @returns why each failed one could not be read, by ID */
+export async function writeImages(
+  { images }: ServiceParts,
   engines: ReadonlyMap<string, DockerEngine>,
   archive: SwarmArchiveWriter,
   context: RunContext,
 ): Promise<Map<string, string>> {
   const failed = new Map<string, string>();
-  for (const dump of dumps) {
-    const content = archive.content(dumpFolder(dump.service, dump.name));
-    const problem = await writeDump(dump, tasks, content, context);
-    if (problem !== undefined) failed.set(dump.id, problem);
-  }
   for (const image of images) {
     const content = archive.content(imageFolder(image.name));
     const problem = await writeImage(image, engines, content, context);
@@ -151,9 +154,35 @@ export async function writeServiceParts(
   return failed;
 }
 
-function dumpEntry({ id, service, name, load, found }: DumpCommand) {
-  const folder = dumpFolder(service, name);
-  return { id, service, name, folder, ...defined({ load, database: found?.database }) };
+function dumpEntries(own: readonly DumpCommand[], servers: readonly DockerServer[]) {
+  const named = (service: string, name: string) => ({
+    id: dumpId(service, name),
+    service,
+    name,
+    folder: dumpFolder(service, name),
+  });
+  const entriesOf = (
+    records: (backup: ServerBackup) => readonly Pick<DatabaseStream, 'ending' | 'database'>[],
+  ) =>
+    servers.flatMap(({ service, name, backup }) =>
+      records(backup).map(({ ending, database }) => ({
+        ...named(service, name + ending),
+        database,
+      })),
+    );
+  const dumps = [
+    ...own.map(({ service, name, load }) => ({ ...named(service, name), ...defined({ load }) })),
+    ...entriesOf(({ dump }) => (dump ? [dump] : [])),
+  ];
+  const logs = entriesOf((backup) => backup.logs);
+  const undumped = entriesOf(({ dump, canStartAlone, database }) =>
+    !dump && canStartAlone ? [{ ending: '', database }] : [],
+  );
+  return {
+    ...(dumps.length > 0 && { dumps }),
+    ...(logs.length > 0 && { logs }),
+    ...(undumped.length > 0 && { servers: undumped }),
+  };
 }
 
 function secretNote(count: number): string[] {
@@ -166,26 +195,6 @@ function secretNote(count: number): string[] {
 
 function imageEntry({ name, id, nodes }: LocalImage) {
   return { name, ...defined({ id }), folder: imageFolder(name), nodes };
-}
-
-/** Streams a dump into the archive. @returns why the dump is incomplete, or undefined if it is complete */
-async function writeDump(
-  dump: DumpCommand,
-  tasks: readonly RunningTask[],
-  content: ContentWriter,
-  context: RunContext,
-): Promise<string | undefined> {
-  let problem: string | undefined;
-  try {
-    for await (const chunk of dumpOutput(dump, dumpTaskOf(dump, tasks), context))
-      await content.write(chunk);
-  } catch (error) {
-    if (context.signal.aborted) throw error;
-    problem = messageOf(error);
-  }
-  const { bytes } = await content.end(problem);
-  if (problem === undefined) context.log.info(`Wrote ${dump.id}: ${bytes} bytes.`);
-  return problem;
 }
 
 /** Streams an image in the format of `docker save`. It fails if the engine's tar is cut. */

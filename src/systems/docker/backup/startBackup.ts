@@ -8,8 +8,14 @@ import {
 } from '../../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
+import { addDatabases } from '../../shared/databases/databaseAmounts';
+import { type ServerOutcome, loadedIds, streamFailures } from '../../shared/databases/serverBackup';
 import { uncheckedDumpGaps } from '../../shared/databases/userCommand';
-import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
+import {
+  streamArchive,
+  type SwarmArchiveWriter,
+  type DatabaseSummary,
+} from '../archive/archiveWriter';
 import { isMountedFile } from '../objects/mountedFiles';
 import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
 import { startColdBackup } from '../swarm/raftState';
@@ -81,7 +87,7 @@ function safetyBackupError(cause: Error): ClusterBackupError {
 function streamBackup(
   connections: DockerConnections,
   plan: BackupPlan,
-  { encryption, purpose, standstill }: BackupRequest,
+  { encryption, purpose, standstill, knownDatabases }: BackupRequest,
   context: RunContext,
 ): BackupSource {
   const notes = [...plan.manifest.notes];
@@ -97,8 +103,10 @@ function streamBackup(
   // No restore follows an incomplete safety backup, so nothing is stopped for it.
   const needsStop =
     incomplete.length === 0 && (plan.groups.length > 0 || plan.definitions.some(isMountedFile));
-  const readLive: string[] = [];
-  const databases = purpose ? undefined : new DatabaseWatch(plan, connections.connection.databases);
+  let readLive: ReadonlyMap<string, string> = new Map();
+  const databases = purpose
+    ? undefined
+    : new DatabaseWatch(plan, connections.connection, knownDatabases);
   const { stream, report, done, uncompressedBytes } = streamArchive(
     context,
     async (archive, run) => {
@@ -122,7 +130,7 @@ function streamBackup(
           { stop, databases },
         );
         if (encryption?.kind === 'none' && keyFiles.length > 0) notes.push(keyFilesNote(keyFiles));
-        readLive.push(...live);
+        readLive = live;
         incomplete.push(...failed.keys());
         const [reason] = failed.values();
         const isLost =
@@ -131,13 +139,11 @@ function streamBackup(
         if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
           throw purpose === 'safety' ? safetyBackupError(reason) : reason;
       }
-      const tables = dumps.flatMap(({ id, found }) =>
-        found?.contents && !incomplete.includes(id) ? [[id, found.contents] as const] : [],
-      );
-      await archive.finish(
-        context.clock.now(),
-        tables.length > 0 ? Object.fromEntries(tables) : undefined,
-      );
+      const outcomes = databases?.outcomes(readLive) ?? [];
+      const { missing, warnings } = streamFailures(outcomes);
+      for (const [id, { message }] of missing) lose(id, message);
+      notes.push(...warnings);
+      await archive.finish(context.clock.now(), summarizeDatabases(outcomes, incomplete));
     },
   );
   connections.keepOpenUntil(done);
@@ -158,11 +164,36 @@ function streamBackup(
       return uncheckedDumpGaps(dumps.flatMap(({ id, isUnchecked }) => (isUnchecked ? id : [])));
     },
     halfRestored: halfRestoredIn(plan),
-    readLive,
+    get readLive() {
+      return [...readLive.keys()];
+    },
     async inventory(read) {
       const found = await databases?.inventory(readLive, incomplete, context);
-      return inventoryOf(connections, plan, read, context, found);
+      const inventory = await inventoryOf(connections, plan, read, context, found);
+      return {
+        ...inventory,
+        isUnread: addDatabases(inventory.stored, databases?.outcomes(readLive) ?? []),
+      };
     },
+    hasMissedPause: (found) => databases?.hasMissedPause(found) === true,
+  };
+}
+
+function summarizeDatabases(
+  outcomes: readonly ServerOutcome[],
+  incomplete: readonly string[],
+): DatabaseSummary {
+  if (outcomes.length === 0) return {};
+  const tables = outcomes.flatMap(({ server: { id, dump } }) =>
+    dump?.contents && dump.isStored ? [[id, dump.contents] as const] : [],
+  );
+  const unneeded = outcomes
+    .flatMap(({ server }) => server.streams)
+    .flatMap(({ id, isStored }) => (isStored || incomplete.includes(id) ? [] : id));
+  return {
+    databases: Object.fromEntries(tables),
+    loads: loadedIds(outcomes),
+    ...(unneeded.length > 0 && { unneeded }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { BackupRequest, ListedDatabase, RunContext } from '../../../core/ports';
-import { dumpedEntry } from '../../shared/databases/databaseInventory';
+import { expectedEntry } from '../../shared/databases/databaseInventory';
 import type { DockerConnections } from '../cluster/connections';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
 import { findDatabases } from '../data/databases/findDatabases';
@@ -18,7 +18,7 @@ export async function surveyDatabases(
   context: RunContext,
 ): Promise<ListedDatabase[]> {
   const { signal, log } = context;
-  const { databases: field, excludeVolumes, dumps } = connections.connection;
+  const { databases: field, pause = false, excludeVolumes, dumps } = connections.connection;
   const reached = await connections.reach(signal, log);
   const objects = await readCluster(reached, ['volumes'], [], signal);
   const cluster = await addProjectFiles(objects, { reached, connections }, context);
@@ -33,16 +33,14 @@ export async function surveyDatabases(
   const tasks = [...containerTasks(owners, engines), ...(await listRunningTasks(reached, signal))];
   const labelled = dumpCommands(owners, withProjectNames(cluster.definitions, dumps));
   const search = { field, owners, contents, isPaused: false, labelled, tasks, engines };
-  const { found, undumped } = await findDatabases(search, context);
+  const { servers, unasked } = await findDatabases(search, context);
   return [
-    ...found.flatMap((dump) =>
-      dump.found ? { ...dumpedEntry(dump.found.database), owner: dump.service } : [],
-    ),
-    ...undumped.map(({ service: owner, title, places: [id = ''], problem }) => ({
+    ...servers.map(({ backup, service }) => ({ ...expectedEntry(backup, pause), owner: service })),
+    ...unasked.map(({ service: owner, title, places: [id = ''], problem }) => ({
       id,
       title,
       owner,
-      state: 'live',
+      state: pause ? 'paused' : 'live',
       problem,
     })),
     ...labelled.map(({ id, service: owner }) => ({

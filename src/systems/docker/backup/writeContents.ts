@@ -1,12 +1,16 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
+import { type DataStore, backUpData } from '../../shared/databases/backUpData';
+import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
+import { type VolumeGroup, wantsPause } from '../data/pause/volumeGroups';
 import { beginRunJournal } from '../helperContainers/runJournal';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter } from '../archive/archiveWriter';
-import { dataOf, type Definition, contentFolders, imagesOf } from '../archive/layout';
+import { dataOf, type Definition, imagesOf } from '../archive/layout';
 import type { DockerConnections } from '../cluster/connections';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
+import { ArchiveStreams } from './archiveStreams';
 import { saveData } from './saveIncremental';
 import { ContentSpool } from '../data/pause/contentSpool';
 import { PausingReader } from '../data/pause/pausingReader';
@@ -15,7 +19,7 @@ import type { DatabaseWatch } from './databaseWatch';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from '../data/contents';
-import { writeServiceParts, type ServiceParts } from './serviceParts';
+import { writeImages } from './serviceParts';
 
 /** How a safety backup reads data that programs use. */
 export interface SafetyStop {
@@ -30,12 +34,12 @@ interface Writing {
   plan: BackupPlan;
   archive: SwarmArchiveWriter;
   reader: ContentCopier;
-  /** Undefined for a live backup. */
+  /** Undefined if no place is read in a pause. */
   quiet: PausingReader | undefined;
   /** Undefined for a safety backup and a comparison. */
   sqlite: SqlitePause | undefined;
   note: (text: string) => void;
-  /** Records that contents of a consistent backup may have been written to. */
+  /** Records that contents may have been written to, although they were to be read in a pause. */
   markLive: (volumes: readonly Definition[], reason: string) => void;
 }
 
@@ -50,8 +54,8 @@ export async function writeContents(
 ): Promise<{
   /** The errors of the contents that could not be read, by ID. */
   failed: ReadonlyMap<string, Error>;
-  /** The IDs of volumes in a consistent backup that may have been written to while they were read. */
-  live: string[];
+  /** Why places that were to be read in a pause may have been written to, by their IDs. */
+  live: ReadonlyMap<string, string>;
   /** The files in folders that look like keys. */
   keyFiles: readonly string[];
 }> {
@@ -70,33 +74,26 @@ export async function writeContents(
     );
   const sqlite = databases?.sqlitePause(forSqlite && { reader: forSqlite, limit: limitSeconds });
   const reader = new ContentCopier(archive, journal.run, connections, context, note, sqlite);
-  const live: string[] = [];
+  const live = new Map<string, string>();
   const markLive: Writing['markLive'] = (all, reason) => {
     const volumes = all.filter(({ id }) => !reader.failed.has(id));
     if (volumes.length === 0) return;
-    live.push(...volumes.map(({ id }) => id));
+    for (const { id } of volumes) live.set(id, reason);
     for (const volume of volumes) archive.readLive(contentFolderOf(volume), reason);
     note(`Read live: ${contentsText(volumes)}. ${reason}`);
   };
   const writing = { connections, plan, archive, reader, quiet, sqlite, note, markLive, stop };
   try {
     await databases?.listContainers(context);
-    const writeParts = async (parts: Partial<Pick<ServiceParts, 'dumps' | 'images'>>) => {
-      const some = { ...serviceParts, dumps: [], images: [], ...parts };
-      for (const [id, reason] of await writeServiceParts(some, plan.engines, archive, context)) {
-        reader.failed.set(id, new Error(reason));
-        note(`Left out: ${id}. ${reason}`);
-      }
+    const writeImagesIfDue = async () => {
+      if (!imagesOf(plan.manifest).some(({ folder }) => folder === archive.nextContent)) return;
+      for (const [id, reason] of await writeImages(serviceParts, plan.engines, archive, context))
+        leaveOut(writing, id, new Error(reason));
     };
-    const { dumps, images } = serviceParts;
-    const inFile = contentFolders(plan.manifest);
-    const at = inFile.indexOf(imagesOf(plan.manifest)[0]?.folder ?? '');
-    const areImagesFirst = at === 0 && incremental === undefined && stop === undefined;
-    if (areImagesFirst) await writeParts({ images });
+    await writeImagesIfDue();
     if (incremental === undefined) await copyToArchive(writing, context);
     else await saveToRepositories(writing, incremental, context);
-    if (incremental === undefined) await writeParts({ dumps });
-    if (at >= 0 && !areImagesFirst) await writeParts({ images });
+    await writeImagesIfDue();
     if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
     await Promise.all([quiet?.waitUntilHealthy(), forSqlite?.waitUntilHealthy()]);
   } finally {
@@ -108,10 +105,15 @@ export async function writeContents(
   return { failed: reader.failed, live, keyFiles: reader.keyFiles };
 }
 
-async function copyToArchive(
-  { connections, plan: { groups, engineOf }, archive, reader, quiet, markLive, stop }: Writing,
-  context: RunContext,
-): Promise<void> {
+function leaveOut({ reader, note }: Writing, id: string, error: Error): void {
+  reader.failed.set(id, error);
+  note(`Left out: ${id}. ${error.message}`);
+}
+
+async function copyToArchive(writing: Writing, context: RunContext): Promise<void> {
+  const { connections, plan, archive, reader, stop } = writing;
+  const { groups, staged, engineOf } = plan;
+  const { dumps, servers, tasks } = plan.serviceParts;
   if (stop !== undefined) {
     for (const one of groups.flatMap(({ volumes }) => volumes)) {
       await reader.prepare(engineOf(one), one);
@@ -119,8 +121,39 @@ async function copyToArchive(
     await stop.begin();
     await stop.writeHead();
   }
+  const streams = new ArchiveStreams(archive, plan.manifest, connections.openTempFile, context);
+  const store: DataStore = {
+    storeOwnDumps() {
+      for (const dump of dumps)
+        streams.add(dump.id, {
+          read: () => dumpOutput(dump, dumpTaskOf(dump, tasks), context),
+          fail: (error) => leaveOut(writing, dump.id, error),
+        });
+      return streams.writeDue();
+    },
+    async storeStreams(all) {
+      for (const stream of all) await streams.addOfServer(stream);
+      await streams.writeDue();
+    },
+    async storePlaces(stage) {
+      await copyGroups(staged[stage], writing, context);
+      await streams.writeDue();
+    },
+  };
+  await backUpData(
+    servers.map(({ backup }) => backup),
+    store,
+    context,
+  ).finally(() => streams.close());
+}
+
+async function copyGroups(
+  groups: readonly VolumeGroup[],
+  { connections, plan: { engineOf }, archive, reader, quiet, markLive }: Writing,
+  context: RunContext,
+): Promise<void> {
   for await (const group of quiet?.split(groups) ?? groups) {
-    if (quiet === undefined) {
+    if (quiet === undefined || !wantsPause(group)) {
       await reader.copyVolumes(group.volumes, engineOf);
       continue;
     }
@@ -132,7 +165,7 @@ async function copyToArchive(
         // Without room in the spool, contents reach the archive during the pause.
         archive.skipCompressionWhile(isPaused);
         const buffer = buffered?.whilePaused(isPaused);
-        return reader.copyVolumes(group.volumes, engineOf, { done, buffer, isPaused: isPaused() });
+        return reader.copyVolumes(group.volumes, engineOf, { done, buffer, isPaused });
       })
       .finally(() => buffered?.close());
     if (liveReason !== undefined) markLive(group.volumes, liveReason);
@@ -158,8 +191,10 @@ async function saveToRepositories(
     note(`Left out: ${truncatedListText(ids)}. ${error.message}${next}`);
   }
   for (const { volumes, reason } of live) markLive(volumes, reason);
+  const streams = plan.serviceParts.servers.flatMap((server) => server.backup.streams);
   const incomplete = dataOf(plan.manifest).flatMap(({ id, folder }) => {
-    const message = failed.get(id)?.message;
+    const message = (failed.get(id) ?? streams.find((stream) => stream.id === id)?.failure)
+      ?.message;
     return message === undefined ? [] : { folder, message };
   });
   archive.incremental(stored, incomplete);

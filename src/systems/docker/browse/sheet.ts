@@ -21,7 +21,12 @@ import { INCOMPLETE_CODE, refusalsOf, refusalText } from '../archive/refusals';
 import type { SwarmChecker } from '../archive/checker';
 import { listDefinitions } from '../objects/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from '../objects/definitionFacts';
-import type { ContentSummary, SwarmManifest, SwarmSummary } from '../archive/layout';
+import {
+  type ContentSummary,
+  type SwarmManifest,
+  type SwarmSummary,
+  streamsOf,
+} from '../archive/layout';
 import { objectText } from '../data/contents';
 import { FOLDERS_PREFIX } from '../objects/folders/coverage';
 import { projectFilesText } from '../objects/mountedFiles';
@@ -79,10 +84,10 @@ function isOfSwarm(manifest: SwarmManifest | undefined): boolean {
 }
 
 function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
-  const { volumes = [], folders = [], dumps = [], images = [], raft } = manifest ?? {};
+  const { volumes = [], folders = [], images = [], raft } = manifest ?? {};
   const names = new Map<string, Partial<ArchiveContent>>();
   for (const { folder, name } of images) names.set(folder, { node: '', name: `image/${name}` });
-  for (const { folder, id, service } of dumps) {
+  for (const { folder, id, service } of streamsOf(manifest ?? {})) {
     names.set(folder, { node: '', name: id, services: [service] });
   }
   for (const { folder, id, node, name, driver, stack, services, stopped } of volumes) {
@@ -217,7 +222,8 @@ function withContentNames(
   );
   for (const one of manifest?.folders ?? [])
     names.set(one.folder, objectText({ ...one, kind: 'folder' }));
-  for (const one of manifest?.dumps ?? []) names.set(one.folder, `dump ${one.service}/${one.name}`);
+  for (const one of streamsOf(manifest ?? {}))
+    names.set(one.folder, `dump ${one.service}/${one.name}`);
   return messages.map(({ folder, message }) => ({ name: names.get(folder) ?? folder, message }));
 }
 

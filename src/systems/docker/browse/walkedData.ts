@@ -13,7 +13,7 @@ export function walkedDataOf(
   definitions: readonly Definition[],
 ): WalkedData {
   const listed = new Set(dataOf(manifest).map(({ id }) => id));
-  for (const { id } of imagesOf(manifest)) listed.delete(id);
+  for (const { id } of [...imagesOf(manifest), ...(manifest.logs ?? [])]) listed.delete(id);
   const dumps = new Set(manifest.dumps?.map(({ id }) => id));
   const byId = new Map(definitions.map((one) => [one.id, one]));
   const walked = (stored: DataContent): WalkedContent => {

@@ -3,12 +3,13 @@ import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
 import { loadLine } from '../../shared/databases/loadLine';
-import { databaseDumpsOf, type Definition } from '../archive/layout';
+import { isLog } from '../../shared/databases/record';
+import { type Definition, serversOf } from '../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from './model';
 import type { Decision, PlanInput, Planning, RestoreSource } from './model';
-import { linkedPlaceLines } from '../../shared/databases/linkedPlaces';
+import { linkedPlaceLines, serverFileLines } from '../../shared/databases/linkedPlaces';
 
-/* What a plan says about volumes and folders whose databases are loaded from dumps. */
+/* What a plan says about volumes and folders whose databases need a dump or a log. */
 
 export function withLoads(decision: Decision, { id }: Definition, { source }: Planning): Decision {
   const loads = source.contents.get(id)?.loads;
@@ -17,7 +18,11 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
     const reason = `A database can't be replaced while it runs. Restore it without accepting "${BLOCKER_CODES.volumeInUse}".`;
     return cannotRestore(BLOCKER_CODES.inUse, reason);
   }
-  const loaded = `Its database is loaded from ${listText(loads.map((one) => one.id))}.`;
+  const dumps = loads.flatMap(({ id, database }) => (isLog(database) ? [] : id));
+  const loaded =
+    dumps.length > 0
+      ? `Its database is loaded from ${listText(dumps)}.`
+      : 'Its database comes back from its files and its log.';
   return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
@@ -25,9 +30,14 @@ export function loadNotices(changes: readonly PlannedChange[], input: PlanInput)
   const loads = changes
     .filter(isActiveChange)
     .flatMap(({ id }) => input.source.contents.get(id)?.loads ?? []);
-  const names = loads.map(({ service }) => service);
+  const names = loads.flatMap(({ service, database }) => (isLog(database) ? [] : service));
+  const servers = serversOf(input.source.manifest).map((server) => ({
+    ...server,
+    isLoaded: loads.includes(server),
+  }));
   return [
-    ...linkedPlaceLines(databaseDumpsOf(input.source.manifest), changes),
+    ...linkedPlaceLines(servers, changes),
+    ...serverFileLines(servers, changes),
     ...(names.length === 0 ? [] : [loadLine(names, input.choices)]),
   ];
 }

@@ -4,7 +4,13 @@ import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import type { SparseFiles } from '../../shared/tar/holes';
 import type { SwarmHead } from '../archive/headReader';
-import type { ContentSummary } from '../archive/layout';
+import {
+  type ContentSummary,
+  type DatabaseDump,
+  type SwarmManifest,
+  dataOf,
+  streamsOf,
+} from '../archive/layout';
 import { nameMapOf } from '../objects/portable';
 import type { RestoreSource, SourceContent } from './model';
 import { isInMemoryVolume } from '../objects/volumeStorage';
@@ -50,20 +56,33 @@ export function buildRestoreSource(
   const secrets = Object.fromEntries(
     [...head.secrets].map(([id, value]) => [id, value.toString('base64')]),
   );
-  const dumps = new Map(manifest.dumps?.map(contentOf));
+  const dumps = new Map(streamsOf(manifest).map(contentOf));
   const readLive = factLines(facts['readLive']);
   for (const content of contents.values())
     if (manifest.mode === 'live' || readLive.includes(content.folder)) content.isReadLive = true;
   // A rehearsal starts its databases elsewhere.
-  for (const dump of answeredYes(choices, WITHOUT_CONTAINERS) ? [] : databaseDumpsOf(manifest)) {
-    const { place, hasFiles } = dump.database;
-    const content = contents.get(place);
-    if (content === undefined || (hasFiles && !readLive.includes(content.folder))) continue;
+  for (const dump of answeredYes(choices, WITHOUT_CONTAINERS) ? [] : loadsOf(manifest, facts)) {
+    const content = contents.get(dump.database.place);
+    if (content === undefined) continue;
     const cut = refusedOf(dump.folder);
     if (cut === undefined) content.loads = [...(content.loads ?? []), dump];
-    else if (!hasFiles) content.refused ??= cut;
+    else if (!dump.database.hasFiles) content.refused ??= cut;
   }
   return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };
+}
+
+/** Lists the dumps and logs that a restore loads into their places. */
+export function loadsOf(manifest: SwarmManifest, facts: SnapshotReport['facts']): DatabaseDump[] {
+  const all = [...databaseDumpsOf(manifest), ...(manifest.logs ?? [])];
+  if (facts['loads'] !== undefined)
+    return all.filter(({ id }) => factLines(facts['loads']).includes(id));
+  // Before version 8, a dump stood for all files that were not read in a pause.
+  const live = dataOf(manifest).filter(({ folder }) =>
+    factLines(facts['readLive']).includes(folder),
+  );
+  return all.filter(
+    ({ database }) => !database.hasFiles || live.some(({ id }) => id === database.place),
+  );
 }
 
 /**

@@ -1,4 +1,4 @@
-/* The commands of the recovery sheet for databases whose files a backup has left to their dumps. */
+/* The commands of the recovery sheet for databases that need a log or a dump besides their files. */
 import type { ManualStep } from '../../../core/ports';
 import { stop } from '../../../core/recovery/fetchCommands';
 import { valueAt } from '../../shared/jsonValues';
@@ -6,10 +6,13 @@ import { joinPieces } from './manualFolders';
 
 export const dumpsDatabases = (connection: unknown) => Boolean(valueAt(connection, 'databases'));
 
-/** Prints the manifest's entry of each dump that must be loaded. @param node in the shell. Default: all nodes */
+/** Prints the manifest's entry of each dump or log that must be loaded. @param node in the shell. Default: all nodes */
 function dumpsOn(node: string | undefined): string {
   const onNode = ' and ((.database.place / "/")[1] | @uri) == $node';
-  return `jq -c ${node ? `--arg node "${node}" ` : ''}'.dumps[]? | select(.database.hasFiles == false${node ? onNode : ''})' parts/manifest.json`;
+  const isLoaded =
+    '(.id as $id | $summary[0].loads as $loads | if $loads then any($loads[]; . == $id) else .database.hasFiles == false end)';
+  return `jq -c ${node ? `--arg node "${node}" ` : ''}--slurpfile summary parts/summary.json '(.logs, .dumps)[]? |
+  select(${isLoaded}${node ? onNode : ''})' parts/manifest.json`;
 }
 
 /** The dump goes to a file first, because a load can't tell a pipe that broke from the end of a dump. */
@@ -24,14 +27,14 @@ export function loadStep(docker: string, node: string, note = ''): ManualStep {
     then ["src=\\($place[2])", (.mount.path | select(. != "") | "volume-subpath=\\(.)")]
     else ["type=bind", "src=/\\($place[2:] + [.mount.path] | join("/"))"] end | @csv')
   echo "$id"
-  jq -e --arg id "$id" '.databases[$id]' parts/summary.json >/dev/null || { echo 'It is not complete. Use another backup.'; continue; }
+  jq -e --arg own "$(ask .folder)" 'all(.incomplete[]?; .folder != $own)' parts/summary.json >/dev/null || { echo 'It is not complete. Use another backup.'; continue; }
   if [ -f "$folder/snapshot" ]; then unpack "$folder" "$folder/"; else ${joinPieces('"$folder"/data')} >"$folder/dump"; fi &&
-  ${docker} run --rm -i --network none --no-healthcheck --env IGNORE_ERRORS --user "$(ask '.database | "\\(.uid):\\(.gid)"')" \\
+  ${docker} run --rm -i --network none --no-healthcheck --env IGNORE_ERRORS --env REPLACE --user "$(ask '.database | "\\(.uid):\\(.gid)"')" \\
     --mount "$mount" --entrypoint sh "$image" -c "$(ask .database.loadScript)" <"$folder/dump" &&
   : >"$folder/loaded" && rm "$folder/dump" || echo "Not loaded: $id"
 done`,
     needs: ['jq, and space for the largest dump of a database.'],
-    note: `The volumes and folders lack the files of these databases. Each dump comes with a script that loads it with the programs of its image, and keeps an existing database. If a load fails, fix the cause and repeat the step. To continue after errors in a dump, run \`export IGNORE_ERRORS=yes\` first.${note}`,
+    note: `PostgreSQL needs its log besides its files, and some databases come back from a dump. Each comes with a script that loads it with the programs of its image, and keeps an existing database. If a load fails, fix the cause and repeat the step. To continue after errors in a dump, run \`export IGNORE_ERRORS=yes\` first.${note}`,
   };
 }
 
@@ -41,7 +44,7 @@ export const OTHER_NODES_NOTE =
 /** Keeps a server from starting without its files. It would create an empty database. */
 export function assertLoaded(connection: unknown, node?: string): string {
   if (!dumpsDatabases(connection))
-    return `! grep -q '"hasFiles": false' parts/manifest.json || ${stop('This backup has databases that were not loaded. Use a sheet that was printed with dumps turned on, or Cluster Backup.')}`;
+    return `! grep -qE '"hasFiles": false|"loads": [[]$' parts/{manifest,summary}.json || ${stop('This backup has databases that were not loaded. Use a sheet that was printed with dumps turned on, or Cluster Backup.')}`;
   return `dumps=$(${dumpsOn(node)}) && ! jq -r .folder <<<"$dumps" | while read -r folder; do
   [ -f "parts/$folder/loaded" ] || echo "Not loaded: $folder. To start without it, or if it is loaded: touch parts/$folder/loaded"
 done | grep . || ${stop('Repeat the step that loads the databases.')}`;

@@ -2,12 +2,13 @@ import { PassThrough } from 'node:stream';
 import type { DatabaseSource, RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { databasesField, serverSettingsOf } from '../../shared/databases/field';
+import { isLogOf } from '../../shared/databases/record';
 import type { DatabaseSite, SavedDatabase } from '../../shared/databases/site';
 import { temporaryDatabases } from '../../shared/databases/temporaryDatabases';
 import { valueAt } from '../../shared/jsonValues';
-import { databaseDumpsOf, type DatabaseDump } from '../archive/layout';
+import { type DatabaseDump, serversOf } from '../archive/layout';
 import type { RestoreSource, SourceContent } from '../changes/model';
-import { assertContentUnchanged, buildRestoreSource } from '../changes/source';
+import { assertContentUnchanged, buildRestoreSource, loadsOf } from '../changes/source';
 import { ClusterEngines, type NodeEngine } from '../cluster/engines';
 import { resumeRuns } from '../cluster/resume';
 import { swarmConnectionSchema } from '../config/schema';
@@ -42,7 +43,7 @@ async function openSite(from: DatabaseSource, context: RunContext): Promise<Data
   const engines = enginesOf(from);
   const helpers = new RunHelpers(engines.journals, 'plan', log);
   return {
-    databases: databaseDumpsOf(source.manifest).map((dump) =>
+    databases: serversOf(source.manifest).map((dump) =>
       savedDatabase(dump, source, backup, cluster.connection),
     ),
     async withContainer(saved, _bytes, work) {
@@ -92,7 +93,8 @@ function savedDatabase(
   const field = databasesField.parse(valueAt(connection, 'databases'));
   const dump = source.dumps.get(id);
   const place = source.contents.get(database.place);
-  const isLoaded = !database.hasFiles || place?.loads?.some((one) => one.id === id);
+  const loads = loadsOf(source.manifest, backup.report.facts);
+  const isLoaded = loads.some((load) => load.id === id);
   return {
     id,
     name: service,
@@ -100,6 +102,13 @@ function savedDatabase(
     settings: serverSettingsOf(field, owner ? databaseKeysOf(owner) : [service]),
     dumpBytes: dump?.bytes ?? 0,
     fileBytes: isLoaded || place?.refused ? undefined : place?.bytes,
+    logs: loads
+      .filter((load) => isLogOf(load.id, id))
+      .map((log) => ({
+        database: log.database,
+        bytes: source.dumps.get(log.id)?.bytes ?? 0,
+        read: () => readContent(backup, log.id, source.dumps.get(log.id)),
+      })),
     readDump: () => readContent(backup, id, dump),
     readFiles: () => readContent(backup, database.place, place),
   };

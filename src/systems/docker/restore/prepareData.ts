@@ -2,6 +2,7 @@ import { hasCode, rewordError } from '../../../core/errors';
 import type { PlannedChange } from '../../../core/plan';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
+import { streamsOf } from '../archive/layout';
 import { RunHelpers } from '../helperContainers/helperContainers';
 import type { DockerConnections } from '../cluster/connections';
 import { listContents } from '../data/incremental/restore/listContents';
@@ -65,7 +66,7 @@ async function readNeeded(
   };
   const asTar = new Set<string>();
   const listings = new Map<string, Map<string, ListedEntry>>();
-  for (const dump of source.manifest.dumps ?? []) {
+  for (const dump of streamsOf(source.manifest)) {
     const isNeeded = ({ id }: PlannedChange) =>
       `${id}/`.startsWith(`${dump.id}/`) ||
       source.contents.get(id)?.loads?.some((one) => one === dump);

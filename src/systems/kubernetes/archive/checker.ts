@@ -2,10 +2,10 @@ import { parseSelector } from '../../../core/model';
 import type { InspectOptions, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
 import { describeGaps } from './gaps';
-import { DATABASES_VERSION, FORMAT_VERSION } from './layout';
+import { DATABASES_VERSION, FORMAT_VERSION, SELECTIVE_VERSION } from './layout';
 import { Overview } from './overview';
 import { ArchiveReader } from './reader';
-import { databaseDumpsOf, dumpId } from './storedData';
+import { databaseDumpsOf, dumpId, loadsOf, serversOf } from './storedData';
 
 /** They come first in the counts, because a summary shows only the first few. */
 const MAIN_KINDS = ['Namespace', 'Deployment', 'StatefulSet', 'Secret', 'ConfigMap', 'Service'];
@@ -39,7 +39,7 @@ export class KubernetesChecker implements SnapshotChecker {
     const gaps = header && summary?.gaps.length ? describeGaps(summary.gaps, header) : undefined;
     const halfRestored = summary?.halfRestored;
     const dumps = databaseDumpsOf(summary?.data);
-    const loads = dumps.map((one) => `${one.database.place} ${dumpId(one)}`);
+    const loads = loadsOf(summary?.data).map((one) => `${one.database.place} ${dumpId(one)}`);
     return {
       format: 'kubernetes',
       identity: defined({
@@ -50,8 +50,9 @@ export class KubernetesChecker implements SnapshotChecker {
       leftOut: defined({ scope: only && { only }, gaps, halfRestored, incomplete: halfRestored }),
       ...(summary?.data && { incremental: summary.data.incremental, manifestVersion: 3 }),
       ...(header?.version === DATABASES_VERSION && { manifestVersion: 6 }),
-      ...(header?.version === FORMAT_VERSION && { manifestVersion: 7 }),
-      ...(dumps.length > 0 && {
+      ...(header?.version === SELECTIVE_VERSION && { manifestVersion: 7 }),
+      ...(header?.version === FORMAT_VERSION && { manifestVersion: 9 }),
+      ...(serversOf(summary?.data).length > 0 && {
         databases: Object.fromEntries(dumps.map((one) => [dumpId(one), one.contents])),
       }),
       totalSize: this.#size,

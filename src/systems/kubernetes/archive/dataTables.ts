@@ -1,13 +1,19 @@
 import type { Column, Table } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
+import { isLog } from '../../shared/databases/record';
 import { browseAction, restoreOnlyAction, tableOf } from '../../shared/sheetParts';
-import { databaseDumpsOf, dumpId, volumeId } from './storedData';
+import { dumpId, volumeId, type DatabaseDump, loadsOf } from './storedData';
 import type { StoredData } from './storedData';
 
 const SIZE: Column = { title: 'Size', figures: 'bytes' };
 const FILES: Column = { title: 'Files', figures: 'count', dropOrder: 1 };
 const IN_USE = { text: 'read while in use', tone: 'warning' } as const;
-const STILL = { stop: 'workload stopped', commands: 'paused by commands', unused: 'not in use' };
+const STILL = {
+  stop: 'workload stopped',
+  commands: 'paused by commands',
+  lock: 'database locked',
+  unused: 'not in use',
+};
 
 /** The volumes and dumps with their sizes. Load commands are left out, because they can contain passwords. */
 export function listData(data: StoredData | undefined) {
@@ -19,10 +25,15 @@ export function listData(data: StoredData | undefined) {
       files: contents.get(volumeId(one))?.files ?? 0,
       wasInUse: one.wasInUse,
       ...defined({ pausedBy: one.pausedBy, excluded: one.excluded }),
-      ...(databaseDumpsOf(data, volumeId(one)).length > 0 && { isDumped: true }),
+      ...loadMarks(loadsOf(data, volumeId(one))),
     })),
     dumps: (data?.dumps ?? []).map((one) => sized(dumpId(one))),
   };
+}
+
+function loadMarks(loads: readonly DatabaseDump[]): { isLogged?: true; isDumped?: true } {
+  if (loads.length === 0) return {};
+  return loads.some(({ database }) => isLog(database)) ? { isLogged: true } : { isDumped: true };
 }
 
 export function dataTables(
@@ -37,12 +48,18 @@ export function dataTables(
   const hasLeftOut = volumes.some(({ excluded }) => excluded);
   const columns = ['Claim', FILES, SIZE, 'Consistency', ...(hasLeftOut ? ['Left out'] : [])];
   const volumeRows = volumes.map(
-    ({ id, files, bytes, wasInUse, isDumped, pausedBy, excluded = [] }) => ({
+    ({ id, files, bytes, wasInUse, isLogged, isDumped, pausedBy, excluded = [] }) => ({
       cells: [
         nameOf(id),
         files,
         bytes,
-        isDumped ? 'database dumped' : wasInUse ? IN_USE : STILL[pausedBy ?? 'unused'],
+        isLogged
+          ? 'database with its log'
+          : isDumped
+            ? 'database dumped'
+            : wasInUse
+              ? IN_USE
+              : STILL[pausedBy ?? 'unused'],
         ...(hasLeftOut ? [excluded.join(' ')] : []),
       ],
       actions: buttons(id, id),

@@ -14,7 +14,9 @@ export const DATA_VERSION = 2;
 /** In version 3, dumps stand for the files of databases. A reader of version 2 would restore their claims empty. */
 export const DATABASES_VERSION = 3;
 /** Version 4 lacks paths in claims, or objects without some labels. An earlier reader would delete these as newer. */
-export const FORMAT_VERSION = 4;
+export const SELECTIVE_VERSION = 4;
+/** Version 5 has the files and logs of databases. An earlier reader would restore the files without their log. */
+export const FORMAT_VERSION = 5;
 export const SUMMARY_FILE = 'summary.json';
 
 const filterSchema = z.object({
@@ -66,7 +68,7 @@ const gapSchema = z.object({
 
 export const headerSchema = z.object({
   format: z.literal(FORMAT_NAME),
-  version: z.literal([1, DATA_VERSION, DATABASES_VERSION, FORMAT_VERSION]),
+  version: z.literal([1, DATA_VERSION, DATABASES_VERSION, SELECTIVE_VERSION, FORMAT_VERSION]),
   created: z.iso.datetime(),
   kubernetesVersion: z.string(),
   cluster: identitySchema,

@@ -19,7 +19,7 @@ const volumeSchema = z.object({
   /** Programs could write to it while it was read. */
   wasInUse: z.boolean(),
   /** What kept its programs from writing. */
-  pausedBy: z.enum(['stop', 'commands']).optional(),
+  pausedBy: z.enum(['stop', 'commands', 'lock']).optional(),
   /** What was left out on purpose: see `leftOutTest`. */
   excluded: z.array(z.string().max(8192)).max(2000).optional(),
 });
@@ -33,7 +33,7 @@ const dumpSchema = z.object({
   load: z.string().optional(),
 });
 
-/** The dump of a server that the backup has found by itself. Its claim's content lacks the server's files. */
+/** The dump of a server that the backup has found by itself. */
 const databaseDumpSchema = dumpSchema.extend({
   database: storedDatabaseSchema,
   pod: serverPodSchema,
@@ -47,6 +47,10 @@ export const storedDataSchema = z.object({
   dumps: z.array(
     z.union([databaseDumpSchema, dumpSchema.extend({ database: z.undefined().optional() })]),
   ),
+  /** What completes the files of PostgreSQL. Each is stored like a dump, but can't be restored alone. */
+  logs: z.array(databaseDumpSchema).optional(),
+  /** The servers without a dump, for rehearsals. */
+  servers: z.array(databaseDumpSchema).optional(),
 });
 
 export type StoredVolume = z.infer<typeof volumeSchema>;
@@ -67,10 +71,20 @@ export function contentOf({ incremental }: StoredData, dump: StoredDump): DataCo
   throw snapshotErrors.badSummary({ message: `The backup names no snapshot of ${dumpId(dump)}.` });
 }
 
-/** @param place default: those of all claims */
-export function databaseDumpsOf(data: StoredData | undefined, place?: string): DatabaseDump[] {
-  const all = data?.dumps.filter((one) => one.database !== undefined) ?? [];
-  return all.filter(({ database }) => (place ?? database.place) === database.place);
+export function databaseDumpsOf(data: StoredData | undefined): DatabaseDump[] {
+  return data?.dumps.filter((dump) => dump.database !== undefined) ?? [];
+}
+
+/** Lists each server that the backup has found, with or without a dump. */
+export function serversOf(data: StoredData | undefined): DatabaseDump[] {
+  return [...databaseDumpsOf(data), ...(data?.servers ?? [])];
+}
+
+/** Lists the dumps and logs that a restore loads into claims. @param place default: all claims */
+export function loadsOf(data: StoredData | undefined, place?: string): DatabaseDump[] {
+  return [...databaseDumpsOf(data), ...(data?.logs ?? [])].filter(
+    ({ database }) => !database.hasFiles && (place ?? database.place) === database.place,
+  );
 }
 
 /** A backup says nothing about the files of other claims. */
@@ -93,10 +107,11 @@ export function leftOutCoverage(data: StoredData | undefined): CoverageRule[] {
   );
 }
 
-export function walkedDataOf({ incremental, volumes }: StoredData): WalkedData {
+export function walkedDataOf({ incremental, volumes, logs = [] }: StoredData): WalkedData {
+  const browsed = incremental.contents.filter(({ id }) => !logs.some((log) => dumpId(log) === id));
   const excluded = new Map(volumes.map((one) => [volumeId(one), one.excluded]));
   return {
-    contents: incremental.contents.map((stored) => {
+    contents: browsed.map((stored) => {
       const isLeftOut = leftOutTest(excluded.get(stored.id));
       return {
         stored,

@@ -18,7 +18,7 @@ import { isSameCluster } from '../api/sameCluster';
 import type { TakeObject } from '../api/list';
 import { resourceSchema } from '../objects/resource';
 import type { Resource } from '../objects/resource';
-import { DATA_VERSION, DATABASES_VERSION, FORMAT_NAME, FORMAT_VERSION } from '../archive/layout';
+import { DATA_VERSION, FORMAT_NAME, FORMAT_VERSION, SELECTIVE_VERSION } from '../archive/layout';
 import type { Header, Selection } from '../archive/layout';
 import { writeArchive } from '../archive/writer';
 import type { AddObject } from '../archive/writer';
@@ -148,11 +148,11 @@ function formatVersionOf(
   request: BackupRequest,
   { resources }: Selection,
 ): Header['version'] {
-  if (resources.labels !== undefined) return FORMAT_VERSION;
+  if (savesData(settings, request) && findsDatabases(settings, request)) return FORMAT_VERSION;
+  if (resources.labels !== undefined) return SELECTIVE_VERSION;
   if (!savesData(settings, request)) return 1;
   const hasPatterns = Object.values(settings.claims?.excludePaths ?? {}).flat().length > 0;
-  if (hasPatterns && request.purpose === undefined) return FORMAT_VERSION;
-  return findsDatabases(settings, request) ? DATABASES_VERSION : DATA_VERSION;
+  return hasPatterns && request.purpose === undefined ? SELECTIVE_VERSION : DATA_VERSION;
 }
 
 function idsOf({ resources }: Discovery): string {

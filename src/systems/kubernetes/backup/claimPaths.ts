@@ -30,7 +30,7 @@ export interface ClaimPaths {
   notes: string[];
 }
 
-/** Looks at a claim in its helper. @param dumped the databases in it whose dumps are stored */
+/** Looks at a claim in its helper. @param dumped the running servers in it */
 export async function choosePaths(
   shell: HelperShell,
   {
@@ -64,7 +64,7 @@ function nothingLeftOut(id: string, reason: string): Omit<ClaimPaths, 'missing'>
 
 /**
  * Adds exceptions to the patterns, so that a database is backed up and restored whole. It can only be left out whole,
- * and only if it has no dump, because loading a dump replaces its files.
+ * and only if no server was found on it, because loading a dump or a log replaces its files.
  *
  * @param found the data folders in the claim; empty for its top
  */

@@ -15,27 +15,33 @@ import type {
   Standstill,
 } from '../../../core/ports';
 import { afterAll } from '../../../core/util/afterAll';
+import { asError } from '../../../core/util/catchErrors';
 import { defined } from '../../../core/util/defined';
+import { type DataStore, type Stage, backUpData, stageOf } from '../../shared/databases/backUpData';
+import {
+  type DatabaseStream,
+  type ServerBackup,
+  type ServerOutcome,
+  streamFailures,
+} from '../../shared/databases/serverBackup';
 import type { KubernetesObject } from '../objects/object';
-import { scannedDump } from '../../shared/databases/dumpContents';
 import { NoticedDatabases } from '../../shared/databases/noticedDatabases';
-import type { DumpContents } from '../../shared/databases/record';
-import { databaseTypeOf } from '../../shared/databases/types';
 import type { Gap } from '../archive/layout';
 import { Refusal } from '../cluster/cluster';
 import type { DataRun } from '../data/dataRun';
 import { afterOtherHelpers, exceedsQuota } from '../data/helper/withHelper';
 import { refusedError } from '../data/helper/helperPod';
 import { claimNameOf } from '../data/site/claimUsers';
-import { databaseDumpsOf, dumpId, volumeId } from '../archive/storedData';
+import { dumpId, volumeId } from '../archive/storedData';
 import type { StoredData, StoredDump } from '../archive/storedData';
 import { canMount, isExclusive } from '../data/chosenClaims';
-import { annotatedOutput, dumpOutput } from '../data/dumps';
+import { annotatedOutput } from '../data/dumps';
 import type { Dump } from '../data/dumps';
+import type { PodServer } from './findDatabases';
+import { recordServers } from './recordServers';
 import { saveVolume, type Volume } from './saveVolume';
 import { planPauses, type Pause } from './pause/pause';
 import { PausedReading } from './pause/pausedReading';
-import type { FoundDatabase } from './findDatabases';
 
 /** A proxy or the API server has closed the connection to a helper that still runs. */
 const wasCut = (error: unknown) =>
@@ -56,7 +62,10 @@ export class DataBackup {
   readonly notes: string[] = [];
   /** By the ID of each claim that was read: the patterns that match nothing in it. */
   readonly missingPaths = new Map<string, string[]>();
-  readonly noticed = new NoticedDatabases();
+  readonly noticed: NoticedDatabases;
+  /** Set by `save`. */
+  outcomes: ServerOutcome[] = [];
+  readonly #backups: readonly ServerBackup[];
   readonly #opened = new Map<string, Promise<NodeRepository>>();
 
   constructor(
@@ -64,14 +73,10 @@ export class DataBackup {
     private readonly repositories: Repositories,
     /** A safety backup has no use for a part of a claim, and its restore decides what is stopped. */
     private readonly needsAll: boolean,
-  ) {}
-
-  /** Call it before `save`, which leaves out only the files of those whose dump is stored. */
-  async saveDatabases(all: readonly FoundDatabase[]): Promise<void> {
-    await pLimit(this.run.parallel).map(all, (found) =>
-      this.#saveDatabase(found).catch((error: unknown) => this.#fail(dumpId(found.dump), error)),
-    );
-    throwIfCancelled(this.run.context.signal);
+    private readonly servers: readonly PodServer[],
+  ) {
+    this.#backups = servers.map(({ backup }) => backup);
+    this.noticed = new NoticedDatabases(this.#backups.map(({ database }) => database));
   }
 
   async save(
@@ -81,38 +86,48 @@ export class DataBackup {
   ): Promise<void> {
     const volumes = claims.map((claim) => ({ id: volumeId(claimNameOf(claim)), claim }));
     const stopped = volumes.filter(({ id }) => standstill?.places.includes(id));
-    const pauses = this.needsAll ? [] : await planPauses(this.run, claims.filter(canMount));
+    const pauses = this.needsAll
+      ? []
+      : await planPauses(this.run, claims.filter(canMount), this.#backups);
     const paused = new Set(pauses.flatMap((one) => one.claims));
-    await this.#saveAll(
-      volumes.filter((one) => !stopped.includes(one) && !paused.has(one.claim)),
-      dumps,
-    );
-    for (const one of pauses)
-      await this.#savePaused(
-        volumes.filter(({ claim }) => one.claims.includes(claim)),
-        one.pause,
-      );
+    const live = volumes.filter((one) => !stopped.includes(one) && !paused.has(one.claim));
+    const isIn = (stage: Stage, some: readonly Volume[]) =>
+      stageOf(
+        some.map(({ id }) => id),
+        this.#backups,
+      ) === stage;
+    const limit = pLimit(this.run.parallel);
+    const store: DataStore = {
+      storeOwnDumps: async () => {
+        await limit.map(dumps, (dump) =>
+          this.#saveDump(dump).catch((error: unknown) => this.#fail(dumpId(dump), error)),
+        );
+      },
+      storeStreams: async (streams) => {
+        await limit.map(streams, (stream) => this.#saveOfServer(stream));
+        throwIfCancelled(this.run.context.signal);
+      },
+      storePlaces: async (stage) => {
+        await this.#saveAll(live.filter((volume) => isIn(stage, [volume])));
+        for (const { claims: together, pause } of pauses) {
+          const own = volumes.filter(({ claim }) => together.includes(claim));
+          if (isIn(stage, own)) await this.#savePaused(own, pause);
+        }
+      },
+    };
+    await backUpData(this.#backups, store, this.run.context);
+    this.#recordServers();
     if (standstill && stopped.length > 0) await this.#saveAtStandstill(stopped, standstill);
     // Only now, so that a slow start holds up no other claim.
     await Promise.all(pauses.map((one) => this.#untilRunning(one.claims, one.pause)));
     throwIfCancelled(this.run.context.signal);
   }
 
-  async #saveAll(
-    volumes: readonly Volume[],
-    dumps: readonly Dump[],
-    stop?: SaveStop,
-  ): Promise<void> {
-    const limit = pLimit(this.run.parallel);
+  async #saveAll(volumes: readonly Volume[], stop?: SaveStop): Promise<void> {
     const crowded: Volume[] = [];
-    await Promise.all([
-      ...volumes.map((volume) => limit(() => this.#tryVolume(volume, stop, crowded))),
-      ...dumps.map((dump) =>
-        limit(() => this.#saveDump(dump)).catch((error: unknown) =>
-          this.#fail(dumpId(dump), error),
-        ),
-      ),
-    ]);
+    await pLimit(this.run.parallel).map(volumes, (volume) =>
+      this.#tryVolume(volume, stop, crowded),
+    );
     // A quota may have room for one helper at a time, and a cut connection may work again.
     for (const volume of crowded) {
       const { namespace } = claimNameOf(volume.claim);
@@ -142,7 +157,8 @@ export class DataBackup {
       volumes.map((one) => ({ ...one, reading })),
       async () => (ids.every(hasFailed) ? undefined : reading.begin()),
     ).finally(() => reading.end());
-    const problems = reading.problems.map(toErrorInfo);
+    // Without its lock, a server still has its dump. The inventory says what that means.
+    const problems = pause.by === 'lock' ? [] : reading.problems.map(toErrorInfo);
     for (const id of ids) {
       const volume = this.data.volumes.find((one) => volumeId(one) === id);
       const content = this.data.incremental.contents.find((one) => one.id === id);
@@ -199,7 +215,7 @@ export class DataBackup {
     });
     await Promise.allSettled([stopping, ...reading]);
     await stopping;
-    await this.#saveAll(late, [], { readsAhead: false, begin: () => stopping });
+    await this.#saveAll(late, { readsAhead: false, begin: () => stopping });
   }
 
   /** @param crowded gets the volume if a second attempt may work */
@@ -213,12 +229,12 @@ export class DataBackup {
   async #saveVolume(volume: Volume, stop: SaveStop | undefined): Promise<void> {
     const { id, claim } = volume;
     const { run, needsAll, noticed } = this;
-    const dumped = databaseDumpsOf(this.data, id).map(({ database }) => database);
+    const servers = this.#backups.filter(({ found }) => found.places.includes(id));
     const { namespace } = claimNameOf(claim);
     const open = () => this.#repositoryOf(namespace);
     // An error comes again when the helper needs the repository.
     const opening = this.#openExisting(namespace).catch(() => undefined);
-    await saveVolume(run, { ...volume, stop, dumped, needsAll, noticed, open }, (result) => {
+    await saveVolume(run, { ...volume, stop, servers, needsAll, noticed, open }, (result) => {
       const { stored, paths, gaps, repository, saved } = result;
       this.data.volumes.push(stored);
       this.gaps.push(...gaps);
@@ -243,16 +259,23 @@ export class DataBackup {
     this.data.dumps.push(dump);
   }
 
-  async #saveDatabase(found: FoundDatabase): Promise<void> {
-    const { dump } = found;
-    let contents: DumpContents = { databases: [], tables: [] };
-    const output = dumpOutput(this.run, found);
-    const type = databaseTypeOf(dump.database);
-    await this.#saveStream(
-      dump,
-      scannedDump(type, output, (all) => (contents = all)),
-    );
-    this.data.dumps.push({ ...dump, contents });
+  async #saveOfServer(stream: DatabaseStream): Promise<void> {
+    for (const { owner } of this.servers.filter(({ backup }) => backup === stream.server))
+      await this.#saveStream(
+        { ...owner, name: owner.name + stream.ending },
+        stream.read(this.run.context),
+      ).catch((error: unknown) => (stream.failure = asError(error)));
+  }
+
+  #recordServers(): void {
+    this.outcomes = recordServers(this.data, this.servers);
+    const { missing, warnings } = streamFailures(this.outcomes);
+    this.notes.push(...warnings);
+    for (const [id, error] of missing) this.#fail(id, error);
+    for (const { server, state, loads } of this.outcomes) {
+      const failure = state === 'live' ? loads.find((log) => log.failure)?.failure : undefined;
+      if (failure !== undefined) this.#fail(server.database.place, failure);
+    }
   }
 
   async #saveStream(dump: StoredDump, bytes: AsyncIterable<Buffer>): Promise<void> {

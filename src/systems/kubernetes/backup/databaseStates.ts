@@ -2,23 +2,30 @@ import type { DatabaseState } from '../../../core/inventory';
 import { databaseInventory } from '../../shared/databases/databaseInventory';
 import { serverSettingsOf } from '../../shared/databases/field';
 import type { DatabasesField } from '../../shared/databases/field';
-import { SQLITE } from '../../shared/databases/noticedDatabases';
-import { databaseDumpsOf, volumeId } from '../archive/storedData';
+import { SQLITE, STORE } from '../../shared/databases/noticedDatabases';
+import { volumeId } from '../archive/storedData';
 import type { StoredData } from '../archive/storedData';
 import { databaseKeysOf, dumpsOf } from '../data/dumps';
 import type { KubernetesObject } from '../objects/object';
 import { claimsOf, hasEnded, lastingNameOf, containersOf } from '../objects/pods';
+import type { Settings } from '../settings';
 import { claimMountsOf } from './claimMounts';
 import { hasFailed, mountsOf } from '../objects/containers';
 
-/** What a backup has learned about the databases that it has not dumped. */
-export type SeenDatabases = Pick<Parameters<typeof databaseInventory>[0], 'noticed' | 'undumped'>;
+/** What a backup has learned about its databases. */
+export type SeenDatabases = Pick<
+  Parameters<typeof databaseInventory>[0],
+  'noticed' | 'servers' | 'unasked'
+>;
 
 /** If several pods use a claim, the first of these counts. */
 const PRECEDENCE = ['ownDump', 'declined', 'live', 'quiet'] as const;
 
 const LIVE_SQLITE =
   'SQLite is copied safely only if its container has sqlite3 or Python, a program has the file open, and its name has no space or special character. Of each container, only the files in one folder are copied.';
+
+const NOT_STILL =
+  'Its files could not be kept still while they were read. To stop its workload briefly instead, add the claim to "claims.stop".';
 
 /** Tells how the database files in each claim were read, by the pods that use the claim. */
 export class DatabaseStates {
@@ -42,17 +49,26 @@ export class DatabaseStates {
     }
   }
 
-  finish(data: StoredData | undefined, seen: SeenDatabases, field: DatabasesField) {
+  finish(
+    data: StoredData | undefined,
+    seen: SeenDatabases,
+    { databases: field, pause }: Partial<Settings>,
+  ) {
     const inUse = data?.volumes.filter(({ wasInUse }) => wasInUse).map(volumeId);
     return databaseInventory({
       ...seen,
-      dumps: databaseDumpsOf(data).map(({ database }) => database),
       areDumpsOn: Boolean(field),
-      stateOf: ({ place, title }) => ({
+      readingOf: ({ place, title }, server) => ({
         state: inUse?.includes(place)
           ? (PRECEDENCE.find((one) => this.#states.get(place)?.has(one)) ?? 'live')
           : 'quiet',
-        problem: title === SQLITE ? LIVE_SQLITE : undefined,
+        problem:
+          title === SQLITE
+            ? LIVE_SQLITE
+            : server?.needsPause && (pause || !server.type.hasLock)
+              ? NOT_STILL
+              : undefined,
+        needsPause: server ? !pause && server.type.hasLock === true : title === STORE,
         hasCrashed: this.#failed.has(place),
       }),
     });

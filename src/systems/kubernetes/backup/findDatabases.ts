@@ -2,8 +2,13 @@ import pLimit from 'p-limit';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import { mountWith } from '../../shared/databases/dataFiles';
 import { serverSettingsOf } from '../../shared/databases/field';
-import { findServers } from '../../shared/databases/findServers';
+import {
+  findServers,
+  type SearchedContainer,
+  type UnaskedServer,
+} from '../../shared/databases/findServers';
 import type { FoundServer } from '../../shared/databases/findServers';
+import { ServerBackup } from '../../shared/databases/serverBackup';
 import { listAt, textAt } from '../../shared/jsonValues';
 import type { JsonObject } from '../../shared/jsonValues';
 import { dumpId, volumeId } from '../archive/storedData';
@@ -11,25 +16,21 @@ import type { DatabaseDump, StoredDump } from '../archive/storedData';
 import { isBeingDeleted, orRefusal, Refusal } from '../cluster/cluster';
 import type { DataRun } from '../data/dataRun';
 import { databaseKeysOf } from '../data/dumps';
-import type { DumpCommand } from '../data/dumps';
 import { shellIn } from '../data/helper/exec';
 import type { ClaimName } from '../data/site/claimUsers';
 import { mountsOf, serverPodOf } from '../objects/containers';
 import type { KubernetesObject } from '../objects/object';
 import { isHelper, isRunning, lastingNameOf, PODS, containersOf, statusOf } from '../objects/pods';
-import { linkedPlacesOf } from '../../shared/databases/linkedPlaces';
+import { isStoppedClaim } from './pause/pause';
 
-/** A server that can be dumped, in the pod in which it was found. */
-export interface FoundDatabase extends DumpCommand {
-  dump: Omit<DatabaseDump, 'contents'>;
+/** A server, and what each record of its dump and its log has. */
+export interface PodServer {
+  owner: Omit<DatabaseDump, 'contents' | 'database'>;
+  backup: ServerBackup;
 }
 
-/** A running server whose files are read instead of a dump. */
-interface Undumped {
-  title: string;
-  /** The IDs of the claims that may have its files. */
-  places: string[];
-  problem: string;
+interface Candidate extends Pick<PodServer, 'owner'> {
+  found: FoundServer;
 }
 
 /**
@@ -41,7 +42,7 @@ export async function findDatabases(
   run: DataRun,
   claims: readonly ClaimName[],
   annotated: readonly StoredDump[],
-): Promise<{ found: FoundDatabase[]; undumped: Undumped[] }> {
+): Promise<{ servers: PodServer[]; unasked: UnaskedServer[] }> {
   const { cluster, context } = run;
   context.progress({ phase: 'Looking for databases' });
   const places = new Set(claims.map(volumeId));
@@ -65,20 +66,24 @@ export async function findDatabases(
       return [];
     }),
   );
-  return {
-    found: withDistinctIds(all.flat().filter((one) => 'dump' in one)),
-    undumped: all.flat().filter((one) => 'problem' in one),
-  };
+  const stopped = claims.filter((claim) => isStoppedClaim(run.settings, claim)).map(volumeId);
+  const servers = withDistinctIds(all.flat().filter((result) => 'found' in result)).map(
+    ({ owner, found }) => {
+      const isStopped = found.places.some((place) => stopped.includes(place));
+      return { owner, backup: new ServerBackup(dumpId(owner), found, isStopped, context) };
+    },
+  );
+  return { servers, unasked: all.flat().filter((result) => 'problem' in result) };
 }
 
 /** One pod of a Deployment stands for all. A further container with the same type of server gives its name. */
-function withDistinctIds(all: readonly FoundDatabase[]): FoundDatabase[] {
-  const byId = new Map<string, FoundDatabase>();
-  for (const one of all) {
-    const { dump } = one;
-    const first = byId.get(dumpId(dump))?.dump ?? dump;
-    if (first.container !== dump.container) dump.name += `.${dump.container}`;
-    if (!byId.has(dumpId(dump))) byId.set(dumpId(dump), one);
+function withDistinctIds(all: readonly Candidate[]): Candidate[] {
+  const byId = new Map<string, Candidate>();
+  for (const candidate of all) {
+    const { owner } = candidate;
+    const first = byId.get(dumpId(owner))?.owner ?? owner;
+    if (first.container !== owner.container) owner.name += `.${owner.container}`;
+    if (!byId.has(dumpId(owner))) byId.set(dumpId(owner), candidate);
   }
   return [...byId.values()];
 }
@@ -88,7 +93,7 @@ async function lookInto(
   pod: KubernetesObject,
   spec: JsonObject,
   backedUp: ReadonlySet<string>,
-): Promise<(FoundDatabase | Undumped)[]> {
+): Promise<(Candidate | UnaskedServer)[]> {
   const { namespace = '', name: podName } = pod.metadata;
   const owner = { namespace, workload: lastingNameOf(pod), container: textAt(spec, 'name') ?? '' };
   const keys = databaseKeysOf(owner);
@@ -98,36 +103,35 @@ async function lookInto(
     const id = volumeId({ namespace, claim });
     return { ...mount, place: backedUp.has(id) ? id : undefined };
   });
-  const places = mounts.flatMap(({ place }) => place ?? []);
-  if (settings === undefined || places.length === 0) return [];
-  const shell = shellIn(cluster.client, { ...owner, pod: podName }, 'confirmed');
-  const outcomeOf = (one: FoundServer): FoundDatabase | Undumped | [] => {
-    const folder = 'problem' in one ? one.folder : one.server.folder;
-    const { place, path, target = '' } = (folder && mountWith(mounts, folder)) || {};
-    const { title } = one.type;
-    const undumped = (problem: string) => ({ title, places: place ? [place] : places, problem });
-    if ('problem' in one && folder === undefined) return undumped(one.problem);
-    // The user has left its data out, or it is in no claim.
-    if (place === undefined) return [];
-    if ('problem' in one) return undumped(one.problem);
-    if (path === undefined) return undumped('Its claim is mounted with subPathExpr. Use subPath.');
-    if (one.mountPoint !== undefined && one.mountPoint.length > target.length)
-      return undumped(
-        `Its data is in a volume that its image declares, and is deleted with the pod. Save the data, and mount the claim at ${one.mountPoint}.`,
-      );
-    const image = imageOf(pod, spec);
-    const linked = one.linked.map((other) => mountWith(mounts, other)?.place);
-    const stored = { image, place, ...linkedPlacesOf(place, linked), mount: { path, target } };
-    const database = { ...one.server, ...stored, hasFiles: false };
-    const dump = { ...owner, name: one.type.id, database, pod: serverPodOf(pod, spec) };
-    return { dump, pod: podName, command: one.dumpCommand, input: one.dumpInput };
-  };
-  const command = [...listAt(spec, 'command'), ...listAt(spec, 'args')].filter(
-    (one) => typeof one === 'string',
+  const places = mounts.flatMap(({ place, target }) =>
+    place === undefined ? [] : { place, target },
   );
-  const folders = mounts.flatMap(({ place, target }) => (place === undefined ? [] : target));
-  return (await findServers(shell, { name, settings, command, folders }, cluster.signal)).flatMap(
-    outcomeOf,
+  if (settings === undefined || places.length === 0) return [];
+  const container = { ...owner, pod: podName };
+  const searched: SearchedContainer = {
+    name,
+    shell: shellIn(cluster.client, container, 'confirmed'),
+    dialogue: shellIn(cluster.client, container, 'dialogue'),
+    settings,
+    image: imageOf(pod, spec),
+    command: [...listAt(spec, 'command'), ...listAt(spec, 'args')].filter(
+      (word) => typeof word === 'string',
+    ),
+    mounts: places,
+    locate(folder, mountPoint = '') {
+      const { place, path, target = '' } = mountWith(mounts, folder) ?? {};
+      if (place === undefined) return undefined;
+      if (path === undefined)
+        return { place, problem: 'Its claim is mounted with subPathExpr. Use subPath.' };
+      if (mountPoint.length <= target.length) return { place, mount: { path, target } };
+      const problem = `Its data is in a volume that its image declares, and is deleted with the pod. Save the data, and mount the claim at ${mountPoint}.`;
+      return { place, problem };
+    },
+  };
+  return (await findServers(searched, cluster.signal)).map((found) =>
+    'problem' in found
+      ? found
+      : { found, owner: { ...owner, name: found.access.type.id, pod: serverPodOf(pod, spec) } },
   );
 }
 

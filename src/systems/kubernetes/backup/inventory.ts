@@ -1,11 +1,11 @@
 import type { Amount, FoundInventory } from '../../../core/inventory';
-import { withTables } from '../../shared/databases/dumpContents';
+import { addDatabases } from '../../shared/databases/databaseAmounts';
 import { textAt } from '../../shared/jsonValues';
 import type { Discovery } from '../api/discovery';
 import { placeOf } from '../archive/gaps';
 import type { Gap, Selection } from '../archive/layout';
 import { matches, passes, selectionOf } from '../archive/selection';
-import { databaseDumpsOf, dumpId, volumeId, type StoredData } from '../archive/storedData';
+import { volumeId, type StoredData } from '../archive/storedData';
 import { isExcluding } from '../archive/leftOut';
 import { wantsData } from '../data/chosenClaims';
 import { isGenerated } from '../objects/generated';
@@ -87,7 +87,7 @@ export class InventoryCollector {
     data: StoredData | undefined,
     gaps: readonly Gap[],
     halfRestored: readonly string[],
-    seen: SeenDatabases = { noticed: [], undumped: [] },
+    seen: SeenDatabases = { noticed: [], servers: [], unasked: [] },
     missingPaths: ReadonlyMap<string, readonly string[]> = new Map(),
   ) {
     const { settings, selection, surveyed } = this;
@@ -101,13 +101,7 @@ export class InventoryCollector {
       const amount = stored[volumeId(claim)];
       if (amount && host) amount.node = host;
     }
-    for (const dump of databaseDumpsOf(data)) {
-      const { place } = dump.database;
-      const [own, ofPlace] = [stored[dumpId(dump)], stored[place]];
-      // A database is missed through its place.
-      if (own) own.isTransient = true;
-      if (ofPlace) stored[place] = withTables(ofPlace, dump.contents);
-    }
+    const isUnlisted = addDatabases(stored, seen.servers);
     const excluded = [
       ...(surveyed.namespaces ?? []).flatMap((name) =>
         `namespace/${name}` in stored ? [] : `namespace/${name}`,
@@ -132,7 +126,7 @@ export class InventoryCollector {
       const isEmpty = id === `namespace/${namespace}` && excluded.includes(id);
       return isEmpty || this.#unlabelled.has(id) ? 'resources.labels' : undefined;
     };
-    const { databases, lacking } = this.#databases.finish(data, seen, settings.databases);
+    const { databases, lacking } = this.#databases.finish(data, seen, settings);
     return {
       stored,
       databases,
@@ -144,7 +138,7 @@ export class InventoryCollector {
         ...this.#unusedExclusions(gaps, missingPaths),
       ],
       isExcluded: (id) => isExcludedByName(id) || unmatchedField(id) !== undefined,
-      isUnread: (id) => id.startsWith('volume/') && flawed.has(id),
+      isUnread: (id) => isUnlisted(id) || (id.startsWith('volume/') && flawed.has(id)),
       unmatchedField,
     } satisfies FoundInventory;
   }

@@ -1,9 +1,11 @@
 import { coreErrors } from '../../../core/errors';
-import { parentOf } from '../../../core/incremental/parent';
+import { parentOf, isExact } from '../../../core/incremental/parent';
 import type { NodeRepository, SavedSnapshot, SaveStop } from '../../../core/ports';
+import { stageOf } from '../../shared/databases/backUpData';
 import { dataFilePatterns } from '../../shared/databases/dataFiles';
 import type { NoticedDatabases } from '../../shared/databases/noticedDatabases';
-import type { StoredDatabase } from '../../shared/databases/record';
+import { lookThroughShell } from '../../shared/databases/rewrittenFiles';
+import type { ServerBackup } from '../../shared/databases/serverBackup';
 import { textAt } from '../../shared/jsonValues';
 import type { Gap } from '../archive/layout';
 import { resticPatternsOf } from '../archive/leftOut';
@@ -28,8 +30,8 @@ export interface Volume {
 
 interface VolumeRequest extends Volume {
   stop: SaveStop | undefined;
-  /** Their files are left out. */
-  dumped: readonly StoredDatabase[];
+  /** Those with files in the claim. */
+  servers: readonly ServerBackup[];
   /** As in `DataBackup`. */
   needsAll: boolean;
   noticed: NoticedDatabases;
@@ -47,7 +49,7 @@ interface SavedVolume {
 /** Reads one claim in a helper. @param take is called before the helper is deleted, which may fail */
 export async function saveVolume(
   run: DataRun,
-  { id, claim, reading, stop, dumped, needsAll, noticed, open }: VolumeRequest,
+  { id, claim, reading, stop, servers, needsAll, noticed, open }: VolumeRequest,
   take: (result: SavedVolume) => void,
 ): Promise<void> {
   const { cluster, context } = run;
@@ -56,6 +58,8 @@ export async function saveVolume(
   const wasInUse = reader.node !== undefined;
   assertMountable(claim, wasInUse);
   const patterns = needsAll ? [] : excludedPathsOf(run.settings, volume);
+  const leftOut = servers.flatMap((server) => server.leftOutOf(id));
+  const dumped = servers.map(({ database }) => database).filter(({ place }) => place === id);
   await withHelper(run, reader, async (helper) => {
     const { shell, confirmedShell } = helper;
     await assertIsOwner(run, reader, helper, () => liveOwner(helper, context.signal));
@@ -73,14 +77,21 @@ export async function saveVolume(
         exclude: [
           ...resticPatternsOf(MOUNT, paths.excluded),
           `${MOUNT}/lost+found`,
-          ...dumped.flatMap((one) => dataFilePatterns(one, MOUNT)),
+          ...leftOut.flatMap((record) => dataFilePatterns(record, MOUNT)),
         ],
-        parent: parentOf([id], repository.earlier),
+        parent: parentOf(
+          [id],
+          stageOf([id], servers) === 'logged'
+            ? repository.earlier.filter(isExact)
+            : repository.earlier,
+        ),
         stop: own && (reading?.watch(own, stored, confirmedShell) ?? own),
         phase: `Reading ${id}`,
       },
       context,
     );
+    if (wasInUse && !needsAll && reading?.pause.by !== 'stop')
+      await noticed.lookAgain(id, lookThroughShell(confirmedShell, MOUNT, context.signal), context);
     const gaps: Gap[] = [];
     const message = saved.problems.get(id);
     if (message !== undefined) {

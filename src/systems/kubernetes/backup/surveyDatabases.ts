@@ -1,7 +1,8 @@
 import type { ListedDatabase, RunContext } from '../../../core/ports';
-import { dumpedEntry } from '../../shared/databases/databaseInventory';
+import { expectedEntry } from '../../shared/databases/databaseInventory';
+import type { ServerBackup } from '../../shared/databases/serverBackup';
 import { namedNamespaces, passes, selectionOf } from '../archive/selection';
-import { dumpId } from '../archive/storedData';
+import { dumpId, volumeId } from '../archive/storedData';
 import { currentSelection } from '../cluster/survey';
 import type { KubernetesConnections } from '../connections';
 import { wantsData } from '../data/chosenClaims';
@@ -12,6 +13,7 @@ import { CLAIM_RESOURCE } from '../objects/known';
 import type { KubernetesObject } from '../objects/object';
 import { hasEnded, PODS } from '../objects/pods';
 import { findDatabases } from './findDatabases';
+import { isStoppedClaim } from './pause/pause';
 
 /** Finds the servers that a backup would find, and the user's own dumps. */
 export async function surveyDatabases(
@@ -38,12 +40,21 @@ export async function surveyDatabases(
     pods.push(...(await cluster.list(PODS, namespace, hasDumps)));
   }
   const annotated = new Map(pods.flatMap((pod) => dumpsOf(pod)).map((one) => [dumpId(one), one]));
-  const { found, undumped } = await findDatabases(run, claims.map(claimNameOf), [
+  const { servers, unasked } = await findDatabases(run, claims.map(claimNameOf), [
     ...annotated.values(),
   ]);
+  const stopped = claims
+    .map(claimNameOf)
+    .filter((claim) => isStoppedClaim(settings, claim))
+    .map(volumeId);
+  const isLockedOrStopped = ({ type, database }: ServerBackup) =>
+    (settings.pause === true && type.hasLock === true) || stopped.includes(database.place);
   return [
-    ...found.map(({ dump }) => ({ ...dumpedEntry(dump.database), owner: ownerOf(dump) })),
-    ...undumped.map(({ title, places: [id = ''], problem }) => ({
+    ...servers.map(({ owner, backup }) => ({
+      ...expectedEntry(backup, isLockedOrStopped(backup)),
+      owner: ownerOf(owner),
+    })),
+    ...unasked.map(({ title, places: [id = ''], problem }) => ({
       id,
       title,
       state: 'live',

@@ -11,7 +11,7 @@ import { CLAIMS } from '../objects/known';
 import type { Settings } from '../settings';
 import { DataRun } from '../data/dataRun';
 import { hasEnded, PODS } from '../objects/pods';
-import { databaseDumpsOf, dumpId, volumeId } from '../archive/storedData';
+import { dumpId, volumeId, loadsOf } from '../archive/storedData';
 import type { StoredData } from '../archive/storedData';
 import { claimNameOf } from '../data/site/claimUsers';
 import { wantsData } from '../data/chosenClaims';
@@ -42,7 +42,7 @@ export class WantedData {
   data: StoredData | undefined;
   failed: string[] = [];
   halfRestored: string[] = [];
-  databases: SeenDatabases = { noticed: [], undumped: [] };
+  databases: SeenDatabases = { noticed: [], servers: [], unasked: [] };
   /** As in `DataBackup`. */
   missingPaths = new Map<string, string[]>();
   unchecked: string[] = [];
@@ -89,13 +89,18 @@ export class WantedData {
     }
     const run = await DataRun.open(connections, context);
     const annotated = [...this.#dumps.values()];
-    const { found, undumped } = findsDatabases(connections.settings, request)
+    const { servers, unasked } = findsDatabases(connections.settings, request)
       ? await findDatabases(run, this.#claims.map(claimNameOf), annotated)
-      : { found: [], undumped: [] };
-    assertContentCount(this.#claims.length + annotated.length + found.length, 'claims.exclude');
-    const backup = new DataBackup(run, request.repositories, request.purpose !== undefined);
+      : { servers: [], unasked: [] };
+    const streams = servers.flatMap((server) => server.backup.streams);
+    assertContentCount(this.#claims.length + annotated.length + streams.length, 'claims.exclude');
+    const backup = new DataBackup(
+      run,
+      request.repositories,
+      request.purpose !== undefined,
+      servers,
+    );
     const before = await this.#marked(context);
-    await backup.saveDatabases(found);
     await backup.save(this.#claims, annotated, request.standstill);
     // A restore on another machine may have begun or ended meanwhile.
     const after = await this.#marked(context);
@@ -112,14 +117,11 @@ export class WantedData {
     this.missingPaths = backup.missingPaths;
     this.unchecked = backup.unchecked;
     this.notes.push(...backup.notes.sort().slice(0, MAX_NOTES));
-    const unsaved = found
-      .filter(({ dump }) => failed.includes(dumpId(dump)))
-      .map(({ dump }) => ({ places: [dump.database.place], problem: 'Its dump has failed.' }));
-    this.databases = { noticed: backup.noticed.all(), undumped: [...undumped, ...unsaved] };
+    this.databases = { noticed: backup.noticed.all(), servers: backup.outcomes, unasked };
     const live = data.volumes
       .filter(({ wasInUse }) => wasInUse)
       .map(volumeId)
-      .filter((id) => databaseDumpsOf(data, id).length === 0)
+      .filter((id) => loadsOf(data, id).length === 0)
       .sort();
     if (live.length > 0)
       this.notes.push(

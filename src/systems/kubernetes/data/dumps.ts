@@ -16,14 +16,6 @@ const STALL_MINUTES = 30;
 
 export type Dump = StoredDump & { command: string };
 
-export interface DumpCommand {
-  dump: StoredDump;
-  pod: string;
-  command: readonly string[];
-  /** For its standard input. It may contain a password. */
-  input?: string | undefined;
-}
-
 /** The container in which the commands of a pod's annotations run. */
 export function commandContainerOf(pod: KubernetesObject): string {
   const annotations = objectAt(pod.metadata, 'annotations');
@@ -78,7 +70,11 @@ export async function runningPodOf(
 
 const failure = (message: string) => kubernetesErrors.commandFailed({ message });
 
-/** @param onUnchecked called at the end, if a failure inside the command's pipe would not have been noticed */
+/**
+ * Ends only if the command has succeeded, and all of its output has arrived.
+ *
+ * @param onUnchecked called at the end, if a failure inside the command's pipe would not have been noticed
+ */
 export async function* annotatedOutput(
   run: DataRun,
   dump: Dump,
@@ -87,17 +83,9 @@ export async function* annotatedOutput(
   const pod = (await runningPodOf(run, dump))?.metadata.name;
   if (pod === undefined) throw failure(`No pod of ${dump.workload} is running.`);
   const command = ['sh', '-c', 'exec "$@" </dev/null', 'sh', ...userCommand(dump.command)];
-  if (isUnchecked(yield* dumpOutput(run, { dump, pod, command }))) onUnchecked();
-}
-
-/** Ends only if the command has succeeded, and all of its output has arrived. @returns its error output */
-export async function* dumpOutput(
-  run: DataRun,
-  { dump, pod, command, input }: DumpCommand,
-): AsyncGenerator<Buffer, string> {
   const { signal, progress } = run.context;
   const shell = shellIn(run.cluster.client, { ...dump, pod }, 'confirmed');
-  const running = await shell({ command, input: Readable.from(input ?? []), signal });
+  const running = await shell({ command, input: Readable.from([]), signal });
   const stall = setTimeout(
     () =>
       running.output.destroy(failure(`Its command printed nothing for ${STALL_MINUTES} minutes.`)),
@@ -119,5 +107,5 @@ export async function* dumpOutput(
     run.context.log.warn(`${dumpId(dump)}: ${maskSharePasswords(errors)}`);
   if (code !== 0 || done === 0)
     throw failure(code === 0 ? 'Its command printed nothing.' : `Its command exited with ${code}.`);
-  return errors;
+  if (isUnchecked(errors)) onUnchecked();
 }

@@ -1,13 +1,14 @@
-import { coreErrors, hasCode } from '../../../core/errors';
+import { hasCode } from '../../../core/errors';
 import type { DatabaseSource, DataReader, RunContext } from '../../../core/ports';
 import type { TemporaryDatabases } from '../../../core/ports';
 import { resticErrors } from '../../../restic/errors';
 import { serverSettingsOf } from '../../shared/databases/field';
+import { isLogOf } from '../../shared/databases/record';
 import { SCRATCH_MOUNT } from '../../shared/databases/restoreDatabase';
-import { commandAs } from '../../shared/databases/scripts';
+import { commandAs, runCommand } from '../../shared/databases/scripts';
 import type { DatabaseSite, SavedDatabase, ScratchContainer } from '../../shared/databases/site';
 import { temporaryDatabases } from '../../shared/databases/temporaryDatabases';
-import { contentOf, databaseDumpsOf, dumpId } from '../archive/storedData';
+import { contentOf, dumpId, serversOf } from '../archive/storedData';
 import type { DatabaseDump, StoredData } from '../archive/storedData';
 import type { KubernetesConnections } from '../connections';
 import { DataRun } from '../data/dataRun';
@@ -19,6 +20,7 @@ import { openConnections } from '../openConnections';
 import { archiveSource } from '../restore/sources';
 import { rehearseClaims } from './claims';
 import { assertNodeCanSpare } from './nodeSpace';
+import { sendFiles } from './sendFiles';
 
 /** The data of a backup, and the real cluster. */
 interface Opened {
@@ -72,36 +74,56 @@ function siteOf(
   { connections, stored, data }: Opened,
   context: RunContext,
 ): DatabaseSite<SavedDatabase & { dump: DatabaseDump }> {
+  const contentWith = (id: string) =>
+    stored.incremental.contents.find((content) => content.id === id);
+  const read = (stream: DatabaseDump) => data.dump(contentOf(stored, stream), context.signal);
   return {
-    databases: databaseDumpsOf(stored).map((dump) => ({
+    databases: serversOf(stored).map((dump) => ({
       dump,
       id: dumpId(dump),
       name: `${dump.namespace}/${dump.workload}`,
       isCalled: (name) => namesDump(name, dump),
       server: dump.database,
       settings: serverSettingsOf(connections.settings.databases, databaseKeysOf(dump)),
-      dumpBytes: contentOf(stored, dump).bytes,
-      fileBytes: undefined,
-      readDump: () => data.dump(contentOf(stored, dump), context.signal),
+      dumpBytes: contentWith(dumpId(dump))?.bytes ?? 0,
+      fileBytes: dump.database.hasFiles ? contentWith(dump.database.place)?.bytes : undefined,
+      logs: (stored.logs ?? [])
+        .filter((log) => isLogOf(dumpId(log), dumpId(dump)))
+        .map((log) => ({
+          database: log.database,
+          bytes: contentOf(stored, log).bytes,
+          read: () => read(log),
+        })),
+      readDump: () => read(dump),
     })),
     async withContainer({ dump }, bytes, work) {
       const run = await DataRun.open(connections, context);
       const { name, digests: [exact = name] = [] } = dump.database.image;
-      return withScratchPod(run, dump, exact, bytes, work).catch((error: unknown) => {
+      const claim = contentWith(dump.database.place);
+      const readFiles = (signal: AbortSignal) => (claim ? data.dump(claim, signal) : []);
+      const withImage = (image: string) =>
+        withScratchPod(run, { dump, image, bytes, readFiles }, work);
+      return withImage(exact).catch((error: unknown) => {
         // A dump also loads into another build.
         if (exact === name || !hasCode(error, 'kubernetes.imageMissing')) throw error;
-        return withScratchPod(run, dump, name, bytes, work);
+        return withImage(name);
       });
     },
     close: connections.close,
   };
 }
 
+interface ScratchRequest {
+  dump: DatabaseDump;
+  image: string;
+  bytes: number;
+  /** Returns restic's tar of the server's claim. */
+  readFiles: (signal: AbortSignal) => AsyncIterable<Buffer> | Iterable<Buffer>;
+}
+
 function withScratchPod<T>(
   run: DataRun,
-  dump: DatabaseDump,
-  image: string,
-  bytes: number,
+  { dump, image, bytes, readFiles }: ScratchRequest,
   work: (container: ScratchContainer) => Promise<T>,
 ): Promise<T> {
   const saved = asSaved(dump);
@@ -109,11 +131,19 @@ function withScratchPod<T>(
   const request = { ...saved, claim: '', isUnmounted: true, database };
   return withDatabasePod(run, request, async (container, helper) => {
     await assertNodeCanSpare(helper, SCRATCH_MOUNT, bytes, run.context.signal);
+    // A server needs a folder of its own user, and the top of the volume is root's.
+    const volume = `${SCRATCH_MOUNT}/place`;
+    await runCommand(helper.confirmedShell, ['mkdir', volume], run.context.signal);
     return work({
       ...container,
-      volume: SCRATCH_MOUNT,
-      restoreFiles: () =>
-        Promise.reject(coreErrors.unsupported({ message: 'The backup has only its dump.' })),
+      volume,
+      restoreFiles: (signal) =>
+        sendFiles(
+          helper.confirmedShell,
+          readFiles(signal),
+          { server: dump.database, volume },
+          signal,
+        ),
       terminal: ({ user, command, ...rest }) =>
         terminalIn(run.cluster.client, helper.container, {
           ...rest,

@@ -14,9 +14,8 @@ export function pathInPlace({ mount, folder }: Pick<StoredDatabase, 'mount' | 'f
   return posix.join('/', mount.path, posix.relative(mount.target, folder)).slice(1);
 }
 
-/** Returns restic's patterns for the files that a backup leaves to the dump. @param root the path of the place */
+/** Returns restic's patterns for the files that a backup leaves to a dump or a log. @param root the path of the place */
 export function dataFilePatterns(database: StoredDatabase, root: string): string[] {
-  if (database.hasFiles) return [];
   const folder = literalPattern(posix.join(root, pathInPlace(database)));
   return database.files.map((name) => `${folder}/${name.split('*').map(literalPattern).join('*')}`);
 }
@@ -26,4 +25,17 @@ export function mountWith<T extends { target: string }>(mounts: readonly T[], fo
   return mounts
     .filter(({ target }) => `${folder}/`.startsWith(posix.join(target, '/')))
     .sort((a, b) => b.target.length - a.target.length)[0];
+}
+
+/** Whether the tag of an image names another major version than the backup's, which would not start on its files. */
+export function isOtherMajorVersion(
+  { image }: Pick<StoredDatabase, 'image'>,
+  otherImage: string,
+): boolean {
+  const majorOf = (name: string) => {
+    const tag = /:([\w.-]+)$/.exec(name.replace(/@.*|^sha256:.*/, ''))?.[1] ?? '';
+    return (/pg(\d+)/.exec(tag) ?? /^v?(\d+)/.exec(tag))?.[1];
+  };
+  const [saved, other] = [majorOf(image.name), majorOf(otherImage)];
+  return saved !== undefined && other !== undefined && saved !== other;
 }

@@ -22,7 +22,7 @@ export interface DatabaseType {
    * In the server's own container, with `$pid`, and with `$as` before a program that must run as the server's user:
    * - `login` finds a login that may read everything. It tries `try_logins`, and sets `$data` and what the next two need.
    * - `describe` uses `say` for `version`, `folder`, `folderVariable` and each `setting.NAME`, and calls `data_files`.
-   *   It may say `caveat`, or `problem` with a sentence instead, or `skip` if the server stores nothing.
+   *   It may say `caveat`, or `problem` with the reason why it can't be dumped, or `skip` if the server stores nothing.
    * - `dump` prints the dump.
    *
    * In a temporary container without a network, as the server's user. `$data` is the data folder, `$run` an empty
@@ -38,6 +38,19 @@ export interface DatabaseType {
    * - `stop` ends the server, with all data on the disk.
    */
   script: string;
+  /**
+   * Defines further functions for the server's own container, which follow `login`:
+   * - `catalog` says `database`, `table` with the fields of a `Table`, and `warning`. It scans no table.
+   * - `describe_log`, if defined, says `logFolder` if the server can be backed up with its log.
+   * - `session` talks to us on its input and output. With `hasLock`, it says `locked`, and keeps writers waiting until a
+   *   line arrives, the input ends, or `$seconds` have passed. In the first case, it then says `unlocked`.
+   */
+  backupScript?: string;
+  hasLock?: true;
+  /** Its dump is a copy of its own files, so it is exact, and the files need not be read. */
+  dumpsOwnFiles?: true;
+  /** Its databases are drained as a matter of course. */
+  isVolatile?: true;
   /** Finds logins in the container's command. `login` gets them in `$hints`, separated by tabs, never as arguments. */
   hintsIn?(command: readonly string[]): string[];
   /**

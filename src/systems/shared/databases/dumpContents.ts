@@ -1,4 +1,3 @@
-import type { Amount } from '../../../core/inventory';
 import type { DatabaseType } from './databaseType';
 import { databaseErrors } from './errors';
 import type { DumpContents } from './record';
@@ -19,16 +18,14 @@ export async function* scannedDump(
   const contents = scanner.finish();
   if (contents === undefined)
     throw databaseErrors.dumpCut({ message: `The dump of ${type.title} is not complete.` });
-  const tables = contents.tables.toSorted((a, b) => b.bytes - a.bytes).slice(0, MAX_TABLES);
-  const unlisted = contents.tables.length - tables.length;
-  onContents({ ...contents, tables, ...(unlisted > 0 && { unlisted }) });
+  onContents(withLargestTables(contents));
 }
 
-/** Returns the amount of a place whose content lacks the files of a database. Its tables count instead. */
-export function withTables(amount: Amount, { tables }: DumpContents): Amount {
-  const bytes = tables.reduce((sum, one) => sum + one.bytes, amount.bytes);
-  // The server itself counts, so that a new one does not look like an unused volume.
-  return { ...amount, files: amount.files + tables.length + 1, bytes, isDumped: true };
+/** Shortens the list of tables, so that it can be stored. */
+export function withLargestTables(contents: DumpContents): DumpContents {
+  const tables = contents.tables.toSorted((a, b) => b.bytes - a.bytes).slice(0, MAX_TABLES);
+  const unlisted = contents.tables.length - tables.length;
+  return { ...contents, tables, ...(unlisted > 0 && { unlisted }) };
 }
 
 /** The database in which a query runs, unless the user names one. */

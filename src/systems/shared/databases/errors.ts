@@ -1,12 +1,12 @@
 import { errorTable } from '../../../core/errors';
 
-/** A database could not be loaded, rehearsed or opened. */
+/** A database could not be read, loaded, rehearsed or opened. */
 export const databaseErrors = errorTable('database', {
   /** A dump lacks its end. */
   dumpCut: { category: 'refused', next: 'Use another backup, or make a new one.' },
   /** The database has refused a statement of a dump. */
   loadFailed: { category: 'refused', next: 'Fix the cause in the message, or use another backup.' },
-  /** Another program of the database has failed in a temporary container. */
+  /** Another program of the database has failed. */
   failed: {
     category: 'refused',
     next: 'Fix the cause in the message, and try again.',

@@ -1,92 +1,116 @@
 import { Readable } from 'node:stream';
+import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { shellScript } from '../../../text/script';
 import { isDataPath, mountWith } from './dataFiles';
 import type { DatabaseType } from './databaseType';
+import { withLargestTables } from './dumpContents';
 import type { ServerSettings } from './field';
+import { linkedPlacesOf } from './linkedPlaces';
 import { loadScriptOf } from './loadScript';
-import { serverSchema, type Server } from './record';
-import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import type { LogFolder } from './postgresBackup';
+import { serverSchema, type Server, type StoredDatabase } from './record';
+import { rowsOf, runCommand, type Shell, Said } from './scripts';
 import describeServer from './scripts/describeServer.sh';
-import dumpServer from './scripts/dumpServer.sh';
 import listProcesses from './scripts/listProcesses.sh';
+import { type ServerAccess, callCommand, serverCommand } from './serverCommands';
 import { DATABASE_TYPES } from './types';
-
-interface Described {
-  server: Server;
-  /** The folders among its `files`. */
-  subfolders: string[];
-  /** The folders outside of its data folder that have some of its files. */
-  linked: string[];
-  /** Where the file system with its folder is really mounted. An image can declare a volume that no spec shows. */
-  mountPoint: string | undefined;
-}
-
-interface Dumper {
-  dumpCommand: string[];
-  /** If set, the command needs it on standard input. It may contain a password. */
-  dumpInput: string | undefined;
-}
-
-/** A server that runs in a container. `problem` is a sentence that says why it is not dumped. */
-export type FoundServer = { type: DatabaseType } & (
-  (Described & Dumper) | { problem: string; folder?: string }
-);
 
 const TIMEOUT_MS = 120_000;
 const NO_LOGIN = 77;
+const MAX_WARNINGS = 20;
 
-interface Search {
-  /** The container's key in the field `databases`. */
+type Location = Pick<StoredDatabase, 'place' | 'mount'>;
+
+/** A running container that can write to places of the backup. */
+export interface SearchedContainer extends Pick<ServerAccess, 'shell' | 'dialogue'> {
+  /** Its key in the field `databases`. */
   name: string;
   settings: ServerSettings;
-  /** The container's program and arguments. A caller that passes them must also pass on `dumpInput`. */
-  command?: string[];
-  /** The folders in which open SQLite files count too. */
-  folders?: string[];
+  image: StoredDatabase['image'];
+  /** Its program and arguments. */
+  command: string[];
+  /** The places that it mounts. */
+  mounts: readonly { place: string; target: string }[];
+  /**
+   * Finds the place with one of its folders. Returns undefined if the backup lacks that folder.
+   *
+   * @param mountPoint where that folder's file system is really mounted. An image can declare a volume that no spec shows
+   */
+  locate(
+    folder: string,
+    mountPoint?: string,
+  ): Location | { place: string; problem: string } | undefined;
+}
+
+/** A server that has described itself. */
+export interface FoundServer {
+  access: ServerAccess;
+  database: StoredDatabase;
+  /** The IDs of the places that may have its files, its own first. */
+  places: string[];
+  /** False if it has files that the backup leaves out. */
+  hasAllFiles: boolean;
+  /** The folders in its data folder. */
+  subfolders: string[];
+  /** Set if it can be backed up with its log. */
+  log: LogFolder | undefined;
+  /** Why it can't be dumped, as a sentence. */
+  dumpProblem: string | undefined;
+  wantsDump: boolean;
+}
+
+/** A running server that could not be asked, so only a pause makes its files safe. */
+export interface UnaskedServer {
+  title: string;
+  /** The IDs of the places that may have its files. */
+  places: string[];
+  problem: string;
 }
 
 /** Finds the database servers in a running container by their processes, and logs in. It changes nothing. */
 export async function findServers(
-  shell: Shell,
-  { name, settings, command = [], folders = [] }: Search,
+  container: SearchedContainer,
   signal: AbortSignal,
-): Promise<FoundServer[]> {
-  const run = (script: string[], input?: string) => {
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-    return runCommand(shell, script, limited, Readable.from(input ?? []));
-  };
-  const processes = rowsOf((await run(['sh', '-c', shellScript([listProcesses])])).output);
+): Promise<(FoundServer | UnaskedServer)[]> {
+  const { name, shell, dialogue, settings } = container;
+  const outputOf = async (command: string[]) =>
+    (await runLimited({ shell }, command, signal)).output;
+  const processes = rowsOf(await outputOf(['sh', '-c', shellScript([listProcesses])]));
   const pids = processes.map(([id = '']) => id);
-  const found: FoundServer[] = [];
+  const folders = container.mounts.map(({ target }) => target);
+  const found: (FoundServer | UnaskedServer)[] = [];
   for (const type of DATABASE_TYPES) {
-    const located =
-      folders.length > 0 && type.findByFiles
-        ? await type.findByFiles(async (script) => (await run(script)).output, pids, folders)
-        : mainProcessOf(type, processes);
+    const located = type.findByFiles
+      ? await type.findByFiles(outputOf, pids, folders)
+      : mainProcessOf(type, processes);
     if (located === undefined) continue;
-    const hints = type.hintsIn?.(command).filter((hint) => !/[\t\n]/.test(hint)) ?? [];
-    const dumpInput = hints.length === 0 ? undefined : `${hints.join('\t')}\n`;
+    const logins = type.hintsIn?.(container.command).filter((hint) => !/[\t\n]/.test(hint)) ?? [];
+    const hints = logins.length === 0 ? undefined : `${logins.join('\t')}\n`;
     const variables = {
       ...located,
-      has_hints: dumpInput && 'yes',
+      has_hints: hints && 'yes',
       login_user: settings.user,
       login_variable: settings.passwordVariable,
       login_file: settings.passwordFile,
     };
-    const describing = scriptCommand(type, { ...variables, no_login: NO_LOGIN }, describeServer);
-    const { code, output, errors } = await run(describing, dumpInput);
-    const described =
-      code === NO_LOGIN
-        ? { problem: noLoginText(type, name) }
-        : code === 0
-          ? parseDescription(type, output)
-          : { problem: `${type.title} did not report its settings: ${errors.slice(-300)}` };
-    if (described === undefined) continue;
-    const dumpCommand = scriptCommand(type, variables, dumpServer);
-    found.push({ type, ...described, dumpCommand, dumpInput });
+    const server = await describe(
+      { type, name, shell, dialogue, variables, hints },
+      container,
+      signal,
+    );
+    if (server !== undefined) found.push(server);
   }
   return found;
+}
+
+function runLimited(
+  { shell, hints }: { shell: Shell; hints?: string | undefined },
+  command: string[],
+  signal: AbortSignal,
+) {
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  return runCommand(shell, command, limited, Readable.from(hints ?? []));
 }
 
 function mainProcessOf(type: DatabaseType, processes: readonly string[][]) {
@@ -99,45 +123,123 @@ function mainProcessOf(type: DatabaseType, processes: readonly string[][]) {
   return pid === undefined ? undefined : { pid };
 }
 
-function noLoginText({ title }: DatabaseType, name: string): string {
-  return `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`;
+/** @returns undefined for a server that stores nothing, or whose data the backup leaves out */
+async function describe(
+  access: ServerAccess,
+  container: SearchedContainer,
+  signal: AbortSignal,
+): Promise<FoundServer | UnaskedServer | undefined> {
+  const { type, name } = access;
+  const { title } = type;
+  const command = serverCommand(access, describeServer, { no_login: NO_LOGIN });
+  const { code, output, errors } = await runLimited(access, command, signal);
+  const said = new Said(output);
+  if (said.keys().includes('skip')) return undefined;
+  const folder = said.first('folder');
+  const points = said.all('mounted').map((target) => ({ target }));
+  const location =
+    folder === undefined ? undefined : container.locate(folder, mountWith(points, folder)?.target);
+  if (folder !== undefined && location === undefined) return undefined;
+  const places = (location ? [location] : container.mounts).map(({ place }) => place);
+  const unasked = (problem: string) => ({ title, places, problem });
+  if (code === NO_LOGIN)
+    return unasked(
+      `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`,
+    );
+  if (code !== 0) return unasked(`${title} did not report its settings: ${errors.slice(-300)}`);
+  const server = parseServer(type, said);
+  if (server === undefined || location === undefined)
+    return unasked(said.first('problem') ?? `${title} did not report its data folder.`);
+  if ('problem' in location) return unasked(location.problem);
+  const found = locateFiles({ ...server, ...location }, said, container);
+  // Such a type has no other way than its dump.
+  if (type.dumpsOwnFiles && found.dumpProblem) return unasked(found.dumpProblem);
+  const database = { ...found.database, ...(await readCatalog(access, signal)) };
+  const wantsDump = type.dumpsOwnFiles ?? container.settings.filesOnly !== true;
+  return { ...found, access, database, wantsDump };
 }
 
-/** @returns undefined for a server that stores nothing */
-function parseDescription(
-  type: DatabaseType,
-  output: string,
-): Described | { problem: string; folder?: string } | undefined {
-  const said = new Map<string, string[]>();
-  for (const [key = '', ...value] of rowsOf(output))
-    said.set(key, [...(said.get(key) ?? []), value.join('\t')]);
-  const one = (key: string) => said.get(key)?.[0];
-  if (said.has('skip')) return undefined;
-  const folder = one('folder');
-  const refuse = (problem: string) => ({ problem, ...defined({ folder }) });
-  const problem = one('problem');
-  if (problem !== undefined) return refuse(problem);
-  const settings = [...said].flatMap(([key, lines]): [string, string][] =>
-    key.startsWith('setting.') ? [[key.slice('setting.'.length), lines.join('\n')]] : [],
-  );
+function parseServer(type: DatabaseType, said: Said): Server | undefined {
+  const settings = said
+    .keys()
+    .filter((key) => key.startsWith('setting.'))
+    .map((key): [string, string] => [key.slice('setting.'.length), said.all(key).join('\n')]);
   const { data: server } = serverSchema.safeParse({
     type: type.id,
-    version: one('version'),
-    folder,
-    ...defined({ folderVariable: one('folderVariable'), caveat: one('caveat') }),
-    uid: Number(one('uid')),
-    gid: Number(one('gid')),
-    files: said.get('file') ?? [],
+    version: said.first('version'),
+    folder: said.first('folder'),
+    ...defined({ folderVariable: said.first('folderVariable'), caveat: said.first('caveat') }),
+    uid: Number(said.first('uid')),
+    gid: Number(said.first('gid')),
+    files: said.all('file'),
     settings: Object.fromEntries(settings),
   });
-  if (server === undefined) return refuse(`${type.title} did not report its data folder.`);
-  server.loadScript = loadScriptOf(server);
-  // A loaded dump would be hidden by what that volume has.
-  const inner = said.get('mounted')?.find((point) => isDataPath(server, server.folder, point));
-  const subfolders = (said.get('subfolder') ?? []).filter((name) => isDataPath(server, '', name));
-  const points = (said.get('mounted') ?? []).map((target) => ({ target }));
-  const mountPoint = mountWith(points, server.folder)?.target;
-  const linked = said.get('linked') ?? [];
-  if (inner === undefined) return { server, subfolders, linked, mountPoint };
-  return refuse(`Another volume is mounted inside its data folder, at ${inner}.`);
+  return server && { ...server, loadScript: loadScriptOf(server) };
+}
+
+/** A server can have its log and its tablespaces behind links, or in volumes inside its data folder. */
+function locateFiles(server: Server & Location, said: Said, container: SearchedContainer) {
+  const locate = (folder: string) => {
+    const location = container.locate(folder);
+    return location && 'mount' in location ? location : undefined;
+  };
+  const inner = said.all('mounted').filter((point) => isDataPath(server, server.folder, point));
+  const outside = [...said.all('linked'), ...inner];
+  const lacking = outside.filter((folder) => locate(folder) === undefined);
+  const linked = linkedPlacesOf(
+    server.place,
+    outside.map((folder) => locate(folder)?.place),
+  );
+  const logFolder = said.first('logFolder');
+  // The log is read through the server's container, and can take the place of a link.
+  const hasLog =
+    logFolder !== undefined &&
+    lacking.every((folder) => folder === logFolder && !inner.includes(folder));
+  // A loaded dump would be hidden by what such a volume has.
+  const hidden = inner[0] && `Another volume is mounted inside its data folder, at ${inner[0]}.`;
+  const dumpProblem = said.first('problem') ?? hidden;
+  // Many of these problems are files in unknown folders.
+  const suspected = dumpProblem && !hasLog ? container.mounts.map(({ place }) => place) : [];
+  return {
+    database: { ...server, ...linked, image: container.image, hasFiles: true },
+    places: [...new Set([server.place, ...(linked.linkedPlaces ?? []), ...suspected])],
+    hasAllFiles: lacking.length === 0,
+    subfolders: said.all('subfolder'),
+    log: hasLog
+      ? { folder: logFolder, apart: outside.includes(logFolder) ? locate(logFolder) : undefined }
+      : undefined,
+    dumpProblem,
+  };
+}
+
+/** Returns nothing if the server does not list all its tables, because a part would look like a loss. */
+async function readCatalog(
+  access: ServerAccess,
+  signal: AbortSignal,
+): Promise<Pick<StoredDatabase, 'catalog' | 'warnings'>> {
+  if (access.type.backupScript === undefined) return {};
+  const result = await runLimited(access, callCommand(access, 'catalog'), signal).catch(
+    () => undefined,
+  );
+  throwIfCancelled(signal);
+  if (result?.code !== 0) return {};
+  const said = new Said(result.output);
+  const count = (text = '') => Math.max(0, Math.round(Number(text))) || 0;
+  const tables = said
+    .rows('table')
+    .map(([database = '', name = '', rows, bytes]) => ({
+      database,
+      name,
+      rows: count(rows),
+      bytes: count(bytes),
+    }));
+  const warnings = [...new Set(said.all('warning'))].slice(0, MAX_WARNINGS);
+  return {
+    catalog: withLargestTables({
+      databases: [...new Set(said.all('database'))],
+      tables,
+      isEstimate: true,
+    }),
+    ...(warnings.length > 0 && { warnings }),
+  };
 }

@@ -15,19 +15,43 @@ export function linkedPlacesOf(
   return others.size === 0 ? {} : { linkedPlaces: [...others] };
 }
 
+/** A server in a backup, with the ID of its dump. */
+export interface RestoredServer {
+  id: string;
+  database: StoredDatabase;
+  /** Whether a restore of its place loads its dump. */
+  isLoaded?: boolean;
+}
+
+/** Says what the servers lack or need that a plan restores from their files. */
+export function serverFileLines(
+  servers: readonly RestoredServer[],
+  changes: readonly PlannedChange[],
+): PlanLine[] {
+  return servers.flatMap(({ database: { place, warnings }, isLoaded }) => {
+    const isWritten = changes.some((change) => change.id === place && isActiveChange(change));
+    if (warnings === undefined || isLoaded || !isWritten) return [];
+    return warning(
+      'database.afterRestore',
+      `The database in ${place} needs your attention afterwards`,
+      warnings.join(' '),
+    );
+  });
+}
+
 /** Blocks a plan that replaces only some of the places of a server, and warns if a load puts them into one. */
 export function linkedPlaceLines(
-  dumps: readonly { id: string; database: StoredDatabase }[],
+  dumps: readonly RestoredServer[],
   changes: readonly PlannedChange[],
 ): PlanLine[] {
   const changeOf = (place: string) => changes.find(({ id }) => id === place);
   const isReplaced = (change?: PlannedChange) => change?.destructive && isActiveChange(change);
   const isAsSaved = (change?: PlannedChange) =>
     change?.chosen && (change.action === 'leave' || isActiveChange(change));
-  return dumps.flatMap(({ id: dump, database: { place, linkedPlaces, hasFiles } }) => {
+  return dumps.flatMap(({ id: dump, database: { place, linkedPlaces }, isLoaded }) => {
     if (linkedPlaces === undefined) return [];
     const isWritten = (id: string) => changes.some((one) => one.id === id && isActiveChange(one));
-    if (isWritten(dump) || (!hasFiles && isWritten(place)))
+    if (isWritten(dump) || (isLoaded && isWritten(place)))
       return warning(
         'database.moved',
         `A database no longer uses ${listText(linkedPlaces)}`,

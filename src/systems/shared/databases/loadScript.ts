@@ -1,4 +1,4 @@
-import type { Server } from './record';
+import { type Server, isLog } from './record';
 import { scriptCommand } from './scripts';
 import loadByHand from './scripts/loadByHand.sh';
 import { settingVariables } from './temporaryServer';
@@ -10,6 +10,8 @@ import { databaseTypeOf } from './types';
  * server, and can be repeated. A backup stores it as `Server.loadScript`, so the recovery sheet needs no text for each type.
  */
 export function loadScriptOf(server: Server): string {
-  const variables = { ...settingVariables(server), data: server.folder };
-  return scriptCommand(databaseTypeOf(server), variables, loadByHand).at(-1) ?? '';
+  const type = databaseTypeOf(server);
+  const has_live_files = type.dumpsOwnFiles || isLog(server) ? '' : 'yes';
+  const variables = { ...settingVariables(server), data: server.folder, has_live_files };
+  return scriptCommand(type, variables, loadByHand).at(-1) ?? '';
 }

@@ -1,6 +1,8 @@
+import { shellScript } from '../../../text/script';
 import type { DatabaseType } from './databaseType';
 import { mysqlFamilyScript } from './mysqlFamily';
 import { mysqlScanner } from './mysqlScanner';
+import backup from './scripts/mysql/backup.sh';
 import describe from './scripts/mysql/describeMariadb.sql';
 import functions from './scripts/mysql/mariadb.sh';
 
@@ -9,5 +11,7 @@ export const mariadb: DatabaseType = {
   title: 'MariaDB',
   processes: ['mariadbd', 'mysqld'],
   script: mysqlFamilyScript(functions, describe),
+  backupScript: shellScript([backup]),
+  hasLock: true,
   scanner: mysqlScanner,
 };

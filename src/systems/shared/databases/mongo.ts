@@ -1,6 +1,8 @@
 import { shellScript, withoutComments } from '../../../text/script';
 import type { DatabaseType } from './databaseType';
 import { mongoScanner } from './mongoScanner';
+import backup from './scripts/mongo/backup.sh';
+import catalog from './scripts/mongo/catalog.script.js';
 import common from './scripts/mongo/common.script.js';
 import count from './scripts/mongo/count.script.js';
 import describe from './scripts/mongo/describe.script.js';
@@ -24,5 +26,7 @@ export const mongo: DatabaseType = {
   title: 'MongoDB',
   processes: ['mongod'],
   script,
+  backupScript: shellScript([backup], { catalog_js: withoutComments(catalog, '//') }),
+  hasLock: true,
   scanner: mongoScanner,
 };

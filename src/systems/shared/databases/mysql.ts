@@ -1,6 +1,8 @@
+import { shellScript } from '../../../text/script';
 import type { DatabaseType } from './databaseType';
 import { mysqlFamilyScript } from './mysqlFamily';
 import { mysqlScanner } from './mysqlScanner';
+import backup from './scripts/mysql/backup.sh';
 import describe from './scripts/mysql/describeMysql.sql';
 import functions from './scripts/mysql/mysql.sh';
 
@@ -9,5 +11,7 @@ export const mysql: DatabaseType = {
   title: 'MySQL',
   processes: ['mysqld'],
   script: mysqlFamilyScript(functions, describe),
+  backupScript: shellScript([backup]),
+  hasLock: true,
   scanner: mysqlScanner,
 };

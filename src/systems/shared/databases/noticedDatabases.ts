@@ -6,13 +6,17 @@ import type { NodeRepository, RunContext, SavedSnapshot, SaveRequest } from '../
 import { hasDatabaseName, SERVER_FILES, SQLITE } from '../../../core/protection/databaseFiles';
 import { shellScript } from '../../../text/script';
 import type { TarListener } from '../tar/tarReader';
+import { isDataPath, pathInPlace } from './dataFiles';
+import type { StoredDatabase } from './record';
+import { type LookAtFiles, RewrittenFiles, hasPages } from './rewrittenFiles';
 import { rowsOf, runCommand, type Shell } from './scripts';
 import findSqlite from './scripts/findSqlite.sh';
 
 export { SQLITE };
 /** An SQLite file begins with this text, and consists of pages of at least 512 bytes (sqlite.org/fileformat.html). */
 export const SQLITE_HEADER = 'SQLite format 3';
-const MIN_PAGE_BYTES = 512;
+/** The title of a database that is known only by how it writes. */
+export const STORE = 'Store';
 
 /** A tablespace of PostgreSQL has its marker too, but belongs to the server of another folder. */
 const TABLESPACE = /(^|\/)PG_[\d.]+_\d{9}\//;
@@ -25,18 +29,24 @@ const FIND_SQLITE = shellScript([findSqlite], { header: SQLITE_HEADER });
 export interface NoticedDatabase {
   /** The ID of the volume, mounted folder or claim. */
   place: string;
-  /** `SQLITE`, or the name of a server. */
+  /** `SQLITE`, `STORE`, or the name of a server. */
   title: string;
   /** In the place: a server's data folder, which is empty for the top, or the file of SQLite. */
   path: string;
   /** The size of an SQLite file. */
   bytes: number;
+  /** Some files of a `STORE` that were rewritten. */
+  files?: string[];
 }
 
 /** Notices databases by the files that a backup stores. It runs nothing in the user's containers. */
 export class NoticedDatabases {
   /** By place, and then by path. */
   readonly #found = new Map<string, Map<string, NoticedDatabase>>();
+  readonly #rewritten = new Map<string, RewrittenFiles>();
+
+  /** @param servers their files are judged on their own */
+  constructor(private readonly servers: readonly StoredDatabase[] = []) {}
 
   all(): NoticedDatabase[] {
     return [...this.#found.keys()].flatMap((place) => this.in(place));
@@ -58,8 +68,9 @@ export class NoticedDatabases {
   tarListener(place: string): TarListener {
     let file: { path: string; bytes: number; start: string } | undefined;
     return {
-      entry: ({ path: name, type, size }) => {
+      entry: ({ path: name, type, size, mtime }) => {
         const path = plainPath(name);
+        if (type === 'file') this.#addFile(place, path, size, mtime);
         this.#addName(place, path);
         file = type === 'file' && hasPages(size) ? { path, bytes: size, start: '' } : undefined;
       },
@@ -91,6 +102,8 @@ export class NoticedDatabases {
       request.onEntry?.(place, entry);
       const path = entry.path.slice((roots.get(place) ?? '').length + 1);
       this.#addName(place, path);
+      if (entry.type === 'file')
+        this.#addFile(place, path, entry.size, Date.parse(entry.mtime) / 1000);
       if (last && last[0] !== entry.path && last[0] === mainFileOf(entry.path)) files.set(...last);
       if (entry.type !== 'file' || !hasPages(entry.size) || entry.path.includes('\n')) return;
       const name = path || posix.basename(entry.path);
@@ -103,6 +116,39 @@ export class NoticedDatabases {
     const saved = await repository.save(shell, { ...request, onEntry }, context);
     if (files.size > 0) await this.#readHeaders(shell, files, context);
     return saved;
+  }
+
+  /** Notices a `STORE`. Call it right after a place was read while programs could write to it. */
+  async lookAgain(place: string, look: LookAtFiles, { signal, log }: RunContext): Promise<void> {
+    const folders = this.in(place).flatMap(({ title, path }) =>
+      title === SQLITE || title === STORE ? [] : path,
+    );
+    const isKnown = (path: string) =>
+      this.sqliteFile(place, mainFileOf(path)) !== undefined ||
+      folders.some((folder) => isInFolder(path, folder));
+    const watched = this.#rewritten.get(place);
+    this.#rewritten.delete(place);
+    try {
+      const files = (await watched?.find(look, isKnown)) ?? [];
+      if (files.length > 0) this.#add({ place, title: STORE, path: '', bytes: 0, files });
+    } catch (error) {
+      throwIfCancelled(signal);
+      log.warn(
+        `It is not known whether files in ${place} were rewritten while they were read: ${messageOf(error)}`,
+      );
+    }
+  }
+
+  #addFile(place: string, path: string, size: number, seconds: number): void {
+    if (
+      this.servers.some(
+        (server) => server.place === place && isDataPath(server, pathInPlace(server), path),
+      )
+    )
+      return;
+    const watched = this.#rewritten.get(place) ?? new RewrittenFiles();
+    this.#rewritten.set(place, watched);
+    if (!TABLESPACE.test(path)) watched.add(path, size, seconds);
   }
 
   async #readHeaders(
@@ -144,8 +190,4 @@ export function plainPath(name: string): string {
 /** @param folder in the same place; empty for its top */
 function isInFolder(path: string, folder: string): boolean {
   return folder === '' || `${path}/`.startsWith(`${folder}/`);
-}
-
-function hasPages(size: number): boolean {
-  return size > 0 && size % MIN_PAGE_BYTES === 0;
 }

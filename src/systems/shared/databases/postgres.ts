@@ -2,6 +2,8 @@ import { shellScript, withoutComments } from '../../../text/script';
 import type { DatabaseType, DumpScanner } from './databaseType';
 import { lineScanner } from './lines';
 import type { Table } from './record';
+import backup from './scripts/postgres/backup.sh';
+import catalog from './scripts/postgres/catalog.sql';
 import countRows from './scripts/postgres/countRows.sql';
 import describe from './scripts/postgres/describe.sql';
 import functions from './scripts/postgres/postgres.sh';
@@ -71,5 +73,6 @@ export const postgres: DatabaseType = {
   title: 'PostgreSQL',
   processes: ['postgres', 'postmaster'],
   script,
+  backupScript: shellScript([backup], { catalog_sql: withoutComments(catalog, '--') }),
   scanner,
 };

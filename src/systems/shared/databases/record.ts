@@ -29,18 +29,6 @@ export const serverSchema = z.object({
   loadScript: z.string().optional(),
 });
 
-export const storedDatabaseSchema = serverSchema.extend({
-  image: z.object({ name: text, id: text.optional(), digests: z.array(text).optional() }),
-  /** The ID of the volume, mounted folder or claim with the data folder. */
-  place: text,
-  /** The other places with some of its files, such as its log. */
-  linkedPlaces: z.array(text).optional(),
-  /** The container has the folder `path` of the place at `target`. The top of the place is the empty path. */
-  mount: z.object({ path: text.regex(/^(?!\/)/).refine(isInside), target: absolutePath }),
-  /** Whether the place's content has the `files`. They are stored only if they were to be read in a pause. */
-  hasFiles: z.boolean(),
-});
-
 const tableSchema = z.object({ database: text, name: text, rows: count, bytes: count });
 
 /** What a complete dump contains. */
@@ -55,7 +43,34 @@ export const dumpContentsSchema = z.object({
   isEstimate: z.boolean().optional(),
 });
 
+export const storedDatabaseSchema = serverSchema.extend({
+  image: z.object({ name: text, id: text.optional(), digests: z.array(text).optional() }),
+  /** The ID of the volume, mounted folder or claim with the data folder. */
+  place: text,
+  /** The other places with some of its files, such as its log. */
+  linkedPlaces: z.array(text).optional(),
+  /** The container has the folder `path` of the place at `target`. The top of the place is the empty path. */
+  mount: z.object({ path: text.regex(/^(?!\/)/).refine(isInside), target: absolutePath }),
+  /** False if a restore of the place loads this stream. Docker's manifest comes first, so its summary's `loads` override this. */
+  hasFiles: z.boolean(),
+  /** The tables that the server itself has listed, with estimates. */
+  catalog: dumpContentsSchema.optional(),
+  /** Sentences for the plan of a restore from its files. */
+  warnings: z.array(text).optional(),
+});
+
 export type Server = z.infer<typeof serverSchema>;
 export type StoredDatabase = z.infer<typeof storedDatabaseSchema>;
 export type Table = z.infer<typeof tableSchema>;
 export type DumpContents = z.infer<typeof dumpContentsSchema>;
+
+/** The `type` of a stored log. Its record is like that of a dump, because it is loaded into a place in the same way. */
+export const LOG_TYPE = 'postgres-log';
+
+export const isLog = ({ type }: Pick<Server, 'type'>): boolean => type === LOG_TYPE;
+
+/** A log's ID and name are those of its server's dump, with one of these endings. */
+export const LOG_ENDINGS = { inDataFolder: '.log', elsewhere: '.wal' };
+
+export const isLogOf = (logId: string, serverId: string): boolean =>
+  Object.values(LOG_ENDINGS).some((ending) => logId === serverId + ending);

@@ -31,7 +31,8 @@ function hintsIn(command: readonly string[]): string[] {
 function typeOf(id: string, title: string, processes: string[]): DatabaseType {
   const variables = { flavor: id, copy_keys_lua: withoutComments(copyKeys, '--') };
   const script = shellScript([serverFunctions, functions], variables);
-  return { id, title, processes, script, hintsIn, scanner: redisScanner };
+  const traits = { dumpsOwnFiles: true, isVolatile: true } as const;
+  return { id, title, processes, script, hintsIn, scanner: redisScanner, ...traits };
 }
 
 export const redis = typeOf('redis', 'Redis', ['redis-server']);

@@ -3,7 +3,9 @@ import type { DatabaseRehearsal, RunContext } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
 import { largestDatabase } from './dumpContents';
 import { databaseErrors } from './errors';
-import type { DumpContents, Table } from './record';
+import { lackingTables } from './lackingTables';
+import type { DumpContents } from './record';
+import { restoreServerFiles } from './scratchFiles';
 import { dumpOf, withScratch, type Scratch, type StartFrom } from './scratchServer';
 import { runCommand } from './scripts';
 import type { DatabaseSite, SavedDatabase } from './site';
@@ -14,15 +16,9 @@ const LACKS_RESOURCES =
   /no space left|disk (is )?full|disk quota|out of memory|cannot allocate|too many open files|exit code was (137|-1)\b/i;
 /** Succeeds unless Linux has killed a process of the container for its memory. */
 const NOTHING_KILLED = `! grep -qs '^oom_kill [1-9]' /sys/fs/cgroup/memory.events /sys/fs/cgroup/memory/memory.oom_control`;
-/** The real container may have mounted only a part of the place, and so never passed the folders above it. */
-const OPEN_PARENTS = 'up=$0; while up=${up%/*}; [ -n "$up" ]; do chmod a+x "$up"; done 2>/dev/null';
-/** Prints the links whose target is missing. Servers link to their sockets. */
-const BROKEN_LINKS = `find -L "$0" -type l ! -name '*.sock' 2>/dev/null`;
-
-type LoadedTable = Omit<Table, 'bytes'>;
 
 /**
- * Starts each database from its dump, and from its files if they were read in a pause.
+ * Starts each database as a restore would, and also from its dump.
  *
  * @throws `database.notRestorable` if the backup is at fault
  */
@@ -32,26 +28,53 @@ export async function rehearseDatabases(
   context: RunContext,
 ): Promise<DatabaseRehearsal> {
   const result: DatabaseRehearsal = { databases: [], notes: [] };
+  const faults: string[] = [];
   for (const saved of site.databases) {
-    const { id, name, fileBytes } = saved;
-    const contents = recorded[id];
-    if (contents === undefined)
-      throw databaseErrors.notRestorable({ message: `${name}: its dump is not complete.` });
-    const start = (from: StartFrom) =>
-      withScratch(site, saved, from, context, (scratch) =>
-        rehearseOne({ saved, contents, from, scratch, notes: result.notes }, context),
-      );
-    const fromDump = await start('dump');
-    // A restore prefers the files.
-    const started = (fileBytes === undefined ? undefined : await start('files')) ?? fromDump;
-    if (started !== undefined) result.databases.push({ name, ...started });
+    await rehearseServer(site, saved, recorded[saved.id], result, context).catch(
+      (error: unknown) => {
+        if (!hasCode(error, 'database.notRestorable')) throw error;
+        faults.push(messageOf(error));
+      },
+    );
   }
+  if (faults.length > 0) throw databaseErrors.notRestorable({ message: faults.join(' ') });
   return result;
+}
+
+async function rehearseServer(
+  site: DatabaseSite,
+  saved: SavedDatabase,
+  contents: DumpContents | undefined,
+  { databases, notes }: DatabaseRehearsal,
+  context: RunContext,
+): Promise<void> {
+  const { name, fileBytes } = saved;
+  const start = (from: StartFrom) =>
+    withScratch(site, saved, from, context, (scratch) =>
+      rehearseOne({ saved, contents, from, scratch, notes }, context),
+    );
+  const usesFiles = fileBytes !== undefined;
+  if (!usesFiles && contents === undefined)
+    throw databaseErrors.notRestorable({ message: `${name}: its dump is not complete.` });
+  const fromFiles = usesFiles ? await start('files') : undefined;
+  const fromDump =
+    contents &&
+    (await start('dump').catch((error: unknown) => {
+      if (fromFiles === undefined || !hasCode(error, /^database\.(notRestorable|noSpace)$/))
+        throw error;
+      notes.push(
+        `${messageOf(error)} A restore uses the server's files, so it does not need the dump.`,
+      );
+      return undefined;
+    }));
+  const started = fromFiles ?? fromDump;
+  if (started !== undefined) databases.push({ name, ...started });
 }
 
 interface Trial {
   saved: SavedDatabase;
-  contents: DumpContents;
+  /** Of its dump, if that is complete. */
+  contents: DumpContents | undefined;
   from: StartFrom;
   scratch: Scratch;
   notes: string[];
@@ -61,7 +84,7 @@ interface Trial {
 async function rehearseOne(trial: Trial, context: RunContext) {
   const { saved, contents, from, scratch, notes } = trial;
   const { name, settings } = saved;
-  const { container, folder, signal } = scratch;
+  const { container, signal } = scratch;
   const shell = (...script: string[]) =>
     runCommand(container.shellOf('0:0'), ['sh', '-c', ...script], signal);
   /** The message is stored unencrypted, so what may name tables or quote rows goes only into the log. */
@@ -87,8 +110,7 @@ async function rehearseOne(trial: Trial, context: RunContext) {
   const begun = performance.now();
   if (from === 'files') {
     context.progress({ phase: `Restoring the files of ${name}` });
-    await container.restoreFiles(signal);
-    if ((await shell(`${OPEN_PARENTS}; ${BROKEN_LINKS}`, folder)).output !== '') {
+    if (!(await step('its log could not be unpacked', restoreServerFiles(saved, scratch)))) {
       notes.push(`${name} was not started from its files, because they link to other folders.`);
       return undefined;
     }
@@ -101,33 +123,20 @@ async function rehearseOne(trial: Trial, context: RunContext) {
   context.progress({ phase: `Checking ${name}` });
   await step(`the check of ${server.type.title} has found damage`, server.check());
   const tables = await step('its rows could not be counted', server.tables());
-  // The files are from another moment than the dump.
-  const lacking = lackingTables(contents, tables, from === 'dump' && !contents.isEstimate);
+  const { catalog } = saved.server;
+  const lacking = lackingTables({ catalog, contents, from }, tables);
   const lack = `${counted(lacking.length, 'table')} did not come back completely`;
-  if (lacking.length > 0 && !contents.isEstimate)
+  // Without the server's own list, a table is known only by rows that can expire.
+  const mayHaveExpired = catalog === undefined && contents?.isEstimate;
+  if (lacking.length > 0 && !mayHaveExpired)
     throw fault(lack, `${lack}: ${truncatedListText(lacking)}.`);
   if (lacking.length > 0) notes.push(`${name}: ${lack}. Their rows may have expired.`);
   if (settings?.query !== undefined) {
-    const database = settings.database ?? largestDatabase(contents);
+    const listed = contents ?? catalog;
+    const database = settings.database ?? (listed && largestDatabase(listed));
     const output = await step('the query has failed', server.query(settings.query, database));
     if (NEGATIVE_RESULT.test(output))
       throw fault('the query returned nothing, 0 or false', `The query returned "${output}".`);
   }
   return { seconds, tables: tables.length, rows: tables.reduce((sum, { rows }) => sum + rows, 0) };
-}
-
-/** Describes the recorded tables that are missing, or have fewer rows. */
-function lackingTables(
-  { tables }: DumpContents,
-  loaded: readonly LoadedTable[],
-  comparesRows: boolean,
-): string[] {
-  const keyOf = ({ database, name }: LoadedTable) => `${database}\t${name}`;
-  const found = new Map(loaded.map((one) => [keyOf(one), one.rows]));
-  return tables.flatMap((table) => {
-    const rows = found.get(keyOf(table));
-    const name = `${table.name} in ${table.database}`;
-    if (rows === undefined) return `${name} (missing)`;
-    return comparesRows && !(rows >= table.rows) ? `${name} (${rows} of ${table.rows} rows)` : [];
-  });
 }

@@ -41,7 +41,8 @@ export function withScratch<T>(
   context: RunContext,
   work: (scratch: Scratch) => Promise<T>,
 ): Promise<T> {
-  const data = from === 'dump' ? saved.dumpBytes * BYTES_PER_DUMP_BYTE : (saved.fileBytes ?? 0);
+  const withLogs = () => saved.logs.reduce((sum, { bytes }) => sum + bytes, saved.fileBytes ?? 0);
+  const data = from === 'dump' ? saved.dumpBytes * BYTES_PER_DUMP_BYTE : withLogs();
   const needed = BASE_BYTES + data;
   const withReserve = needed + Math.min(needed * RESERVE.fraction * 2, RESERVE.mostBytes);
   context.progress({ phase: `Starting a temporary container for ${saved.name}` });

@@ -47,3 +47,34 @@ export async function runCommand(
 export function rowsOf(output: string): string[][] {
   return output.split('\n').flatMap((line) => (line.includes('\t') ? [line.split('\t')] : []));
 }
+
+/** What a script has printed with `say`: the fields of each line, by its key. */
+export class Said {
+  readonly #rows = new Map<string, string[][]>();
+
+  constructor(output = '') {
+    for (const row of rowsOf(output)) this.add(row);
+  }
+
+  add([key = '', ...fields]: readonly string[]): void {
+    const rows = this.#rows.get(key) ?? [];
+    this.#rows.set(key, rows);
+    rows.push(fields);
+  }
+
+  keys(): string[] {
+    return [...this.#rows.keys()];
+  }
+
+  rows(key: string): string[][] {
+    return this.#rows.get(key) ?? [];
+  }
+
+  all(key: string): string[] {
+    return this.rows(key).map((fields) => fields.join('\t'));
+  }
+
+  first(key: string): string | undefined {
+    return this.all(key)[0];
+  }
+}

@@ -24,8 +24,10 @@ export interface SavedDatabase {
   /** From today's configuration. */
   settings: ServerSettings | undefined;
   dumpBytes: number;
-  /** The size of its place. Set only if that has the server's files, and they were read in a pause. */
+  /** The size of its place. Set only if a restore uses the server's files. */
   fileBytes: number | undefined;
+  /** What such a restore lays over the files. */
+  logs: readonly { database: StoredDatabase; bytes: number; read: () => AsyncIterable<Buffer> }[];
   /** The chunks stay valid. It fails if they are not the verified ones. */
   readDump(): AsyncIterable<Buffer>;
 }
@@ -58,7 +60,7 @@ export interface ScratchContainer extends TemporaryContainer {
 
 /** The databases of one backup, and the machines that can start them. */
 export interface DatabaseSite<Saved extends SavedDatabase = SavedDatabase> {
-  /** Also those whose dump is not complete. */
+  /** Also those without a complete dump. */
   databases: readonly Saved[];
   /**
    * Removes the container and its volume afterwards, also if this process is killed. No backup may store either.

@@ -67,6 +67,7 @@ export const sqlite: DatabaseType = {
   processes: [],
   script,
   scanner,
+  dumpsOwnFiles: true,
   async findByFiles(run, pids, folders) {
     const search = {
       pids: pids.join(' '),

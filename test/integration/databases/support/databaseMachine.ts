@@ -33,12 +33,12 @@ export class DatabaseMachine {
     return made;
   }
 
-  /** Dumps are on, unless the fields say otherwise. */
+  /** Databases are found, and may be paused, unless the fields say otherwise. */
   configure(fields: object = {}): Promise<void> {
     const { host } = this.machine.engine;
     // A busy machine needs longer than the default pause for a server's files, which are then read live.
     const timeouts = { pause: 120 };
-    const shop = { system: 'docker', host, databases: true, timeouts, ...fields };
+    const shop = { system: 'docker', host, databases: true, pause: true, timeouts, ...fields };
     return this.cli.configure({ shop });
   }
 

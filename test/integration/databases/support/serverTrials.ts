@@ -114,7 +114,8 @@ export function lossTrial(server: ServerUnderTest, busy: () => BusyServer): void
   it('comes back on an empty machine, with all that was committed', async () => {
     const { at, backup, assertBack } = busy();
     await at.machine.lose();
-    assert.match(await at.restore(backup), /Loaded from a dump before anything starts/);
+    const isLoaded = (await at.restore(backup)).includes('Loaded from a dump');
+    assert.equal(isLoaded, databaseTypeOf(server).dumpsOwnFiles === true);
     await assertBack();
     assert.equal(await at.exec(DB, `cat ${server.folder}/notes/today.txt`), 'kept\n');
   });
@@ -124,7 +125,7 @@ export function sheetTrial(busy: () => BusyServer): void {
   it('comes back with the commands of the recovery sheet', async () => {
     const { at, assertBack } = busy();
     await at.machine.lose();
-    assert.match(await followSheetOn(at), /^Loaded: /m);
+    assert.doesNotMatch(await followSheetOn(at), /Not loaded/);
     await assertBack();
   });
 }
@@ -197,11 +198,11 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
     await engine.docker('rm', '--force', '--volumes', 'alone');
   });
 
-  it('comes back over the running server, without a table that was added later', async () => {
+  it('comes back from its dump over the running server, without a table that was added later', async () => {
     const { at, backup, startWriter, assertBack } = busy();
     await ask(at, server, server.addTable);
     await startWriter();
-    await at.restore(backup, '--conflict', 'replace');
+    await at.restore(backup, '--only', dump);
     await assertBack();
     assert.equal(await ask(at, server, server.hasTable), '0');
   });

@@ -81,12 +81,12 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     await site.remove();
   });
 
-  it('stores a dump instead of the files of the server, and keeps its configuration', async () => {
-    assert.match(await cli('show', backup, '--json'), /"version": 6/);
+  it('stores the files of the server, and its log apart from them', async () => {
+    assert.match(await cli('show', backup, '--json'), /"version": 9/);
     const files = await cli('ls', backup, `${VOLUME}/own/`);
-    assert.match(files, /pg_hba\.conf/);
-    assert.doesNotMatch(files, /pg_wal|PG_VERSION/);
-    assert.match(await cli('inspect', backup), /data-db-0 .*database dumped/);
+    assert.match(files, /PG_VERSION/);
+    assert.doesNotMatch(files, /pg_wal/);
+    assert.match(await cli('inspect', backup), /data-db-0 .*database with its log/);
   });
 
   it('restores one database under another name, and keeps the others', async () => {
@@ -97,19 +97,11 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.equal(await sql('SELECT count(*) FROM accounts'), '10');
   });
 
-  it('does not replace the claim without its dump', async () => {
-    const said = await restore(
-      '--only',
-      VOLUME,
-      '--only',
-      'dump:bank',
-      '--except',
-      DUMP,
-      '--conflict',
-      'replace',
-    );
-    assert.match(said, /Its database is only in\s+dump\/bank/);
-    assert.equal(await sql(TABLES), 'accounts,later');
+  it('replaces the claim with the files, and loads no dump', async () => {
+    const said = await restore('--only', VOLUME, '--conflict', 'replace');
+    assert.match(said, /exit 0$/);
+    assert.doesNotMatch(said, /Loaded from a dump/);
+    assert.equal(await sql(TABLES), 'accounts');
   });
 
   it('names the dump for a file of the server', async () => {
@@ -125,17 +117,24 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     await cluster.kubectl(['delete', 'ns', 'twin', '--wait=false']);
   });
 
-  it('is loaded by the recovery sheet', async () => {
+  it('comes back with the recovery sheet', async () => {
     await cluster.kubectl(['delete', '-n', 'bank', 'sts/db', '--cascade=foreground']);
     await inFolder(disk, 'rm -r own');
     const from = site.cli.backupFolder;
     const files = [from, cluster.kubeconfig, cluster.caFile, cluster.certFile, cluster.keyFile];
-    const { out } = await followSheet((await site.cli.run(['sheet'])).out, {
+    // The sheet leaves it to its reader to copy the files to the disk.
+    const copy = `cp -a data.*/${VOLUME}/*/own ${disk}`;
+    const sheet = (await site.cli.run(['sheet'])).out.replace(
+      /^list=\$\(render /m,
+      (line) => `${copy}\n${line}`,
+    );
+    const { out } = await followSheet(sheet, {
+      writable: [disk],
       folder: site.folder,
       passphrase: PASSPHRASE,
       from,
       answers: ['bank', 'yes'],
-      programs: [await ensureKubectl(), await ensureRestic(), 'gzip', 'rm'],
+      programs: [await ensureKubectl(), await ensureRestic(), 'cp', 'gzip', 'rm'],
       ports: [Number(new URL(cluster.address).port)],
       mounts: Object.fromEntries(files.map((file) => [file, file])),
     });
@@ -168,17 +167,13 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.equal(await sql('SELECT count(*) FROM accounts'), '1000');
   });
 
-  it('stores the files if the dump fails', async () => {
+  it('is complete without a dump that has failed', async () => {
     await sql('CREATE TABLE broken AS SELECT 1 AS n');
     const file = await sql("CHECKPOINT; SELECT pg_relation_filepath('broken')");
     await cluster.kubectl(['exec', '-n', 'bank', 'db-0', '--', 'sh', '-c', `rm $PGDATA/${file}`]);
     const { manifest } = await site.backUp();
-    assert.deepEqual(manifest.incomplete, [DUMP]);
-    assert.match(await cli('ls', manifest.id, `${VOLUME}/own/`), /PG_VERSION/);
-    assert.deepEqual(
-      manifest.inventory?.lacking?.map(({ id, cause, problem }) => [id, cause, problem]),
-      [[VOLUME, 'databaseNotDumped', 'Its dump has failed.']],
-    );
+    assert.deepEqual([manifest.incomplete, manifest.inventory?.lacking], [undefined, undefined]);
+    assert.match(String(manifest.notes), /db-0\/postgres has failed/);
   });
 
   it('dumps a server in a sidecar, and names its last dump once it has crashed', async () => {
@@ -197,7 +192,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     const settings = { ...ENCRYPTED, context: 'test', incremental: true, databases: true };
     site = await KubernetesSite.make(cluster, { ...settings, ...onlyNamespaces('side') });
     const { id, inventory } = (await site.backUp()).manifest;
-    assert.equal(inventory?.databases?.[0]?.state, 'dumped');
+    assert.equal(inventory?.databases?.[0]?.state, 'logged');
 
     await truncate(join(folder, 'pg/PG_VERSION'));
     await cluster.kubectl(['delete', '-n', 'side', 'pod/db-0']);

@@ -38,7 +38,11 @@ function inventoryOf(settings: Partial<Settings>, objects: Record<string, object
   const incremental = { repositories: [], contents: [content], added: 0 };
   const volumes = [{ namespace: 'shop', claim: 'data', wasInUse: true }];
   const noticed = title === undefined ? [] : [{ place: ID, title, path: '', bytes: 0 }];
-  return collector.finish({ incremental, volumes, dumps: [] }, [], [], { noticed, undumped: [] });
+  return collector.finish({ incremental, volumes, dumps: [] }, [], [], {
+    noticed,
+    servers: [],
+    unasked: [],
+  });
 }
 
 const lacks = (...args: Parameters<typeof inventoryOf>) =>

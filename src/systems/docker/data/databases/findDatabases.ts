@@ -2,11 +2,17 @@ import { posix } from 'node:path';
 import { mapLimited } from '../../../../backupFolder/fs/files';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
+import { SQLITE } from '../../../../core/protection/databaseFiles';
 import { defined } from '../../../../core/util/defined';
 import { mountWith } from '../../../shared/databases/dataFiles';
 import { serverSettingsOf, type DatabasesField } from '../../../shared/databases/field';
-import { findServers } from '../../../shared/databases/findServers';
+import {
+  findServers,
+  type SearchedContainer,
+  type UnaskedServer,
+} from '../../../shared/databases/findServers';
 import type { Shell } from '../../../shared/databases/scripts';
+import { ServerBackup } from '../../../shared/databases/serverBackup';
 import { listAt, type JsonObject } from '../../../shared/jsonValues';
 import { dumpId, type Definition } from '../../archive/layout';
 import { callEngine } from '../../engine/callEngine';
@@ -19,8 +25,7 @@ import type { DumpCommand } from '../dumps/dumpCommands';
 import { ownerId, projectServiceOf } from '../dumps/dumpOwners';
 import { isPlannedFolder } from '../folders/backup/planFolders';
 import { dataMountsOf, type DataMount } from './dataMounts';
-import { leaveToDump } from './dumpedFiles';
-import { linkedPlacesOf } from '../../../shared/databases/linkedPlaces';
+import { addServer } from './serverFiles';
 
 const CONCURRENCY = 4;
 
@@ -37,14 +42,15 @@ interface Search {
   engines: ReadonlyMap<string, DockerEngine>;
 }
 
-/** A running server whose files are read instead of a dump. */
-export interface Undumped {
+/** A server, with the parts of its dump's ID. */
+export interface DockerServer {
   service: string;
-  title: string;
-  /** The IDs of the places that may have its files. */
-  places: string[];
-  problem: string;
+  name: string;
+  node: string;
+  backup: ServerBackup;
 }
+
+export type Unasked = UnaskedServer & { service: string };
 
 interface Candidate {
   owner: Definition;
@@ -61,15 +67,15 @@ export function databaseKeysOf(owner: Definition): string[] {
   return service === undefined ? [owner.name] : [service, owner.name, posix.basename(service)];
 }
 
-/** Looks for databases in the running containers. The contents then lack the files that a dump stands for. */
+/** Looks for databases in the running containers. */
 export async function findDatabases(
   search: Search,
   context: RunContext,
-): Promise<{ found: DumpCommand[]; undumped: Undumped[] }> {
-  if (!search.field) return { found: [], undumped: [] };
+): Promise<{ servers: DockerServer[]; unasked: Unasked[] }> {
+  if (!search.field) return { servers: [], unasked: [] };
   context.progress({ phase: 'Looking for databases' });
   const all = await mapLimited(candidatesOf(search), CONCURRENCY, (candidate) =>
-    lookInto(candidate, search, context.signal).catch((error: unknown) => {
+    lookInto(candidate, search, context).catch((error: unknown) => {
       throwIfCancelled(context.signal);
       // The container may have no shell, or may have ended. The files of a database are noticed anyway.
       context.log.debug(`No database was found in ${candidate.owner.name}: ${messageOf(error)}`);
@@ -77,8 +83,8 @@ export async function findDatabases(
     }),
   );
   return {
-    found: all.flat().filter((one) => 'command' in one),
-    undumped: all.flat().filter((one) => 'problem' in one),
+    servers: all.flat().filter((one) => 'backup' in one),
+    unasked: all.flat().filter((one) => 'problem' in one),
   };
 }
 
@@ -106,12 +112,13 @@ function candidatesOf({ owners, labelled, tasks, engines }: Search): Candidate[]
 async function lookInto(
   { owner, node, engine, container, suffix }: Candidate,
   { field, contents, isPaused }: Search,
-  signal: AbortSignal,
-): Promise<(DumpCommand | Undumped)[]> {
+  context: RunContext,
+): Promise<(DockerServer | Unasked)[]> {
+  const { signal } = context;
   const keys = databaseKeysOf(owner);
   const settings = serverSettingsOf(field, keys);
   if (settings === undefined) return [];
-  const purpose = 'look for a database';
+  const purpose = 'back up a database';
   const inspected = await callEngine<JsonObject>(
     engine,
     (docker) => docker.getContainer(container).inspect(),
@@ -119,58 +126,41 @@ async function lookInto(
   );
   const mounts = dataMountsOf(inspected);
   const onNode = contents.filter((one) => one.node === node);
-  const places = mounts.flatMap((mount) => placeOf(mount, onNode)?.content.id ?? []);
-  if (places.length === 0) return [];
+  const backedUp = mounts.flatMap((mount) => {
+    const place = placeOf(mount, onNode)?.content.id;
+    return place === undefined ? [] : { place, target: mount.target };
+  });
+  if (backedUp.length === 0) return [];
   const shell: Shell = (request) => runInContainer(engine, container, { ...request, purpose });
-  const command = listAt(inspected, 'Args').filter((one) => typeof one === 'string');
-  const folders = mounts.flatMap((mount) => (placeOf(mount, onNode) ? mount.target : []));
-  const servers = await findServers(
+  const image = recordedImage(owner.kind === 'service' ? inspected : owner.value);
+  const searched: SearchedContainer = {
+    name: keys[0] ?? owner.name,
     shell,
-    { name: keys[0] ?? owner.name, settings, command, folders },
-    signal,
-  );
-  const service = owner.name;
-  const placeWith = (folder: string) => {
-    const mount = mountWith(mounts, folder);
-    return mount && placeOf(mount, onNode, folder)?.content.id;
+    dialogue: shell,
+    settings,
+    image: {
+      name: image.name,
+      ...defined({ id: image.id || undefined }),
+      digests: [...image.digests],
+    },
+    command: listAt(inspected, 'Args').filter((word) => typeof word === 'string'),
+    mounts: backedUp,
+    locate(folder) {
+      const mount = mountWith(mounts, folder);
+      const place = mount && placeOf(mount, onNode, folder);
+      return (
+        place && { place: place.content.id, mount: { path: place.path, target: mount.target } }
+      );
+    },
   };
-  return servers.flatMap((one): (DumpCommand | Undumped)[] => {
-    // Files without a server are then read in a pause.
-    if ('problem' in one && one.type.findByFiles) return [];
-    const folder = 'problem' in one ? one.folder : one.server.folder;
-    const mount = folder === undefined ? undefined : mountWith(mounts, folder);
-    const place = mount && placeOf(mount, onNode, folder);
-    // The user has left its data out, or it is in no volume, which the inventory reports.
-    if (folder !== undefined && place === undefined) return [];
-    if ('problem' in one)
-      return [
-        {
-          service,
-          title: one.type.title,
-          places: place ? [place.content.id] : places,
-          problem: one.problem,
-        },
-      ];
-    if (mount === undefined || place === undefined) return [];
-    const { name, id, digests } = recordedImage(owner.kind === 'service' ? inspected : owner.value);
-    const database = {
-      ...one.server,
-      image: { name, ...defined({ id: id || undefined }), digests: [...digests] },
-      place: place.content.id,
-      ...linkedPlacesOf(place.content.id, one.linked.map(placeWith)),
-      mount: { path: place.path, target: mount.target },
-      hasFiles: isPaused,
-    };
-    if (!isPaused) leaveToDump(place.content, database, one.subfolders);
-    const dump = one.type.id + suffix;
-    const found = {
-      database,
-      command: one.dumpCommand,
-      input: one.dumpInput,
-      task: { engine, container },
-    };
-    const named = { id: dumpId(service, dump), serviceId: ownerId(owner), service, name: dump };
-    return [{ ...named, command: '', load: undefined, found }];
+  const service = owner.name;
+  return (await findServers(searched, signal)).flatMap((found): (DockerServer | Unasked)[] => {
+    // Such files of SQLite get a pause of their own.
+    if ('problem' in found) return found.title === SQLITE ? [] : [{ ...found, service }];
+    const name = found.access.type.id + suffix;
+    const backup = new ServerBackup(dumpId(service, name), found, isPaused, context);
+    for (const content of onNode) if (found.places.includes(content.id)) addServer(content, backup);
+    return [{ service, name, node, backup }];
   });
 }
 

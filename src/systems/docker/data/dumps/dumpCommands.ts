@@ -7,8 +7,6 @@ import {
   dumpNameSchema,
   type ConfiguredDumps,
 } from '../../config/dumpsField';
-import type { DumpContents, StoredDatabase } from '../../../shared/databases/record';
-import type { DockerEngine } from '../../engine/engine';
 
 /** The label with a dump command. A service with several dumps uses `cluster-backup.dump.NAME`. */
 const DUMP_LABEL = 'cluster-backup.dump';
@@ -16,17 +14,7 @@ const LOAD_LABEL = 'cluster-backup.load';
 /** How many characters of an invalid name a message shows. */
 const MAX_SHOWN_CHARS = 100;
 
-export interface FoundDatabase {
-  database: StoredDatabase;
-  command: string[];
-  /** For the command's standard input. It may contain a password. */
-  input: string | undefined;
-  task: { engine: DockerEngine; container: string };
-  /** Set when the dump is complete. */
-  contents?: DumpContents;
-}
-
-/** A dump that a backup contains, and the commands that write and read it. */
+/** A dump of the user's, and the commands that write and read it. */
 export interface DumpCommand {
   /** `dump/shop_db/dump`. */
   id: string;
@@ -36,8 +24,6 @@ export interface DumpCommand {
   name: string;
   command: string;
   load: string | undefined;
-  /** Set for a database that the backup has found by itself. Its `command` is empty. */
-  found?: FoundDatabase;
   /** Set when the dump has ended: a failure inside its pipe would not have been noticed. */
   isUnchecked?: boolean;
 }

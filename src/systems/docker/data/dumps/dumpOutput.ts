@@ -1,11 +1,8 @@
-import { Readable } from 'node:stream';
 import type { RunContext } from '../../../../core/ports';
 import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
 import type { RunningTask } from '../../inventory/runningTasks';
 import type { DumpCommand } from './dumpCommands';
-import { scannedDump } from '../../../shared/databases/dumpContents';
-import { databaseTypeOf } from '../../../shared/databases/types';
 import { isUnchecked, userCommand } from '../../../shared/databases/userCommand';
 
 /** A command with almost no output for this long counts as stalled. */
@@ -18,10 +15,9 @@ interface DumpTask {
 
 /** Returns the running task in which a dump is made. @throws if there is none */
 export function dumpTaskOf(
-  { serviceId, service, found }: DumpCommand,
+  { serviceId, service }: DumpCommand,
   tasks: readonly RunningTask[],
 ): DumpTask {
-  if (found !== undefined) return found.task;
   const serviceTasks = tasks.filter((task) => task.service === serviceId);
   const task = serviceTasks.find(({ engine }) => engine !== undefined);
   if (serviceTasks.length === 0) throw new Error(`No task of service ${service} is running.`);
@@ -31,28 +27,15 @@ export function dumpTaskOf(
 }
 
 /** Runs a dump command as the container's user. The output ends with an error unless the dump is complete. */
-export function dumpOutput(
+export async function* dumpOutput(
   dump: DumpCommand,
-  task: DumpTask,
-  context: RunContext,
-): AsyncGenerator<Buffer> {
-  const { command, found } = dump;
-  const output = commandOutput(dump, found ?? { command: userCommand(command) }, task, context);
-  if (found === undefined) return output;
-  return scannedDump(databaseTypeOf(found.database), output, (all) => (found.contents = all));
-}
-
-async function* commandOutput(
-  dump: DumpCommand,
-  { command, input }: { command: readonly string[]; input?: string | undefined },
   { engine, container }: DumpTask,
   { signal, progress }: RunContext,
 ): AsyncGenerator<Buffer> {
   const { service } = dump;
   progress({ phase: `Writing the dump of ${service}` });
   const running = await runInContainer(engine, container, {
-    command,
-    ...(input !== undefined && { input: Readable.from(input) }),
+    command: userCommand(dump.command),
     purpose: `write the dump of ${service}`,
     signal,
     idle: DUMP_IDLE_TIMEOUT_SECONDS,

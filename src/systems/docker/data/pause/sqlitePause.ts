@@ -1,4 +1,6 @@
+import type { RunContext } from '../../../../core/ports';
 import type { NoticedDatabase, NoticedDatabases } from '../../../shared/databases/noticedDatabases';
+import type { LookAtFiles } from '../../../shared/databases/rewrittenFiles';
 import type { Definition } from '../../archive/layout';
 import type { PausingReader } from './pausingReader';
 
@@ -8,6 +10,8 @@ import type { PausingReader } from './pausingReader';
  */
 export interface SqlitePause {
   noticed: NoticedDatabases;
+  /** As in `noticed`, if a container can write to the place. */
+  lookAgain(place: Definition, look: LookAtFiles, context: RunContext): Promise<void>;
   /** Whether a pause may be needed for a place. */
   appliesTo(place: Definition): boolean;
   /** Whether a file needs a pause, and can get one. @param seconds the estimate for the whole pause */

@@ -20,6 +20,11 @@ export interface VolumeGroup {
   projects?: { names: string[]; parts: VolumeGroup[] };
 }
 
+/** Whether the group is meant to be read in a pause. */
+export function wantsPause({ users }: VolumeGroup): boolean {
+  return users !== undefined;
+}
+
 /** Returns one group per volume, for reading without a pause. */
 export function unpausedGroups(volumes: readonly Definition[]): VolumeGroup[] {
   return volumes.map((volume) => ({ volumes: [volume] }));

@@ -1,6 +1,7 @@
 import type { PlannedChange } from '../../../../core/plan';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import type { RestoreSource } from '../../changes/model';
+import { loadsOf } from '../../changes/source';
 import type { RepositoryContent } from '../../data/incremental/restore/repositoryContent';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { databaseDumpsOf } from '../../archive/layout';
@@ -8,10 +9,11 @@ import { databaseDumpsOf } from '../../archive/layout';
 /** Lists the contents in repositories that these changes restore as a whole. */
 function neededBy(changes: readonly PlannedChange[], backup: SavedBackup): RepositoryContent[] {
   const ids = new Set(changes.filter(isActiveChange).map(({ id }) => id));
-  for (const { id, database } of databaseDumpsOf(backup.head.manifest)) {
-    const isLoaded = !database.hasFiles && ids.has(database.place);
-    if (isLoaded || [...ids].some((one) => one.startsWith(`${id}/`))) ids.add(id);
-  }
+  const { manifest } = backup.head;
+  for (const { id, database } of loadsOf(manifest, backup.report.facts))
+    if (ids.has(database.place)) ids.add(id);
+  for (const { id } of databaseDumpsOf(manifest))
+    if ([...ids].some((chosen) => chosen.startsWith(`${id}/`))) ids.add(id);
   return [...backup.inRepositories.values()].filter(({ stored }) => ids.has(stored.id));
 }
 

@@ -1,4 +1,6 @@
+import type { ServerBackup } from '../../../shared/databases/serverBackup';
 import { matches } from '../../archive/selection';
+import { type StoredVolume, volumeId } from '../../archive/storedData';
 import { orRefusal, Refusal } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isExclusive } from '../../data/chosenClaims';
@@ -8,12 +10,14 @@ import type { ClaimName } from '../../data/site/claimUsers';
 import { usersOf } from '../../data/site/workloads';
 import type { KubernetesObject } from '../../objects/object';
 import { claimsOf, PODS } from '../../objects/pods';
+import type { Settings } from '../../settings';
 import { hasCommands, PodCommands } from './podCommands';
+import { ServerLocks } from './serverLocks';
 import { WorkloadStop } from './workloadStop';
 
 /** Keeps programs from writing to some claims while their last changes are read. */
 export interface Pause {
-  readonly by: 'stop' | 'commands';
+  readonly by: NonNullable<StoredVolume['pausedBy']>;
   begin(): Promise<void>;
   /** Call it after reading a claim, and before `end`. Returns false if a pod that writes to the claim is not paused. */
   covers(claim: ClaimName): Promise<boolean>;
@@ -30,10 +34,15 @@ interface Group {
   users: string[];
 }
 
-/** The commands come first, because a stop replaces pods. */
+export function isStoppedClaim({ claims }: Settings, { namespace, claim }: ClaimName): boolean {
+  return claims?.stop?.some((pattern) => matches(pattern, `${namespace}/${claim}`)) === true;
+}
+
+/** The stops come last, because they replace pods. */
 export async function planPauses(
   run: DataRun,
   claims: readonly KubernetesObject[],
+  servers: readonly ServerBackup[],
 ): Promise<{ claims: KubernetesObject[]; pause: Pause }[]> {
   const { cluster, settings } = run;
   const pods: KubernetesObject[] = [];
@@ -42,10 +51,13 @@ export async function planPauses(
     const listed = await orRefusal(cluster.list(PODS, namespace, hasCommands));
     if (!(listed instanceof Refusal)) pods.push(...listed);
   }
+  const lockable = servers.filter(
+    ({ needsPause, type }) => settings.pause && needsPause && type.hasLock,
+  );
   const groupOf = async (object: KubernetesObject): Promise<Group | undefined> => {
     const name = claimNameOf(object);
     const { namespace, claim } = name;
-    if (settings.claims?.stop?.some((pattern) => matches(pattern, `${namespace}/${claim}`))) {
+    if (isStoppedClaim(settings, name)) {
       const users = await usersOf(cluster, name).catch((error: unknown) => {
         // The pause meets this again, and reports it.
         if (error instanceof StepError || error instanceof Refusal) return undefined;
@@ -57,9 +69,12 @@ export async function planPauses(
     const users = pods
       .filter((pod) => pod.metadata.namespace === namespace && claimsOf(pod).includes(claim))
       .map(({ metadata }) => `${namespace}/${metadata.name}`);
-    return users.length === 0 || isExclusive(object)
-      ? undefined
-      : { by: 'commands', claims: [object], users };
+    if (isExclusive(object)) return undefined;
+    if (users.length > 0) return { by: 'commands', claims: [object], users };
+    const locked = lockable.flatMap(({ id, found }) =>
+      found.places.includes(volumeId(name)) ? id : [],
+    );
+    return locked.length === 0 ? undefined : { by: 'lock', claims: [object], users: locked };
   };
   let groups: Group[] = [];
   for (const claim of claims) {
@@ -74,8 +89,15 @@ export async function planPauses(
     .sort((a, b) => Number(a.by === 'stop') - Number(b.by === 'stop'))
     .map((group) => {
       const names = group.claims.map(claimNameOf);
-      const pause =
-        group.by === 'stop' ? new WorkloadStop(run, names) : new PodCommands(run, names);
-      return { claims: group.claims, pause };
+      const pauses = {
+        stop: () => new WorkloadStop(run, names),
+        commands: () => new PodCommands(run, names),
+        lock: () =>
+          new ServerLocks(
+            lockable.filter(({ id }) => group.users.includes(id)),
+            run.context,
+          ),
+      };
+      return { claims: group.claims, pause: pauses[group.by]() };
     });
 }

@@ -8,6 +8,10 @@ import { MOUNT } from '../../data/helper/helperPod';
 import type { Pause } from './pause';
 
 const MAX_LISTED = 1000;
+/** A locked server still writes what it has in memory. It gets about this many seconds for that. */
+const SETTLE_ROUNDS = 10;
+/** Servers write these also under a lock, and start without them. */
+const DIAGNOSTICS = /\/diagnostic\.data(\/|$)|\.err$|-slow\.log$/;
 /** BusyBox compares whole seconds. */
 const MARK = 'touch /tmp/paused && sleep 1';
 /** A failure counts as a change of the top folder. */
@@ -52,7 +56,7 @@ export class PausedReading {
   /** Adds to the stop of one claim. Commands need not stop all writes, so the times of the files must show that. */
   watch(stop: SaveStop, volume: Omit<StoredVolume, 'wasInUse'>, shell: HelperShell): SaveStop {
     const { signal } = this.context;
-    const needsProof = () => this.pause.by === 'commands' && this.#ending === undefined;
+    const needsProof = () => this.pause.by !== 'stop' && this.#ending === undefined;
     const isUnchanged = async () => {
       const skipped = volume.excluded?.includes(FILER_PATTERN) ? `./${FILER_FOLDER}` : '';
       const { code, output } = await runCommand(shell, ['sh', '-c', LIST_CHANGED, skipped], signal);
@@ -61,7 +65,12 @@ export class PausedReading {
       return (
         code === 0 &&
         names.length < MAX_LISTED &&
-        names.every((name) => isLeftOut(name.slice(2), false) || isLeftOut(name.slice(2), true))
+        names.every(
+          (name) =>
+            DIAGNOSTICS.test(name) ||
+            isLeftOut(name.slice(2), false) ||
+            isLeftOut(name.slice(2), true),
+        )
       );
     };
     return {
@@ -70,7 +79,10 @@ export class PausedReading {
         // A second attempt may come after the pause.
         this.#unchanged.delete(volumeId(volume));
         await stop.begin();
-        if (needsProof()) await runCommand(shell, ['sh', '-c', MARK], signal);
+        for (let round = 0; needsProof() && round < SETTLE_ROUNDS; round++) {
+          await runCommand(shell, ['sh', '-c', MARK], signal);
+          if (this.pause.by !== 'lock' || (await isUnchanged())) break;
+        }
       },
       end: async () => {
         const id = volumeId(volume);

@@ -10,21 +10,21 @@ import { CLAIMS } from '../../objects/known';
 import { isWritten } from '../step';
 import type { SourceObject, Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
-import { contentOf, databaseDumpsOf, dumpId, volumeId } from '../../archive/storedData';
+import { contentOf, dumpId, volumeId, serversOf } from '../../archive/storedData';
 import type { StoredData, StoredVolume } from '../../archive/storedData';
 import { distinctUsers } from '../../data/site/workloads';
+import { chooseLoads } from './chooseLoads';
 import { DataSelection } from './dataSelection';
 import { planLoad, isDumpOf, loadAnswerOf } from './loads';
 import type { Load } from './loads';
 import { databaseLines, planReload, reloadedPlaces } from './planDatabases';
 import type { Reload } from './planDatabases';
-import { serverOnTarget } from './serverOnTarget';
 import { planReplicas } from './replicas';
 import type { Replica } from './replicas';
 import { planFill } from './planFill';
 import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
 import { startedPlaces } from './startGuard';
-import { linkedPlaceLines } from '../../../shared/databases/linkedPlaces';
+import { linkedPlaceLines, serverFileLines } from '../../../shared/databases/linkedPlaces';
 import { isNew } from '../mark';
 import { STORAGE_CLASS_QUESTION } from '../plan/lines';
 
@@ -85,14 +85,12 @@ export async function planData(
     const content = contents.get(volumeId(volume));
     const step = steps.find(({ id }) => id === claimPathOf(volume));
     if (content === undefined || step === undefined) continue;
-    const databases = [];
-    for (const one of databaseDumpsOf(stored, content.id)) {
-      const dump = { ...one, namespace: targetOf(one.namespace) };
-      const request = await serverOnTarget(planning.cluster, steps, dump, false);
-      databases.push({ dump, request, content: contentOf(stored, one) });
-    }
     fills.push({
-      databases,
+      databases: await chooseLoads(stored, content.id, {
+        cluster: planning.cluster,
+        steps,
+        targetOf,
+      }),
       claim: volume.claim,
       namespace: targetOf(volume.namespace),
       user: volume.user,
@@ -142,12 +140,18 @@ export async function planData(
     .filter((one) => restored.has(targetOf(one.namespace)) && !selection.isNamed(dumpId(one)))
     // Otherwise it comes with its claim.
     .filter(({ database }) => !database || !contents.has(database.place));
+  const servers = serversOf(stored).map((server) => ({
+    ...server,
+    id: dumpId(server),
+    isLoaded: fills.some(({ databases }) =>
+      databases.some(({ content }) => content.id === dumpId(server)),
+    ),
+  }));
+  const written = [...fills, ...reloads].flatMap(({ changes }) => changes);
   const items = [
     ...linesOf(stored, active, reloads, unloaded.map(dumpId).map(changeOf)),
-    ...linkedPlaceLines(
-      databaseDumpsOf(stored).map((one) => ({ ...one, id: dumpId(one) })),
-      [...fills, ...reloads].flatMap(({ changes }) => changes),
-    ),
+    ...linkedPlaceLines(servers, written),
+    ...serverFileLines(servers, written),
     ...databaseLines(active, reloads.filter(isActive), planning.choices),
   ];
   return { fills, reloads, loads, replicas, items };

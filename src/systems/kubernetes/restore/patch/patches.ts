@@ -64,7 +64,7 @@ export class Patches {
 
   /** The pod that loads a dump has the image in the backup if no workload has another one. */
   applyToDumps(stored: StoredData | undefined): void {
-    for (const { database } of stored?.dumps ?? []) {
+    for (const { database } of [...(stored?.dumps ?? []), ...(stored?.logs ?? [])]) {
       if (!database) continue;
       for (const patch of this.patches)
         database.image.name = patch.image?.(database.image.name) ?? database.image.name;

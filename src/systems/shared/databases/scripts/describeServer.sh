@@ -1,6 +1,6 @@
 #!/bin/sh
 # Logs in to the server with the process ID $pid, and prints what a backup has to know about it. It changes nothing.
-# It exits with $no_login if no login works. It needs functions.sh and the type's script.
+# It exits with $no_login if no login works. It needs functions.sh and the type's scripts.
 : "${no_login:?}"
 # find_user and login set these.
 : "${uid=}" "${gid=}" "${as=}" "${programs=}" "${data=}"
@@ -12,6 +12,7 @@ say uid "$uid"
 say gid "$gid"
 say setting.programs "$programs"
 describe || exit
+! have describe_log || describe_log
 # shellcheck disable=SC2016 # The inner shell expands them.
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\t%s\n" "$f"; done' "$data"
 while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo

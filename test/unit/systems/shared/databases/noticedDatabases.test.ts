@@ -4,8 +4,8 @@ import { pack } from 'tar-stream';
 import { lackReason } from '../../../../../src/core/protection/reasons';
 import { databaseInventory } from '../../../../../src/systems/shared/databases/databaseInventory';
 import { NoticedDatabases } from '../../../../../src/systems/shared/databases/noticedDatabases';
-import type { StoredDatabase } from '../../../../../src/systems/shared/databases/record';
 import { TarReader } from '../../../../../src/systems/shared/tar/tarReader';
+import { serverBackupOf } from '../../../../support/databases/serverBackup';
 
 const PLACE = 'volume/node1/data';
 const SQLITE = 'SQLite format 3\0'.padEnd(1024);
@@ -22,8 +22,8 @@ async function noticedIn(files: Record<string, string>) {
 }
 
 const POSTGRES = { './pg/PG_VERSION': '17', './pg/base/1/PG_VERSION': '17' };
-const live = { dumps: [], undumped: [], areDumpsOn: false };
-const stateOf = () => ({ state: 'live' as const });
+const live = { servers: [], unasked: [], areDumpsOn: false };
+const readingOf = () => ({ state: 'live' as const });
 
 describe('The databases in the files of a backup', () => {
   it('are servers by their markers, and SQLite files by their headers', async () => {
@@ -41,7 +41,7 @@ describe('The databases in the files of a backup', () => {
 
   it('lack a dump if they were read live, with a step to turn dumps on and one to accept it', async () => {
     const noticed = await noticedIn(POSTGRES);
-    const { lacking } = databaseInventory({ ...live, noticed, stateOf });
+    const { lacking } = databaseInventory({ ...live, noticed, readingOf });
     assert.deepEqual(lacking, [{ id: PLACE, cause: 'liveDatabase', detail: 'PostgreSQL in pg' }]);
     const { next } = lackReason('liveDatabase', lacking, 'shop');
     assert.match(
@@ -49,22 +49,16 @@ describe('The databases in the files of a backup', () => {
       /databases shop --dump.*backup shop".*repair shop --acknowledge volume\/node1\/data/,
     );
     for (const state of ['quiet', 'ownDump', 'declined'] as const)
-      assert.deepEqual(databaseInventory({ ...live, noticed, stateOf: () => ({ state }) }), {
+      assert.deepEqual(databaseInventory({ ...live, noticed, readingOf: () => ({ state }) }), {
         databases: [{ id: PLACE, title: 'PostgreSQL', path: 'pg', state }],
         lacking: [],
       });
   });
 
-  it('are covered by a dump of their own folder only', async () => {
-    const dump = {
-      type: 'postgres',
-      place: PLACE,
-      folder: '/data/pg',
-      mount: { path: '', target: '/data' },
-      files: ['base', 'PG_VERSION'],
-    } as StoredDatabase;
+  it('are covered by a server of their own folder only', async () => {
+    const server = serverBackupOf('postgres').outcome(() => true);
     const noticed = await noticedIn({ ...POSTGRES, './pg/app.db': SQLITE });
-    const on = { ...live, areDumpsOn: true, dumps: [dump], noticed, stateOf };
+    const on = { ...live, areDumpsOn: true, servers: [server], noticed, readingOf };
     assert.deepEqual(
       databaseInventory(on).lacking.map(({ cause, detail }) => [cause, detail]),
       [['databaseNotDumped', 'SQLite in pg/app.db']],
@@ -72,9 +66,9 @@ describe('The databases in the files of a backup', () => {
   });
 
   it('say why a server was not dumped, also if it has no marker', async () => {
-    const undumped = [{ places: [PLACE], problem: 'It accepts no login. Set "user".' }];
+    const unasked = [{ places: [PLACE], problem: 'It accepts no login. Set "user".' }];
     for (const noticed of [await noticedIn(POSTGRES), []]) {
-      const on = { ...live, areDumpsOn: true, undumped, noticed, stateOf };
+      const on = { ...live, areDumpsOn: true, unasked, noticed, readingOf };
       const { text } = lackReason('databaseNotDumped', databaseInventory(on).lacking, 'shop');
       assert.match(text, /volume\/node1\/data \(.*\)\. It accepts no login\. Set "user"\.$/);
     }

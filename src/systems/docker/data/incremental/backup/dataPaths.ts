@@ -4,7 +4,7 @@ import { excludePatterns, literalPattern } from '../../../../../restic/patterns'
 import type { Definition } from '../../../archive/layout';
 import { isPlannedFolder } from '../../folders/backup/planFolders';
 import { machinePathOf } from '../../../objects/folders/folder';
-import { dumpedPatternsOf } from '../../databases/dumpedFiles';
+import { dumpedPatternsOf } from '../../databases/serverFiles';
 
 /** Each mounted folder has a root of its own, because one may lie inside another that leaves it out. */
 function folderRootOf({ name }: Definition): string {

@@ -1,6 +1,6 @@
 import { hasCode, isClusterBackupError, throwIfCancelled } from '../../../../../core/errors';
 import type { DataContent } from '../../../../../core/incremental/incrementalData';
-import { parentOf } from '../../../../../core/incremental/parent';
+import { parentOf, isExact } from '../../../../../core/incremental/parent';
 import type {
   HelperShell,
   NodeRepository,
@@ -10,13 +10,14 @@ import type {
   SaveStop,
 } from '../../../../../core/ports';
 import { counted, listText } from '../../../../../text/figures';
+import { lookThroughShell } from '../../../../shared/databases/rewrittenFiles';
 import { EngineStatusError } from '../../../engine/errors';
 import type { Definition } from '../../../archive/layout';
 import { contentsText } from '../../contents';
 import { isVolumeFailure } from '../../../cluster/volumeRetries';
 import type { PausingReader } from '../../pause/pausingReader';
 import type { SqlitePause } from '../../pause/sqlitePause';
-import { unpausedGroups, type VolumeGroup } from '../../pause/volumeGroups';
+import { unpausedGroups, type VolumeGroup, wantsPause } from '../../pause/volumeGroups';
 import { SQLITE } from '../../../../shared/databases/noticedDatabases';
 import { dataPathOf, exclusionsOf } from './dataPaths';
 import { longerPauseHint, pauseSecondsFor } from './pauseEstimate';
@@ -53,6 +54,8 @@ interface LivePass {
 export class NodeBackup {
   /** A snapshot that was read live may hide a write to a memory-mapped file, so no pause builds on it. */
   private readonly flushed: DataContent[];
+  /** What a read without a pause may build on. */
+  private parents: readonly DataContent[];
   /** The snapshot of each content, by ID. */
   private readonly kept = new Map<string, SavedSnapshot>();
 
@@ -63,14 +66,22 @@ export class NodeBackup {
     private readonly context: RunContext,
     private readonly sqlite?: SqlitePause,
   ) {
+    this.parents = repository.earlier;
     this.flushed = repository.earlier.filter(({ flushed }) => flushed === true);
   }
 
-  async run(groups: readonly VolumeGroup[], pausing: Pausing | undefined): Promise<void> {
+  /** @param needsExactParent see `isExact` */
+  async run(
+    groups: readonly VolumeGroup[],
+    pausing: Pausing | undefined,
+    needsExactParent: boolean,
+  ): Promise<void> {
     const all = groups.flatMap(({ volumes }) => volumes);
+    const live = groups.filter((group) => !wantsPause(group)).flatMap(({ volumes }) => volumes);
+    if (needsExactParent) this.parents = this.parents.filter(isExact);
     await this.orRecordFailure(all, async () => {
       await ensureHelperImage(this.host, this.context);
-      for (const group of pausing === undefined ? this.liveGroups(all) : groups) {
+      for (const group of [...groups.filter(wantsPause), ...this.liveGroups(live)]) {
         await this.orRecordFailure(group.volumes, () => this.saveWhatMounts(group, pausing));
       }
     });
@@ -96,8 +107,9 @@ export class NodeBackup {
     const { signal } = this.context;
     try {
       await withResticHelper(this.host, group.volumes, signal, async (shell) => {
-        if (pausing !== undefined) await this.saveConsistent(shell, group, pausing);
-        else this.keep(group, await this.save(shell, group, this.repository.earlier));
+        if (pausing !== undefined && wantsPause(group))
+          await this.saveConsistent(shell, group, pausing);
+        else this.keep(group, await this.save(shell, group, this.parents));
         for (const place of group.volumes) await this.saveSqlite(shell, place);
       });
     } catch (error) {
@@ -116,7 +128,7 @@ export class NodeBackup {
 
   private async saveConsistent(shell: HelperShell, group: VolumeGroup, pausing: Pausing) {
     if (group.live !== undefined) {
-      this.keep(group, await this.save(shell, group, this.repository.earlier), group.live);
+      this.keep(group, await this.save(shell, group, this.parents), group.live);
       return;
     }
     if (runningNames(group).length === 0) return this.savePaused(shell, group, pausing);
@@ -141,7 +153,7 @@ export class NodeBackup {
       this.flushed.toReversed().map(({ id, time }) => [id, Date.parse(time)]),
     );
     const changedBytes = new Map<string, number>();
-    const saved = await this.save(shell, group, this.repository.earlier, {
+    const saved = await this.save(shell, group, this.parents, {
       onEntry: (id, { ctime, size }) => {
         if (Date.parse(ctime) < (flushedAt.get(id) ?? 0)) return;
         changedBytes.set(id, (changedBytes.get(id) ?? 0) + size);
@@ -227,6 +239,16 @@ export class NodeBackup {
     const saved = await (this.sqlite?.noticed.save(repository, shell, request, context) ??
       repository.save(shell, request, context));
     this.data.added += saved.added;
+    if (options.around === undefined)
+      await Promise.all(
+        volumes.map(async (place) =>
+          this.sqlite?.lookAgain(
+            place,
+            lookThroughShell(shell, dataPathOf(place), context.signal),
+            context,
+          ),
+        ),
+      );
     return saved;
   }
 

@@ -9,10 +9,9 @@ import type { SwarmHead } from '../../../archive/headReader';
 import {
   contentFolders,
   dataOf,
-  databaseDumpsOf,
-  versionFor,
   isPlainContent,
   isStreamed,
+  versionInOneFile,
 } from '../../../archive/layout';
 import type { SwarmManifest, SwarmSummary } from '../../../archive/layout';
 import { walkSwarmArchive } from '../../../archive/walkArchive';
@@ -67,14 +66,13 @@ async function rewrite(
       if (!isDeepStrictEqual(again, summary))
         throw snapshotErrors.badSummary({ message: 'The backup has changed while it was read.' });
       for (const { folder, message } of summary.readLive ?? []) archive.readLive(folder, message);
-      return archive.finish(new Date(summary.finished), summary.databases);
+      return archive.finish(new Date(summary.finished), summary);
     },
   });
 }
 
 async function writeHead(archive: SwarmArchiveWriter, head: SwarmHead): Promise<SwarmManifest> {
-  const databases = databaseDumpsOf(head.manifest).length > 0;
-  const version = versionFor({ repositories: false, largeImages: false, databases });
+  const version = versionInOneFile(head.manifest);
   const manifest: SwarmManifest = { ...head.manifest, version, rebuilt: true };
   await archive.manifest(manifest);
   for (const definition of head.definitions) await archive.definition(definition);

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { coreErrors } from '../../../../../core/errors';
-import type { ItemisedRequest, RunContext } from '../../../../../core/ports';
+import type { ItemisedRequest, RunContext, SnapshotReport } from '../../../../../core/ports';
 import { asError } from '../../../../../core/util/catchErrors';
 import { EntryChecker } from '../../../../shared/tar/entryChecker';
 import { InnerTar } from '../../../archive/contentVerifier';
@@ -43,6 +43,7 @@ export function walkBackup(
 /** A verified backup, for a plan. */
 export interface SavedBackup {
   head: SwarmHead;
+  report: SnapshotReport;
   inRepositories: RepositoryContents;
   /** Passes volumes, folders and dumps to sinks. A backup in one file is read to its end. */
   walk(handlers: Omit<BackupHandlers, 'end'>): Promise<void>;
@@ -56,6 +57,7 @@ export async function openSavedBackup(
   const inRepositories = repositoryContents(head, content.incremental, data, context);
   return {
     head,
+    report: content,
     inRepositories,
     async walk(handlers) {
       if (content.incremental === undefined) return walkSwarmArchive(await open(), handlers);

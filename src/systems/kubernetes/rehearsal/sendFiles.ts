@@ -1,0 +1,53 @@
+import { Readable } from 'node:stream';
+import type { Server } from '../../shared/databases/record';
+import { type Shell, runCommand, scriptCommand } from '../../shared/databases/scripts';
+import { databaseTypeOf } from '../../shared/databases/types';
+import { MOUNT } from '../data/helper/helperPod';
+import { kubernetesErrors } from '../errors';
+import receiveFiles from './receiveFiles.sh';
+
+/** Each piece starts a process in the pod. */
+const PIECE_BYTES = 4 << 20;
+
+/** Writes restic's tar of a claim into a pod that has a database's image, and so no restic. */
+export async function sendFiles(
+  shell: Shell,
+  tar: AsyncIterable<Buffer> | Iterable<Buffer>,
+  { server, volume }: { server: Server; volume: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const variables = {
+    volume,
+    depth: MOUNT.split('/').length - 1,
+    owner: `${server.uid}:${server.gid}`,
+  };
+  const command = scriptCommand(databaseTypeOf(server), variables, receiveFiles);
+  const { code, errors } = await runCommand(
+    shell,
+    command,
+    signal,
+    Readable.from(withLengths(tar), { objectMode: false }),
+  );
+  if (code !== 0)
+    throw kubernetesErrors.commandFailed({
+      message: `The files of a database were not unpacked in its temporary pod. ${errors}`,
+    });
+}
+
+async function* withLengths(
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+): AsyncGenerator<Buffer> {
+  const piece: Buffer[] = [];
+  let length = 0;
+  function* flush() {
+    yield Buffer.from(`${length}\n`);
+    yield* piece.splice(0);
+    length = 0;
+  }
+  for await (const chunk of chunks) {
+    piece.push(chunk);
+    if ((length += chunk.length) >= PIECE_BYTES) yield* flush();
+  }
+  if (length > 0) yield* flush();
+  yield* flush();
+}

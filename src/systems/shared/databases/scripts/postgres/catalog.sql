@@ -1,0 +1,15 @@
+-- Prints the current database, its tables with estimates of their rows and bytes, and warnings for a restore of its files.
+-- It takes no lock, so it never waits for a migration. It needs a superuser.
+SELECT 'database', translate(current_database(), E'\t', ' ') WHERE current_database() <> 'template1';
+SELECT 'table', translate(current_database(), E'\t', ' '), translate(nspname || '.' || relname, E'\t\r\n', '   '),
+  pg_stat_get_live_tuples(c.oid), greatest(relpages::bigint * 8192, (pg_stat_file(pg_relation_filepath(c.oid), true)).size)
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema');
+SELECT 'warning', format('Unlogged tables of %s, such as %s, come back empty, as after a crash. To get their rows, restore the dump.',
+  current_database(), min(relname::text))
+FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u' HAVING count(*) > 0;
+SELECT 'warning', 'It archives its log, and will write segments that its archive may have already. Give it an empty archive, or archiving fails.'
+WHERE current_setting('archive_mode') <> 'off';
+SELECT 'warning', 'Its replication slots do not come back. Create them again, and clone its replicas again.'
+FROM pg_replication_slots WHERE NOT temporary LIMIT 1;
+SELECT 'warning', 'It comes back as a replica. If its primary is lost, run "SELECT pg_promote()" in it.' WHERE pg_is_in_recovery();

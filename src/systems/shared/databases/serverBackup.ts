@@ -1,0 +1,177 @@
+import { throwIfCancelled } from '../../../core/errors';
+import type { DatabaseState } from '../../../core/inventory';
+import type { RunContext } from '../../../core/ports';
+import { asError } from '../../../core/util/catchErrors';
+import type { DatabaseType } from './databaseType';
+import { scannedDump } from './dumpContents';
+import type { FoundServer } from './findServers';
+import { PostgresBackup } from './postgresBackup';
+import type { DumpContents, StoredDatabase } from './record';
+import { callCommand, commandOutput } from './serverCommands';
+import { databaseTypeOf } from './types';
+
+/** A dump or a log, which a backup stores as one file. */
+export class DatabaseStream {
+  /** Set when all of it was read. */
+  contents: DumpContents | undefined;
+  failure: Error | undefined;
+
+  /** @param ending what its ID and its name add to those of its server */
+  constructor(
+    readonly server: ServerBackup,
+    readonly ending: string,
+    readonly database: StoredDatabase,
+    private readonly open: (context: RunContext) => AsyncIterable<Buffer>,
+  ) {}
+
+  get id(): string {
+    return this.server.id + this.ending;
+  }
+
+  get isStored(): boolean {
+    return this.contents !== undefined && this.failure === undefined;
+  }
+
+  /** Ends only if the stream is complete. Whoever stores it sets `failure`. */
+  async *read(context: RunContext): AsyncGenerator<Buffer> {
+    if (this.failure !== undefined) throw this.failure;
+    const phase = `Reading ${this.id}`;
+    context.progress({ phase });
+    const type = databaseTypeOf(this.database);
+    let done = 0;
+    for await (const chunk of scannedDump(
+      type,
+      this.open(context),
+      (all) => (this.contents = all),
+    )) {
+      context.progress({ phase, done: (done += chunk.length), unit: 'bytes' });
+      yield chunk;
+    }
+  }
+}
+
+/** How a server comes back from a finished backup. */
+export interface ServerOutcome {
+  server: ServerBackup;
+  state: Extract<DatabaseState, 'logged' | 'paused' | 'dumped' | 'live'>;
+  /** What a restore loads into the server's places, after it has written their files. */
+  loads: DatabaseStream[];
+}
+
+/** One running server during a backup. It decides how the server is read, and how it comes back. */
+export class ServerBackup {
+  readonly type: DatabaseType;
+  readonly database: StoredDatabase;
+  readonly dump: DatabaseStream | undefined;
+  readonly logs: readonly DatabaseStream[];
+  readonly #protocol: PostgresBackup | undefined;
+  #standIns: readonly DatabaseStream[] = [];
+
+  /**
+   * @param id that of its dump, also if none is made
+   * @param isPausedAnyway the user has asked for a pause or a stop, which gives its files the same moment as the others
+   */
+  constructor(
+    readonly id: string,
+    readonly found: FoundServer,
+    isPausedAnyway: boolean,
+    context: RunContext,
+  ) {
+    const { access, log, wantsDump, dumpProblem } = found;
+    this.type = access.type;
+    this.database = { ...found.database, hasFiles: isPausedAnyway || !this.type.dumpsOwnFiles };
+    const readDump = (run: RunContext) => commandOutput(access, callCommand(access, 'dump'), run);
+    if (wantsDump && dumpProblem === undefined)
+      this.dump = new DatabaseStream(this, '', this.database, readDump);
+    if (log && !isPausedAnyway)
+      this.#protocol = new PostgresBackup(access, this.database, log, context);
+    this.logs = (this.#protocol?.parts ?? []).map(
+      ({ ending, database, read }) => new DatabaseStream(this, ending, database, read),
+    );
+  }
+
+  get streams(): DatabaseStream[] {
+    return [...this.logs, ...(this.dump ? [this.dump] : [])];
+  }
+
+  /** Whether a pause is what makes its files safe. */
+  get needsPause(): boolean {
+    return this.logs.length === 0 && !this.type.dumpsOwnFiles && this.found.hasAllFiles;
+  }
+
+  /** Whether its image can start it without its container. What prevents a dump often prevents that too. */
+  get canStartAlone(): boolean {
+    return this.found.log !== undefined || this.found.dumpProblem === undefined;
+  }
+
+  /** Returns the records whose `files` are left out of a place, because a stream has them. Ask after `beforeFiles`. */
+  leftOutOf(place: string): StoredDatabase[] {
+    return this.#standIns
+      .map(({ database }) => database)
+      .filter((record) => record.place === place);
+  }
+
+  /** Files are left out only for what has worked so far, so that a failure costs as little as possible. */
+  async beforeFiles(context: RunContext): Promise<void> {
+    if (!this.database.hasFiles && this.dump?.isStored) this.#standIns = [this.dump];
+    if (this.#protocol === undefined) return;
+    context.progress({ phase: `Waiting for a checkpoint of ${this.found.access.name}` });
+    await this.#protocol.begin(context).then(
+      () => (this.#standIns = this.logs),
+      (error: unknown) => this.#failLogs(error, context),
+    );
+  }
+
+  async afterFiles(context: RunContext): Promise<void> {
+    if (this.#standIns !== this.logs) return;
+    await this.#protocol?.end().catch((error: unknown) => this.#failLogs(error, context));
+  }
+
+  /** Call it in any case, as soon as the logs are stored. */
+  close(): void {
+    this.#protocol?.close();
+  }
+
+  /** @param wasStill whether nothing could write to a place while it was read */
+  outcome(wasStill: (place: string) => boolean): ServerOutcome {
+    const { dump, logs, found } = this;
+    const outcome = (state: ServerOutcome['state'], ...loads: DatabaseStream[]) => ({
+      server: this,
+      state,
+      loads,
+    });
+    if (logs.length > 0 && logs.every(({ isStored }) => isStored))
+      return outcome('logged', ...logs);
+    const hasFiles = found.hasAllFiles && this.#standIns.length === 0;
+    if (hasFiles && found.places.every(wasStill)) return outcome('paused');
+    return dump?.isStored ? outcome('dumped', dump) : outcome('live', ...this.#standIns);
+  }
+
+  #failLogs(error: unknown, { signal }: RunContext): void {
+    throwIfCancelled(signal);
+    for (const log of this.logs) log.failure = asError(error);
+  }
+}
+
+/** Sorts the failed streams. One makes the backup incomplete only if its server has no other way back. */
+export function streamFailures(outcomes: readonly ServerOutcome[]) {
+  const missing = new Map<string, Error>();
+  const warnings: string[] = [];
+  for (const { server, state } of outcomes) {
+    const instead =
+      state === 'dumped'
+        ? 'A restore loads the dump instead.'
+        : "A restore uses the server's files, so it does not need the dump.";
+    for (const { id, failure } of server.streams) {
+      if (failure === undefined) continue;
+      if (state === 'live') missing.set(id, failure);
+      else warnings.push(`${id} has failed. ${failure.message} ${instead}`);
+    }
+  }
+  return { missing, warnings };
+}
+
+/** Returns the IDs of the streams that a restore loads into the places. */
+export function loadedIds(outcomes: readonly ServerOutcome[]): string[] {
+  return outcomes.flatMap(({ loads }) => loads.map(({ id }) => id));
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { useQuickResticKeys } from '../../programs/storage/restic';
+import { waitFor } from '../../programs/wait';
+import { DatabaseMachine } from './support/databaseMachine';
+import { sqlIn, startTransfers, assertTransfers, type Sql } from './support/postgres';
+import { reasonsOf } from './support/sqlite';
+
+const DB = 'shop-db-1';
+const REPLICA = 'shop-replica-1';
+const SHOP = `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    volumes: ['db:/var/lib/postgresql/data', 'socket:/var/run/postgresql', 'a_uploads:/uploads']
+  replica:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss }
+    entrypoint: [sh, -c, 'until [ -e /log/ready ]; do sleep 0.2; done; exec gosu postgres postgres']
+    volumes: ['replica:/var/lib/postgresql/data', 'socket:/primary', 'log:/log']
+volumes: { db: {}, replica: {}, log: {}, socket: {}, a_uploads: {} }
+`;
+const OURS = `SELECT (SELECT count(*) FROM pg_replication_slots) +
+  (SELECT count(*) FROM pg_stat_activity WHERE application_name = 'cluster-backup')`;
+
+describe('The files of a busy PostgreSQL', () => {
+  useQuickResticKeys();
+  let at: DatabaseMachine;
+  let sql: Sql;
+
+  before(async () => {
+    at = await DatabaseMachine.make('postgres:17');
+    await at.machine.up('shop', SHOP);
+    sql = sqlIn(at, DB);
+    await startTransfers(at, DB, sql);
+  });
+  after(() => at.remove());
+
+  const steps = [
+    'Waiting for a checkpoint',
+    'Reading volume shop_db',
+    'Reading dump/shop-db-1/postgres.log',
+  ];
+  for (const step of steps) {
+    it(`keep no slot or session of a backup that is killed at "${step}"`, async () => {
+      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images'], {
+        stdio: 'pipe',
+      });
+      child.stderr?.on('data', (text) => String(text).includes(step) && child.kill('SIGKILL'));
+      const { err } = await result;
+      assert.equal(child.signalCode, 'SIGKILL', err);
+      await waitFor('no slot', async () => (await sql('shop', OURS)) === '0' || undefined, {
+        timeoutMs: 60_000,
+      });
+      await at.exec(DB, '[ ! -e $PGDATA/backup_label ]');
+      assert.doesNotMatch(await at.exec(DB, 'ls $PGDATA/pg_replslot'), /\w/);
+    });
+  }
+
+  it('come back without a dump or a pause, with each upload, and so do those of a replica with its log apart', async () => {
+    await at.exec(
+      REPLICA,
+      `chown postgres /log $PGDATA && chmod 700 $PGDATA &&
+      gosu postgres pg_basebackup -h /primary -U boss -c fast -R -D $PGDATA --waldir /log/wal && touch /log/ready`,
+    );
+    await sql('shop', 'CREATE TABLE uploads (n int); CREATE UNLOGGED TABLE cache ()');
+    const upload = `n=0; while sleep 0.05; do n=$((n + 1)); : >/uploads/$n; echo "INSERT INTO uploads VALUES ($n);"; done`;
+    await at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', `${upload} | psql -U boss shop`);
+    const inReplica = sqlIn(at, REPLICA);
+    const committed = await inReplica('shop', 'SELECT n FROM total');
+    await at.configureIncremental({
+      pause: false,
+      databases: { 'shop/db': { filesOnly: true } },
+      excludeVolumes: ['shop_socket'],
+    });
+    const backup = await at.backUp();
+    assert.deepEqual(await reasonsOf(at), []);
+    assert.equal(await sql('shop', OURS), '0');
+    const rehearsed = await at.cli.run(['rehearse', backup]);
+    assert.match(rehearsed.out, /shop-replica-1: started from/, rehearsed.err);
+
+    await at.machine.lose();
+    assert.match(await at.restore(backup), /Unlogged\s+tables/);
+    await assertTransfers(sql, committed);
+    await assertTransfers(inReplica, committed);
+    assert.equal(await at.exec(REPLICA, 'readlink $PGDATA/pg_wal'), '/log/wal\n');
+    await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
+  });
+});

@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
+import { useQuickResticKeys } from '../../../programs/storage/restic';
+import { waitFor } from '../../../programs/wait';
+import { addDisk, claimOf, importRestic, userOf } from '../support/disks';
+import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
+import { importDatabase } from '../support/postgres';
+
+const sql = (client: string) => ({
+  folder: '/var/lib/mysql',
+  setUp: `${client} -h 127.0.0.1 -e 'CREATE DATABASE shop; CREATE TABLE shop.moves (n SERIAL)'`,
+  writer: `while echo 'INSERT INTO moves VALUES ();'; do sleep 0.05; done | ${client} shop`,
+  count: `${client} -NB shop -e 'SELECT count(*) FROM moves'`,
+});
+const mongo = (text: string) =>
+  `HOME=/tmp mongosh --quiet 'mongodb://127.0.0.1/shop?serverSelectionTimeoutMS=20000' --eval '${text}'`;
+
+const SERVERS = [
+  { name: 'mariadb', image: 'mariadb:11', ...sql('MYSQL_PWD=secret mariadb') },
+  { name: 'mysql', image: 'mysql:8', ...sql('MYSQL_PWD=secret mysql') },
+  {
+    name: 'mongo',
+    image: 'mongo:8',
+    folder: '/data/db',
+    setUp: mongo('db.moves.insertOne({})'),
+    writer: mongo('for (;;) { db.moves.insertOne({}); sleep(100); }'),
+    count: mongo('db.moves.countDocuments()'),
+  },
+] as const;
+
+describe('A busy database in a Kubernetes pod @repeatable', function () {
+  this.timeout(900_000);
+  useQuickResticKeys();
+
+  for (const { name, image, folder, setUp, writer, count } of SERVERS) {
+    it(`is read under the lock of ${image}, and comes back from its files`, async () => {
+      const cluster = await sharedKubernetes();
+      const namespace = `locked-${name}`;
+      const inPod = (script: string) =>
+        waitFor(
+          script,
+          () => cluster.kubectl(['exec', '-n', namespace, 'deploy/db', '--', 'sh', '-c', script]),
+          { timeoutMs: 300_000, everyMs: 1000 },
+        );
+      await Promise.all([importRestic(cluster), importDatabase(cluster, image)]);
+      await addDisk(cluster, namespace);
+      const workload = userOf(namespace, 'db');
+      const { spec } = workload.spec.template;
+      const volumeMounts = [{ name: spec.volumes[0]?.name, mountPath: folder }];
+      const env = [{ name: 'MYSQL_ROOT_PASSWORD', value: 'secret' }];
+      Object.assign(spec, { containers: [{ name: 'db', image, env, volumeMounts }] });
+      await cluster.create(
+        { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+        claimOf(namespace, 'db', namespace),
+        workload,
+      );
+      const settings = {
+        incremental: true,
+        databases: { [`${namespace}/db`]: { filesOnly: true } },
+        pause: true,
+      };
+      const site = await KubernetesSite.make(cluster, {
+        ...ENCRYPTED,
+        ...onlyNamespaces(namespace),
+        ...settings,
+      });
+      try {
+        await inPod(setUp);
+        await inPod(`(${writer}) >/dev/null 2>&1 &`);
+        const committed = Number(await inPod(`${count} | grep -v '^[01]$'`));
+        const { id, inventory } = (await site.backUp()).manifest;
+        assert.deepEqual(
+          [inventory?.lacking, inventory?.databases?.[0]?.state],
+          [undefined, 'paused'],
+        );
+        const afterwards = Number(await inPod(count));
+        const args = ['restore', id, '--conflict', 'replace', '--yes', '--no-safety-backup'];
+        const { code, err } = await site.cli.run(args, { PATH: process.env['PATH'] ?? '' });
+        assert.equal(code, 0, err);
+        const restored = Number(await inPod(count));
+        assert.ok(
+          committed <= restored && restored < afterwards,
+          `${committed}, ${restored}, ${afterwards}`,
+        );
+      } finally {
+        await cluster.kubectl(['delete', 'ns', namespace, '--wait=false']);
+        await site.remove();
+      }
+    });
+  }
+});

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import {
+  type FileLook,
+  type LookAtFiles,
+  RewrittenFiles,
+} from '../../../../../src/systems/shared/databases/rewrittenFiles';
+
+const time = Math.floor(Date.now() / 1000) + 3600;
+const later = time + 1;
+
+/** @param looks the file after the read, and a second later */
+async function isFound(size: number, ...looks: Partial<FileLook>[]): Promise<boolean> {
+  const files = new RewrittenFiles();
+  files.add('file', size, time);
+  const look = () => Promise.resolve([{ size, time, head: 'same', ...looks.shift() }]);
+  return (
+    (
+      await files.find(
+        look,
+        () => false,
+        () => Promise.resolve(undefined),
+      )
+    ).length > 0
+  );
+}
+
+describe('A file counts as rewritten', () => {
+  it('if it changes without growing, or at its beginning', async () => {
+    assert.ok(await isFound(8192, { time: later }));
+    assert.ok(await isFound(8192, {}, { time: later, folderTime: later }));
+    assert.ok(await isFound(8192, {}, { head: 'other', size: 16_384 }));
+  });
+
+  it('not if it is unchanged, only grows, is rotated, is replaced whole or is small', async () => {
+    assert.ok(!(await isFound(8192)));
+    assert.ok(!(await isFound(9000, { size: 9100 }, { size: 9200, time: later })));
+    assert.ok(!(await isFound(9000, {}, { size: 5000, time: later, head: 'other' })));
+    assert.ok(!(await isFound(9000, {}, { time: later, folderTime: later, head: 'other' })));
+    assert.ok(!(await isFound(100, { time: later })));
+  });
+
+  it('also among thousands of newer uploads', async () => {
+    const files = new RewrittenFiles();
+    files.add('store', 8192, time);
+    for (let count = 0; count < 5000; count++) files.add(`upload ${count}`, 9000, later);
+    const look: LookAtFiles = (paths) =>
+      Promise.resolve(paths.map((path) => ({ size: path === 'store' ? 8192 : 9000, time: later })));
+    assert.deepEqual(await files.find(look, () => false), ['store']);
+  });
+});
