@@ -35,6 +35,10 @@ const markSchema = z.object({
   isSaved: z.boolean().optional(),
   /** Equal for places that are used together. */
   group: text.optional(),
+  /** It is about one database of a server, or about a load that needs its server. So it keeps no program stopped. */
+  letsUsersRun: z.boolean().optional(),
+  /** For a dump that a running program loads: the places in which that program stores its data. */
+  storedIn: texts.optional(),
 });
 /** Says that a place may have a mix of two states. It never says that its files are worthless. */
 export type Mark = z.infer<typeof markSchema>;
@@ -84,6 +88,16 @@ export interface UnfinishedRestore {
   back: WayOut[];
 }
 
-export function markedPlaces(records: readonly Pick<RestoreRecord, 'marks'>[]): Set<string> {
-  return new Set(records.flatMap(({ marks }) => marks.map(({ id }) => id)));
+type Marked = readonly Pick<RestoreRecord, 'marks'>[];
+
+/** The places that may have a mix of two states. */
+export function markedPlaces(records: Marked): Set<string> {
+  const marks = records.flatMap((record) => record.marks);
+  return new Set(marks.flatMap(({ id, storedIn = [] }) => [id, ...storedIn]));
+}
+
+/** The marked places on which no program may start. */
+export function blockedPlaces(records: Marked): Set<string> {
+  const marks = records.flatMap((record) => record.marks);
+  return new Set(marks.flatMap(({ id, letsUsersRun }) => (letsUsersRun ? [] : id)));
 }

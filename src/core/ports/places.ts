@@ -20,7 +20,7 @@ export interface Space {
   inodeGrowth?: number | undefined;
 }
 
-/** A volume, mounted folder or claim that a restore writes, as a whole or in part. */
+/** A volume, mounted folder or claim that a restore writes, as a whole or in part, or a dump that a program loads. */
 export interface Place {
   /** As `Mark.id`. */
   id: string;
@@ -30,11 +30,15 @@ export interface Place {
   change?: string | undefined;
   /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
   isReplaced: boolean;
-  /** Its ID in the safety backup. Only a place that is not replaced may lack one. */
+  /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */
   savedAs?: string | undefined;
   /** Names what will use it, for programs that do not exist yet. Places that share a name or a user belong together. */
   applications?: string[] | undefined;
   space?: Space | Unknown | undefined;
+  /** As `Mark.letsUsersRun`. */
+  letsUsersRun?: boolean | undefined;
+  /** Set if a running program writes it, so that nothing is stopped for it. See `Mark.storedIn`. */
+  live?: { storedIn: string[] };
 }
 
 /** The data that a plan writes. */
@@ -44,6 +48,8 @@ export interface PlannedData {
   users: User[];
   /** The cluster's records when the plan was made. */
   records: RestoreRecord[];
+  /** The choices have a command, which may contain a password. So no record stores them as the way to finish. */
+  hasSecretChoices?: boolean;
 }
 
 /** Looks at the storage and the running programs themselves, never at records. */

@@ -5,7 +5,7 @@ import type { PlanLine, PlannedChange } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
 import type { ItemisedPlan, Place, SnapshotReport, ClusterDependencies } from '../../ports';
 import { isActiveChange } from '../../restoreChoices';
-import { concerns, overwrites } from './marks';
+import { concerns, endsMark } from './marks';
 import { withEndedRuns } from './records';
 import { shortagesOf } from './shortages';
 import { unfinishedText } from './unfinishedText';
@@ -23,7 +23,7 @@ export async function dataLines(
   const records = await withEndedRuns(site, data.records);
   const running = records.find((one) => !one.hasEnded && concerns(data, one));
   const staying = records
-    .filter(({ marks }) => marks.some((mark) => !data.places.some((one) => overwrites(one, mark))))
+    .filter(({ marks }) => marks.some((mark) => !endsMark(data.places, mark)))
     .map(unfinishedOf);
   const lines = applicableLines(
     ...spaceLines(data.places),

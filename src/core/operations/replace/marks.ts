@@ -1,8 +1,16 @@
 import type { Place, PlannedData } from '../../ports';
 import type { Mark, RestoreRecord, User } from '../../restoreRecord';
 
-/** Whether writing a place replaces all that a mark is about. */
-export function overwrites({ id, paths }: Place, mark: Mark): boolean {
+/** Whether writing these places replaces all that a mark is about. */
+export function endsMark(places: readonly Place[], mark: Mark): boolean {
+  if (places.some((place) => overwrites(place, mark))) return true;
+  const { storedIn = [] } = mark;
+  // A built-in load of the same dump replaces the whole server.
+  if (places.some(({ id, change }) => change === mark.id && storedIn.includes(id))) return true;
+  return storedIn.length > 0 && storedIn.every((id) => endsMark(places, { id }));
+}
+
+function overwrites({ id, paths }: Place, mark: Mark): boolean {
   if (id !== mark.id) return false;
   if (paths === undefined) return true;
   const isWritten = (path: string) => paths.some((one) => `${path}/`.startsWith(`${one}/`));
@@ -15,7 +23,10 @@ export function concerns({ places, users }: PlannedData, record: RestoreRecord):
     ...record.marks.map(({ id }) => id),
     ...record.users.flatMap((user) => [user.id, ...user.places]),
   ]);
-  return [...places, ...users].some(({ id }) => recorded.has(id));
+  return (
+    [...places, ...users].some(({ id }) => recorded.has(id)) ||
+    record.marks.some((mark) => endsMark(places, mark))
+  );
 }
 
 /** Groups the places that are used together. One of them in the old state and another in the new one is a mix too. */

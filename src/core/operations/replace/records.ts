@@ -1,5 +1,5 @@
 import type { DataSite, RunContext } from '../../ports';
-import { markedPlaces, type RestoreRecord, type User } from '../../restoreRecord';
+import { blockedPlaces, type RestoreRecord, type User } from '../../restoreRecord';
 
 /** Records must be written also after a cancel, or they would not match the cluster. */
 const WRITE_TIMEOUT_MS = 60_000;
@@ -53,7 +53,7 @@ export class Records {
   waitsFor(user: Pick<User, 'id' | 'places'>): string[] {
     const held = this.all.flatMap(({ users }) => users.filter(({ id }) => id === user.id));
     const used = new Set([user, ...held].flatMap(({ places }) => places));
-    return [...markedPlaces(this.all)].filter((id) => used.has(id));
+    return [...blockedPlaces(this.all)].filter((id) => used.has(id));
   }
 
   /** Releases the users of a record that wait neither for a place nor for another running restore. */

@@ -9,7 +9,7 @@ import { unfinishedOf, waysOutAdvice, type Writing } from './waysOut';
 export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' | 'objects'> {
   cluster: string;
   /** Makes the safety backup, and returns its ID. Absent if the user wants none. */
-  save: ((standstill: Standstill) => Promise<string>) | undefined;
+  save: ((standstill: Standstill | undefined) => Promise<string>) | undefined;
   write(replacement: Replacement): Promise<T>;
   /** Keeps exactly these backups from being pruned. */
   keepBackups(ids: readonly string[]): Promise<void>;
@@ -63,7 +63,9 @@ export async function replaceData<T>(
 }
 
 async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>): Promise<void> {
-  const { places, users, save } = request;
+  const { users, save } = request;
+  const places = request.places.filter(({ live }) => !live);
+  const isAllLive = places.length === 0 && request.places.length > 0;
   if (save === undefined) return run.hold(users);
   const unsaved = places.find(({ isReplaced, savedAs }) => isReplaced && savedAs === undefined);
   if (unsaved !== undefined) {
@@ -76,7 +78,7 @@ async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
   let holding: Promise<void> | undefined;
   const begin = () => (holding ??= run.hold(users));
   try {
-    run.safetyBackup = await save({ places: saved, begin });
+    run.safetyBackup = await save(isAllLive ? undefined : { places: saved, begin });
   } finally {
     // A cancelled backup can end while the users are being stopped, and they can be released only after that.
     await holding?.catch(() => undefined);

@@ -12,7 +12,7 @@ import type {
 } from '../../ports';
 import type { Mark, RestoreRecord, User } from '../../restoreRecord';
 import { defined } from '../../util/defined';
-import { concerns, distinct, groupsOf, mergeUsers, overwrites } from './marks';
+import { concerns, distinct, groupsOf, mergeUsers, endsMark } from './marks';
 import type { Records } from './records';
 import { filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
 
@@ -58,7 +58,7 @@ export class ReplacementRun implements Replacement {
     await assertUnused(id, access, 'before it was written');
     if (!place.isReplaced) await assertNoFiles(id, access);
     throwIfCancelled(this.context.signal);
-    if (!this.isMarked) await this.mark();
+    if (!this.isMarked || place.live) await this.mark(place);
     this.states.set(id, 'begun');
     return {
       complete: async () => {
@@ -119,13 +119,14 @@ export class ReplacementRun implements Replacement {
     }
   }
 
-  /** Marks all open places at once, because a crash between two of them leaves a mix too. */
-  private async mark(): Promise<void> {
+  /** Marks all open places at once, because a crash between two of them leaves a mix too. A live one waits for its turn. */
+  private async mark(next: Place): Promise<void> {
     const { safetyBackup } = this;
     await this.update((_, inherited) => {
       const { mixed, untouched } = this.sortPlaces(inherited);
+      const open = untouched.filter((place) => !place.live || place === next);
       return {
-        marks: this.marksOf([...mixed, ...untouched], inherited),
+        marks: this.marksOf([...mixed, ...open], inherited),
         safetyBackups: (inherited.safetyBackups ?? []).concat(safetyBackup ?? []),
         ...waysOutOf({ ...this.plan, safetyBackup }, inherited),
       };
@@ -136,12 +137,12 @@ export class ReplacementRun implements Replacement {
   private marksOf(places: readonly Place[], inherited: RestoreRecord): Mark[] {
     const { complete } = this.sortPlaces(inherited);
     const groups = groupsOf(places, this.plan.users);
-    const earlier = inherited.marks.filter((mark) => !complete.some((p) => overwrites(p, mark)));
-    const own = places.map(({ id, paths, savedAs }) => {
+    const earlier = inherited.marks.filter((mark) => !endsMark(complete, mark));
+    const own = places.map(({ id, paths, savedAs, letsUsersRun, live }) => {
       const before = earlier.find((mark) => mark.id === id);
       const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
       const group = groups.find((all) => all.some((one) => one.id === id))?.[0]?.id;
-      return { id, ...defined({ paths, isSaved, group }) };
+      return { id, ...defined({ paths, isSaved, group, letsUsersRun }), ...live };
     });
     return distinct([...earlier, ...own]);
   }

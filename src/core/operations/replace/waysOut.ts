@@ -4,13 +4,8 @@ import type { ItemSelector, RestoreChoices } from '../../model';
 import type { PlannedChange } from '../../plan';
 import type { Place } from '../../ports';
 import { conflictPolicyOf, selectorOfId } from '../../restoreChoices';
-import {
-  markedPlaces,
-  type RestoreRecord,
-  type UnfinishedRestore,
-  type WayOut,
-} from '../../restoreRecord';
-import { distinct, overwrites } from './marks';
+import type { RestoreRecord, UnfinishedRestore, WayOut } from '../../restoreRecord';
+import { distinct, endsMark } from './marks';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
@@ -57,8 +52,7 @@ export function filledByChance(
   { marks }: RestoreRecord,
 ): Place[] {
   const kept = marks.filter(
-    (mark) =>
-      !places.some((one) => overwrites(one, mark)) && !finish?.choices.except?.includes(mark.id),
+    (mark) => !endsMark(places, mark) && !finish?.choices.except?.includes(mark.id),
   );
   const groups = new Set(kept.map(({ id, group = id }) => group));
   const waiting = new Set(
@@ -77,12 +71,12 @@ export function waysOutOf(
   if (own.length === 0 || isGoingBack({ finish }, earlier))
     return { finish: earlier.finish, back: earlier.back };
 
-  const isSuperseded = earlier.marks.every((mark) => places.some((one) => overwrites(one, mark)));
+  const isSuperseded = earlier.marks.every((mark) => endsMark(places, mark));
   // Each place is in one of the restores. Otherwise its programs would start between them.
   const changesOf = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
   const remaining = isSuperseded ? [] : earlier.finish.map((way) => without(way, changesOf(own)));
   // This safety backup has a mix of what was marked before, so those places go back to the earlier one.
-  const marked = markedPlaces([earlier]);
+  const marked = new Set(earlier.marks.map(({ id }) => id));
   const saved = places.flatMap(({ id, savedAs }) => (marked.has(id) ? [] : (savedAs ?? [])));
   const choices: RestoreChoices = {
     only: [...saved.map(selectorOfId), ...objects],
@@ -103,7 +97,7 @@ function without(way: WayOut, changes: readonly string[]): WayOut {
 
 export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
   const { since, hasEnded, marks, users, completed } = record;
-  const marked = markedPlaces([record]);
+  const marked = new Set(marks.map(({ id }) => id));
   const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
   return {
     since,

@@ -94,11 +94,15 @@ export async function prepareItemisedRestore(
     const replacing: ReplaceRequest<RestoreResult> = {
       ...now.data,
       cluster: deps.name,
-      finish: {
-        backup: manifest?.id ?? source.name,
-        ...defined({ path: source.inFolder ? undefined : (source.backup?.path ?? source.path) }),
-        choices: finishChoices(request.choices, now.changes, places),
-      },
+      finish: now.data.hasSecretChoices
+        ? undefined
+        : {
+            backup: manifest?.id ?? source.name,
+            ...defined({
+              path: source.inFolder ? undefined : (source.backup?.path ?? source.path),
+            }),
+            choices: finishChoices(request.choices, now.changes, places),
+          },
       objects: overwrittenObjects(now.changes, places),
       save: save && (async (standstill) => (made = await save(standstill)).id),
       write: (replacement) => apply(made?.previous, replacement),

@@ -17,7 +17,7 @@ import { repositoryContents } from '../data/incremental/restore/repositoryConten
 import { SparseWriters } from '../data/sparse/sparseWriters';
 import { BLOCKER_CODES } from '../changes/model';
 import { walkBackup } from '../data/incremental/restore/walkBackup';
-import { applyDumps, areDumpChanges } from './dumps/restoreDumps';
+import { applyDumps, areDumpChanges, OWN_LOAD } from './dumps/restoreDumps';
 import { withHomeExpanded } from './folders/homeAnswers';
 import { moveFolders } from './folders/moveFolders';
 import { openFolderSink, writesFolder } from './apply/openFolderSink';
@@ -325,7 +325,8 @@ export async function applyChanges(
   context: RunContext,
 ): Promise<ChangeResult[]> {
   if (areDumpChanges(given.changes)) {
-    if (replacement === undefined) return applyDumps(swarm, given, context);
+    if (replacement === undefined || given.changes.some(({ code }) => code === OWN_LOAD))
+      return applyDumps(swarm, { ...given, replacement }, context);
     return applyDatabases(swarm, { ...given, replacement }, context);
   }
   if (replacement === undefined) throw new Error('Data is written only through a replacement');

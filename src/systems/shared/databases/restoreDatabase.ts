@@ -44,7 +44,13 @@ export async function restoreDatabase(
     await beforeWriting?.();
     await real.start();
   }
-  for (const { database, target } of only ?? []) await real.copyFrom(loaded, database, target);
+  try {
+    for (const { database, target } of only ?? []) await real.copyFrom(loaded, database, target);
+  } catch (error) {
+    // The other databases are used again, so their files must not be those of a crash.
+    await real.stop().catch(() => undefined);
+    throw error;
+  }
   await real.stop();
   return ignored;
 }

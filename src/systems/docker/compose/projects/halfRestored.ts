@@ -1,7 +1,7 @@
 import type { PlannedChange } from '../../../../core/plan';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { defined } from '../../../../core/util/defined';
-import { markedPlaces } from '../../../../core/restoreRecord';
+import { blockedPlaces } from '../../../../core/restoreRecord';
 import { listAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { contentToWrite } from '../files/decideFile';
@@ -27,7 +27,7 @@ export function withMark(decision: Decision, definition: Definition, planning: P
   const { id } = definition;
   const { choices, source } = planning;
   const target = choices.rename?.[id] ?? decision.target;
-  const marked = markedPlaces(planning.target.records ?? []);
+  const marked = blockedPlaces(planning.target.records ?? []);
   if (marked.size === 0 || !marked.has(placeIdOf(definition, target, planning))) return decision;
   const reason = 'An earlier restore of it did not finish.';
   if (decision.action === 'conflict')
@@ -48,7 +48,7 @@ export function withMark(decision: Decision, definition: Definition, planning: P
 /** Blocks a container or a service that would start on a half-restored place, unless this plan writes that place. */
 export function halfRestoredBlockers(user: Definition, planning: Planning): ObjectBlocker[] {
   const { records = [] } = planning.target;
-  const marked = markedPlaces(records);
+  const marked = blockedPlaces(records);
   if (marked.size === 0) return [];
   const changes = planning.source.definitions.flatMap(({ id }) => planning.changeOf(id) ?? []);
   for (const { change, definition } of localChanges(changes, planning))

@@ -8,7 +8,7 @@ import type {
   Replacement,
 } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
-import { markedPlaces } from '../../../../core/restoreRecord';
+import { blockedPlaces } from '../../../../core/restoreRecord';
 import type { NodeEngine } from '../../cluster/engines';
 import { RunHelpers } from '../../helperContainers/helperContainers';
 import type { Definition } from '../../archive/layout';
@@ -106,7 +106,7 @@ export class RunState {
   waitsForData(user: Definition, change: PlannedChange | undefined): boolean {
     const { changes, replacement } = this.request;
     const { definitions, records = [] } = this.live.target;
-    const marked = markedPlaces(records);
+    const marked = blockedPlaces(records);
     if (marked.size === 0) return false;
     const places = change
       ? placesNeededBy(this.definition(change.id), marked, changes, this.planning)

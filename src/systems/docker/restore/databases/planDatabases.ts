@@ -211,8 +211,16 @@ function planDump(
     return { ...change, ...stops, reason: reason + (idle || '') };
   });
   const places = changes.filter(isActiveChange).map((change): Place => {
-    const path = posix.join('/', dump.name, singleDatabaseOf(change, dump)?.target ?? '');
-    return { id: place.id, paths: [path], change: change.id, isReplaced: true, savedAs: place.id };
+    const single = singleDatabaseOf(change, dump);
+    const paths = [posix.join('/', dump.name, single?.target ?? '')];
+    return {
+      id: place.id,
+      paths,
+      change: change.id,
+      isReplaced: true,
+      savedAs: place.id,
+      letsUsersRun: single && true,
+    };
   });
   return { changes, places, users: places.length > 0 ? usersToHold([stopping], own, live) : [] };
 }

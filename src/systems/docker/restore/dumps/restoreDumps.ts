@@ -5,25 +5,31 @@ import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import { info } from '../../../../core/planLines';
-import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
+import type {
+  ItemisedAdapter,
+  ItemisedPlan,
+  Replacement,
+  RunContext,
+} from '../../../../core/ports';
 import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
 import { swarmErrors } from '../../errors';
 import { runInContainer } from '../../engine/exec';
 import { untilWritable } from '../../engine/untilWritable';
 import { INCOMPLETE_CODE, refusalText, type Refusal } from '../../archive/refusals';
-import { findDefinition, type Definition, type SwarmManifest } from '../../archive/layout';
+import { dumpId, type SwarmManifest } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import type { DockerConnections } from '../../cluster/connections';
 import { walkBackup } from '../../data/incremental/restore/walkBackup';
 import { assertContentUnchanged, buildRestoreSource } from '../../changes/source';
 import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
-import { readTarget } from '../../changes/target';
 import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
-import { containerTasks, listRunningTasks, type RunningTask } from '../../inventory/runningTasks';
-import { dumpOwners, ownerId, projectServiceOf } from '../../data/dumps/dumpOwners';
+import { loadedPlace, readLiveTasks, type LiveTask } from './liveTasks';
+import { beginOwnLoad } from '../../../shared/databases/ownLoad';
 import { userCommand } from '../../../shared/databases/userCommand';
 
 const DUMP_KIND = 'dump';
+/** The code of a dump that the user's own command loads. */
+export const OWN_LOAD = 'ownLoad';
 
 type Dump = NonNullable<SwarmManifest['dumps']>[number];
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
@@ -95,20 +101,32 @@ export async function planDumps(
         ...common,
         action: 'update',
         destructive: true,
+        code: OWN_LOAD,
         reason: `A task of service ${dump.service} runs "${dump.load ?? ''}", which reads the dump.`,
       };
     }),
   );
-  const owners = new Set(
-    selectedDumps
-      .filter(({ id }) => changes.some((change) => change.id === id && isActiveChange(change)))
-      .flatMap(({ service }) => tasks?.of(service, source)?.owner ?? []),
-  );
+  const loads = selectedDumps.flatMap((dump) => {
+    const task = tasks?.of(dump.service, source);
+    const isActive = changes.some((change) => change.id === dump.id && isActiveChange(change));
+    const isAnswered = Boolean(choices.answers?.[loadAnswerKey(dump)]);
+    return task && isActive ? { dump, task, isAnswered } : [];
+  });
+  const owners = new Set(loads.map(({ task }) => task.owner));
   // A dump is not compared with existing data, so there are no conflicts.
   const common = { changes, conflictPolicies: [] };
   if (folder !== undefined) return { ...common, items: [], safety: { parts: ['definitions'] } };
   return {
     ...common,
+    data: {
+      // Another command may write to another database than the one that the safety backup dumps.
+      places: loads.map(({ dump, task, isAnswered }) =>
+        loadedPlace(dump, task, source, !isAnswered),
+      ),
+      users: [],
+      records: tasks?.records ?? [],
+      hasSecretChoices: loads.some(({ isAnswered }) => isAnswered),
+    },
     items: [
       info(
         'swarm.dumpLoad',
@@ -143,7 +161,14 @@ export async function planDumps(
 /** Loads dumps into running services, one after the other, while the backup is streamed. */
 export async function applyDumps(
   swarm: DockerConnections,
-  { changes, choices, content, stream, data }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  {
+    changes,
+    choices,
+    content,
+    stream,
+    data,
+    replacement,
+  }: Parameters<ItemisedAdapter['applyChanges']>[0],
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const targetFolder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
@@ -171,7 +196,10 @@ export async function applyDumps(
         }
         context.progress({ phase: `Loading ${dump.id}` });
         const task = tasks.of(dump.service, source);
-        return loadDump(withLoadCommand(dump, choices), task, expected, context, reportResult);
+        if (replacement === undefined)
+          throw new Error('Data is written only through a replacement');
+        const into = { task, replacement };
+        return loadDump(withLoadCommand(dump, choices), into, expected, context, reportResult);
       },
     });
   } catch (error) {
@@ -195,7 +223,7 @@ function selectorOf({ id, service, name }: Dump) {
 function findLoadProblem(
   dump: Dump,
   refused: Refusal | undefined,
-  task: RunningTask | undefined,
+  task: LiveTask | undefined,
 ): Pick<PlannedChange, 'code' | 'reason'> | undefined {
   if (refused !== undefined) {
     return {
@@ -216,39 +244,9 @@ function findLoadProblem(
   };
 }
 
-/** A running task, and the service or container that it belongs to. */
-type LiveTask = RunningTask & { owner: Definition };
-
-interface LiveTasks {
-  /** Finds a running task of the service or container with this name, or of the same Compose service. */
-  of(service: string, source: RestoreSource): LiveTask | undefined;
-}
-
-async function readLiveTasks(swarm: DockerConnections, context: RunContext): Promise<LiveTasks> {
-  const reached = await swarm.reach(context.signal, context.log);
-  const live = await readTarget(reached, context);
-  const { target } = live;
-  const byNode = new Map([...live.engines].map(([node, { engine }]) => [node, engine]));
-  const tasks = containerTasks(target.definitions, byNode);
-  tasks.push(...(await listRunningTasks(reached, context.signal)));
-  const owners = dumpOwners(target.definitions);
-  const taskOf = (name: string | undefined) =>
-    owners.flatMap(({ definition: owner, names }) => {
-      if (name === undefined || !names.includes(name)) return [];
-      const task = tasks.find((one) => one.engine !== undefined && one.service === ownerId(owner));
-      return task === undefined ? [] : { ...task, owner };
-    })[0];
-  return {
-    of(service, { definitions }) {
-      const container = findDefinition(definitions, 'container', service);
-      return taskOf(service) ?? taskOf(container && projectServiceOf(container));
-    },
-  };
-}
-
 async function loadDump(
   dump: Dump,
-  task: RunningTask | undefined,
+  { task, replacement }: { task: LiveTask | undefined; replacement: Replacement },
   expected: Parameters<typeof assertContentUnchanged>[2],
   { signal, log }: RunContext,
   reportResult: (result: ChangeResult) => void,
@@ -265,6 +263,7 @@ async function loadDump(
   const input = new PassThrough({ highWaterMark: 1 << 20 });
   input.on('error', () => undefined);
   try {
+    const write = await beginOwnLoad(replacement, dumpId(task.owner.name, dump.name));
     const running = await runInContainer(task.engine, task.container, {
       command: userCommand(load),
       purpose: `load the dump of ${service}`,
@@ -292,6 +291,7 @@ async function loadDump(
           if (code !== 0) {
             throw new Error(`"${load}" ended with exit code ${code}. ${errors}`.trim());
           }
+          await write.complete();
           // Some programs continue after an error, and exit with 0.
           const stderrText = errors === '' ? '' : ` The command reported: ${errors}`;
           reportResult({

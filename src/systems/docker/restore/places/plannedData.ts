@@ -1,6 +1,6 @@
 import type { Place, PlannedData } from '../../../../core/ports';
 import type { PlannedChange } from '../../../../core/plan';
-import { type User, markedPlaces } from '../../../../core/restoreRecord';
+import { type User, blockedPlaces } from '../../../../core/restoreRecord';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { type Definition, definitionId } from '../../archive/layout';
 import type { LiveTarget } from '../../changes/target';
@@ -101,7 +101,7 @@ export function usersToHold(
   }
   const placesOf = (user: Definition) => [
     ...(stoppedFor.get(user.id) ?? []),
-    ...placesUsedBy(user, markedPlaces(records), definitions),
+    ...placesUsedBy(user, blockedPlaces(records), definitions),
   ];
   const services = definitions.filter(({ id, kind }) => kind === 'service' && stoppedFor.has(id));
   const containers = sortByDependencies(liveMembers(live, knownContainerNames(planning)))

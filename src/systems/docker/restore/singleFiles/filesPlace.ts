@@ -4,7 +4,7 @@ import type { RestoreChoices } from '../../../../core/model';
 import { defined } from '../../../../core/util/defined';
 import { destructiveChanges, isActiveChange } from '../../../../core/restoreChoices';
 import { listText } from '../../../../text/figures';
-import { markedPlaces } from '../../../../core/restoreRecord';
+import { blockedPlaces } from '../../../../core/restoreRecord';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { warning } from '../../../../core/planLines';
 import { BLOCKER_CODES, type Planning, acceptsBlocker, decideOverwrite } from '../../changes/model';
@@ -42,7 +42,7 @@ export function planFilesPlace(
 ): PlannedFiles {
   const id = placeIdOf(definition, undefined, planning);
   // A mark ends only when its files are written.
-  const isMarked = markedPlaces(planning.target.records ?? []).has(id);
+  const isMarked = blockedPlaces(planning.target.records ?? []).has(id);
   const changes = decided.map((change) =>
     isMarked && change.action === 'leave' && isFile(change)
       ? { ...change, ...decideOverwrite(['content'], 'An earlier restore did not finish.') }

@@ -1,18 +1,18 @@
 import { Readable } from 'node:stream';
 import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { PlannedChange } from '../../../../core/plan';
-import type { DataReader } from '../../../../core/ports';
+import type { Place } from '../../../../core/ports';
 import { maskSharePasswords } from '../../../../core/util/redact';
 import { userCommand } from '../../../shared/databases/userCommand';
 import { parsePath } from '../../objects/paths';
 import { StepError, waitFor } from '../../cluster/waitFor';
 import { dumpsOf, runningPodOf, workloadNamesOf } from '../../data/dumps';
-import type { DataRun } from '../../data/dataRun';
 import { runScript, shellIn } from '../../data/helper/exec';
-import { isReady } from '../../objects/pods';
-import type { StoredDump } from '../../archive/storedData';
+import { claimsOf, isReady } from '../../objects/pods';
+import { dumpId, volumeId, type StoredDump } from '../../archive/storedData';
 import { dumpBytes } from './databaseLoad';
-import type { DataPlanning } from './fill';
+import type { DataPlanning, DataWriting } from './fill';
+import { beginOwnLoad, ownLoadPlace } from '../../../shared/databases/ownLoad';
 
 const READY_SECONDS = 300;
 
@@ -24,6 +24,8 @@ export interface Load {
   dump: StoredDump;
   /** This restore creates or restarts its pod. */
   isStarted: boolean;
+  /** Set by `planLoad`, unless it can't be loaded. */
+  place?: Place;
 }
 
 /** @param path of a workload or a pod */
@@ -35,10 +37,8 @@ export function isDumpOf(path: string, dump: StoredDump): boolean {
 export const loadAnswerOf = (id: string) => id.replace(/^dump\//, 'load:');
 
 /** Completes the change, which shows the command, so that the user confirms it with the plan. */
-export async function planLoad(
-  { change, content, dump, isStarted }: Load,
-  planning: DataPlanning,
-): Promise<void> {
+export async function planLoad(load: Load, planning: DataPlanning): Promise<void> {
+  const { change, content, dump, isStarted } = load;
   const answer = loadAnswerOf(change.id);
   const pod = await runningPodOf(planning, dump);
   const current = pod && dumpsOf(pod).find(({ name }) => name === dump.name);
@@ -61,12 +61,17 @@ export async function planLoad(
       version: dump.load,
       reason,
     });
+    load.place = ownLoadPlace({
+      id: dumpId(dump),
+      change: change.id,
+      storedIn: (pod ? claimsOf(pod) : []).map((claim) => volumeId({ ...dump, claim })),
+      canGoBack: current?.load === dump.load,
+    });
   }
 }
 
 export async function writeLoad(
-  run: DataRun,
-  data: DataReader,
+  { run, data, replacement }: DataWriting,
   { content, dump, isStarted }: Load,
 ): Promise<void> {
   const { signal, progress } = run.context;
@@ -84,6 +89,7 @@ export async function writeLoad(
     }
   }
   const script = `head -c ${content.bytes} | { "$@" >/dev/null && [ $(wc -c) = 0 ]; }`;
+  const write = await beginOwnLoad(replacement, dumpId(dump));
   const { code, errors } = await runScript(
     shellIn(run.cluster.client, { ...dump, pod }),
     [script, 'sh', ...userCommand(dump.load ?? '')],
@@ -94,4 +100,5 @@ export async function writeLoad(
     throw new StepError(
       `its command failed or did not read all of it (exit code ${code}). ${maskSharePasswords(errors)}`.trim(),
     );
+  await write.complete();
 }

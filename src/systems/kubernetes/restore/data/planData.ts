@@ -179,7 +179,7 @@ async function planFills(
 
 /** @param steps tell which claims belong together before their workload exists */
 export function placesOf(
-  { fills = [], reloads = [] }: Partial<DataPlan>,
+  { fills = [], reloads = [], loads = [] }: Partial<DataPlan>,
   steps: readonly Step[],
 ): Omit<PlannedData, 'records'> {
   const active = fills.filter(isActive);
@@ -202,7 +202,11 @@ export function placesOf(
     };
   });
   return {
-    places: [...places, ...reloads.flatMap(reloadedPlaces)],
+    places: [
+      ...places,
+      ...reloads.flatMap(reloadedPlaces),
+      ...loads.flatMap(({ place }) => place ?? []),
+    ],
     users: distinctUsers([...active, ...reloads].flatMap(({ users }) => users)),
   };
 }

@@ -105,6 +105,7 @@ export function reloadedPlaces({ changes, request, dump, only }: Reload): Place[
     change: change.id,
     isReplaced: true,
     savedAs: id,
+    letsUsersRun: only && true,
   }));
 }
 

@@ -1,5 +1,5 @@
 import type { RestoreChoices } from '../../../../core/model';
-import { overwrites } from '../../../../core/operations/replace/marks';
+import { endsMark } from '../../../../core/operations/replace/marks';
 import type { PlannedData } from '../../../../core/ports';
 import { pathOf } from '../../objects/paths';
 import { orRefusal, Refusal } from '../../cluster/cluster';
@@ -75,7 +75,7 @@ export async function guardStarts(
         ...claims.map(({ metadata }) => ({ id: volumeId({ namespace, claim: metadata.name }) })),
       );
   }
-  const staying = marks.filter((mark) => !places.some((place) => overwrites(place, mark)));
+  const staying = marks.filter((mark) => !mark.letsUsersRun && !endsMark(places, mark));
   for (const step of using) {
     const mark = staying.find(({ id }) => startedPlaces(step).includes(id));
     const because = unknown.get(step.ref.namespace ?? '');

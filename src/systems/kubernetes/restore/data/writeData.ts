@@ -166,7 +166,7 @@ export class DataWriter implements ClaimData {
 
   /** Starts the workloads, and loads the dumps into them. */
   async finish(): Promise<void> {
-    const { run, data, replacement } = this.writing;
+    const { replacement } = this.writing;
     await this.#settle();
     // The core tries again at the end, and reports what still fails.
     await replacement.release(this.#users.map(({ id }) => id));
@@ -176,7 +176,7 @@ export class DataWriter implements ClaimData {
       );
       await this.#attempt([load.change], async () => {
         if (held) return { result: 'notReached', message: `${held.name} is kept stopped` };
-        await writeLoad(run, data, load);
+        await writeLoad(this.writing, load);
         return { result: 'done' };
       });
     }

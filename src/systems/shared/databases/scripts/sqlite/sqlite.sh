@@ -118,6 +118,9 @@ query() { choose; printf '%s\n;\n' "$text" | sql "$file"; }
 client() { choose; [ -n "$python" ] || exec sqlite3 -bail "$file"; exec $python -m sqlite3 "$file"; }
 copy() {
   case $target in [!A-Za-z0-9]* | *[!A-Za-z0-9_.-]*) fail 'Use only letters, digits, dots and dashes in the name of the file.' ;; esac
-  cd "$data" && rm -f "$target-wal" "$target-shm" "$target-journal" && cp -p "$(cat "$source_run/folder")/$database" "$target"
+  # The program starts again also after a failure, so it must never find a part of a file.
+  cd "$data" && rm -rf cluster-backup.copy || return
+  cp -p "$(cat "$source_run/folder")/$database" cluster-backup.copy || { rm -f cluster-backup.copy; return 1; }
+  rm -f "$target-wal" "$target-shm" "$target-journal" && mv -f cluster-backup.copy "$target"
 }
 stop() { sync -f "$data" 2>/dev/null || sync; }
