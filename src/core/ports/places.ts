@@ -50,6 +50,8 @@ export interface PlannedData {
   records: RestoreRecord[];
   /** The choices have a command, which may contain a password. So no record stores them as the way to finish. */
   hasSecretChoices?: boolean;
+  /** Whether a program must run afterwards, by its ID. Any other user must if it has run well before. */
+  mustRun?: Record<string, boolean>;
 }
 
 /** Looks at the storage and the running programs themselves, never at records. */
@@ -88,6 +90,11 @@ export interface DataSite {
    * @returns why a user could not be released, by its ID
    */
   release(users: readonly User[], context: RunContext): Promise<Map<string, string>>;
+  /**
+   * Call it before the restore, and its result after all users are released. That returns why a program does not keep
+   * running, by its ID. Absent if `applyChanges` checks this.
+   */
+  watchStarts?(data: PlannedData, context: RunContext): Promise<() => Promise<Map<string, string>>>;
 }
 
 /** Lets a safety backup read ahead while the programs still run. */

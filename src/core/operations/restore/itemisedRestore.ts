@@ -108,11 +108,20 @@ export async function prepareItemisedRestore(
       write: (replacement) => apply(made?.previous, replacement),
       keepBackups: (ids) => keepNeededBackups(deps, ids, context),
     };
+    const findCrashes = await adapter.site.watchStarts?.(now.data, context);
     const result = await replaceData(adapter.site, replacing, context);
     await recordMovedPlaces(deps, places, result, context);
-    return result;
+    return findCrashes ? withCrashes(result, await findCrashes()) : result;
   };
   return { safety: { scope: now.safety }, run };
+}
+
+/** A program that was only stopped and started has no result yet. */
+function withCrashes(result: RestoreResult, crashes: ReadonlyMap<string, string>): RestoreResult {
+  const byId = new Map(result.changes?.map((change) => [change.id, change]));
+  for (const [id, problem] of crashes)
+    byId.set(id, withProblemAsWarning({ id, result: 'left', ...byId.get(id), problem }));
+  return { ...result, changes: [...byId.values()] };
 }
 
 /** Without this record, the next backup misses these places under their old IDs. */

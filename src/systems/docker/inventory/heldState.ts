@@ -11,6 +11,7 @@ const containerStateSchema = z.object({
   container: z.string().regex(/^\w+$/),
   name: z.string(),
   running: z.boolean(),
+  paused: z.boolean().optional(),
   policy: z.string(),
   retries: z.number(),
 });
@@ -39,13 +40,15 @@ export function asReleased(
 
 function releasedContainer(
   value: Definition['value'],
-  { running, policy, retries }: ContainerState,
+  { running, paused, policy, retries }: ContainerState,
 ) {
   const RestartPolicy = { Name: policy, MaximumRetryCount: retries };
   const isStopped = running && valueAt(value, 'State', 'Running') !== true;
   return {
     ...value,
     HostConfig: { ...objectAt(value, 'HostConfig'), RestartPolicy },
-    ...(isStopped && { State: { Status: 'running', Running: true, ExitCode: 0 } }),
+    ...(isStopped && {
+      State: { Status: 'running', Running: true, ExitCode: 0, ...(paused && { Paused: true }) },
+    }),
   };
 }

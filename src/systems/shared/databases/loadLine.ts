@@ -33,3 +33,9 @@ export function loadLine(names: readonly string[], choices: RestoreChoices): Pla
     { questions: [question] },
   );
 }
+
+/** A load that has skipped statements is no success, although its server starts. */
+export function ignoredErrorsProblem(ignored: string): string | undefined {
+  if (ignored === '') return undefined;
+  return `Objects or rows may be missing. Errors were ignored, the last of them: ${ignored.slice(-600)}`;
+}

@@ -58,6 +58,20 @@ export async function startContainer(engine: DockerEngine, id: string, name: str
   }
 }
 
+export function isContainerPaused(container: unknown): boolean {
+  return objectAt(container, 'State').Paused === true;
+}
+
+/** Pauses a container. It is no error if it is paused already, or does not run. */
+export async function pauseContainer(engine: DockerEngine, id: string, name: string) {
+  if (objectAt(await inspectContainer(engine, id), 'State').Status !== 'running') return;
+  await callUncancellable(
+    engine,
+    (docker) => docker.getContainer(id).pause(),
+    `pause the container ${name}`,
+  );
+}
+
 export async function inspectContainer(
   engine: DockerEngine,
   id: string,

@@ -57,6 +57,8 @@ export class StartConditions {
     const seconds = healthSeconds(needed.value);
     const outcome = await this.#watch(needed, 'is healthy', seconds, (state) => {
       const health = textAt(state, 'Health', 'Status') || 'healthy';
+      // Its dependants ran while it was paused, too.
+      if (state.Paused === true) return 'healthy';
       if (state.Restarting === true) return undefined;
       if (state.Running !== true) return 'not running';
       return health === 'starting' ? undefined : health;

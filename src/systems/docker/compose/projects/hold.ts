@@ -8,7 +8,13 @@ import { type NodeEngine, type ReachedEngines, engineId } from '../../cluster/en
 import { StartConditions } from './conditions';
 import { liveMembers } from './members';
 import { readTarget } from '../../changes/target';
-import { inspectContainer, startContainer, stopContainer } from '../containers/replace';
+import {
+  inspectContainer,
+  isContainerPaused,
+  pauseContainer,
+  startContainer,
+  stopContainer,
+} from '../containers/replace';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { isOneOff, sortByDependencies } from '../../objects/containers/order';
 import { setRestartPolicy } from '../containers/restartPolicy';
@@ -20,14 +26,15 @@ export function containerUser(
   places: string[],
 ): User {
   const policy = objectAt(value, 'HostConfig', 'RestartPolicy');
-  const state: ContainerState = {
+  const state = {
     engine: engineId(on),
     container: textAt(value, 'Id') ?? '',
     name,
     running: isContainerRunning(value) && !isOneOff(value),
+    ...(isContainerPaused(value) && { paused: true }),
     policy: textAt(policy, 'Name') ?? '',
     retries: Number(policy.MaximumRetryCount ?? 0),
-  };
+  } satisfies ContainerState;
   return { id, name: `container ${name}`, places, state };
 }
 
@@ -89,6 +96,7 @@ async function releaseContainer(on: NodeEngine, state: ContainerState): Promise<
   if (isPolicy(state.policy) && !hasRestartPolicy(now)) await setRestartPolicy(on, state);
   if (state.running && !isContainerRunning(now))
     await startContainer(on.engine, state.container, state.name);
+  if (state.paused) await pauseContainer(on.engine, state.container, state.name);
 }
 
 function engineOf({ all }: ReachedEngines, { engine, name }: ContainerState): NodeEngine {

@@ -1,16 +1,15 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import type { User } from '../../../../core/restoreRecord';
 import { defined } from '../../../../core/util/defined';
 import { isActiveChange } from '../../../../core/restoreChoices';
-import { objectAt } from '../../../shared/jsonValues';
 import { takenAddressText } from '../../objects/containers/addresses';
 import { applyContainer, type NodeChangeTask } from '../../compose/containers/apply';
 import { referencedContainers, containerVolumes } from '../../objects/containers/references';
 import {
   beginReplaceJournal,
-  inspectContainer,
+  isContainerPaused,
+  pauseContainer,
   startContainer,
   type ReplaceJournal,
 } from '../../compose/containers/replace';
@@ -36,9 +35,6 @@ import { liveMembers } from '../../compose/projects/members';
 import { plannedMembers, type PlannedMember } from './plannedMembers';
 import { knownContainerNames } from '../../compose/projects/users';
 
-/** Most containers that can't start have exited after this time. */
-const START_CHECK_DELAY_MS = 500;
-
 /** The part of a restore that concerns containers that belong to no service. */
 export class ContainerRun {
   /** The containers before the restore. */
@@ -48,7 +44,6 @@ export class ContainerRun {
   private members: PlannedMember[] = [];
   /** The containers that have a new ID. */
   private readonly displaced: PlannedMember[] = [];
-  private readonly started: PlannedMember[] = [];
   private replacing: Promise<ReplaceJournal> | undefined;
 
   constructor(private readonly run: RunState) {}
@@ -84,6 +79,7 @@ export class ContainerRun {
     for (const member of this.members) {
       try {
         await this.bringBack(member, conditions);
+        if (this.displaced.includes(member)) await this.keepPaused(member);
       } catch (error) {
         if (run.context.signal.aborted || isCancellation(error)) throw error;
         conditions.markUnstarted(member);
@@ -95,7 +91,6 @@ export class ContainerRun {
       if (code === DATA_NOT_RESTORED && run.results.isDone(id))
         run.results.failed(id, `Created. ${reason}`);
     }
-    await this.reportEarlyExits();
   }
 
   /** Stops what is in the way of the containers that are replaced, and those that the backup lacks. */
@@ -202,7 +197,6 @@ export class ContainerRun {
     if (changesOnlyState(change)) await startContainer(member.on.engine, member.name, member.name);
     else message = await applyContainer(this.nodeTask(change), starts);
     if (displacesContainer(change, this.run.request)) this.displaced.push(member);
-    if (starts) this.started.push(member);
     if (starts || change.action === 'update') return message;
     if (change.code === SECOND_WRITER) return 'Created, and not started: its data is in use.';
     return isAwaitedBy(member, this.members)
@@ -232,15 +226,9 @@ export class ContainerRun {
     this.displaced.push(member);
   }
 
-  private async reportEarlyExits(): Promise<void> {
-    if (this.started.length === 0) return;
-    await sleep(START_CHECK_DELAY_MS, undefined, { signal: this.run.context.signal });
-    for (const { on, name, change } of this.started) {
-      const state = objectAt(await inspectContainer(on.engine, name), 'State');
-      if (change === undefined || (state.Running === true && state.Restarting !== true)) continue;
-      const note = `It ended with exit code ${Number(state.ExitCode)}: see its log.`;
-      this.run.results.appendMessage(change.id, note);
-    }
+  /** A container that takes the place of a paused one is paused too. */
+  private async keepPaused({ id, on, name }: PlannedMember): Promise<void> {
+    if (isContainerPaused(this.existing(id)?.value)) await pauseContainer(on.engine, name, name);
   }
 
   /** Containers that could not be put back stay in the journal for the next run. */

@@ -72,6 +72,13 @@ export class RestoreResults {
       this.set({ ...found, message: `${found.message ?? ''} ${more}`.trim() });
   }
 
+  /** As `ChangeResult.problem`. */
+  addProblem(id: string, problem: string | undefined): void {
+    const found = this.byId.get(id);
+    if (found !== undefined && problem !== undefined)
+      this.set({ ...found, problem: `${found.problem ?? ''} ${problem}`.trim() });
+  }
+
   /** Marks all pending changes as not reached. */
   markRestNotReached(message: string): void {
     for (const { id } of this.chosen) this.notReached(id, message);
@@ -122,7 +129,7 @@ export function checkApplied(
   for (const { id } of active) {
     const change = replanned.find((one) => one.id === id);
     if (!results.isDone(id) || change === undefined || change.action === 'leave') continue;
-    // Its result says if a container has ended since its start.
+    // `watchStarts` reports a container that has ended since its start.
     if (changesOnlyState(change)) continue;
     const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
     results.failed(id, `It was restored, but differs from the backup: ${differences}.`);

@@ -15,8 +15,9 @@ import { RunHelpers } from '../../helperContainers/helperContainers';
 import { RestoreResults } from '../apply/results';
 import type { ApplyRequest } from '../apply/runState';
 import { runningUsers } from '../places/runningUsers';
-import { loadedText, loadSink, type LoadTarget } from './loadSink';
+import { loadSink, type LoadTarget } from './loadSink';
 import { locate, planningFor, singleDatabaseOf } from './planDatabases';
+import { ignoredErrorsProblem } from '../../../shared/databases/loadLine';
 
 /** Carries out the changes of `planDatabases`. The servers are stopped by then. */
 export async function applyDatabases(
@@ -68,8 +69,10 @@ export async function applyDatabases(
       (outcome) => {
         throwIfCancelled(context.signal);
         for (const { id } of own) {
-          if (typeof outcome === 'string') results.done(id, `Loaded.${loadedText(outcome)}`);
-          else results.failed(id, outcome.message);
+          if (typeof outcome === 'string') {
+            results.done(id, 'Loaded.');
+            results.addProblem(id, ignoredErrorsProblem(outcome));
+          } else results.failed(id, outcome.message);
         }
       },
     );

@@ -11,8 +11,9 @@ import type { DatabaseImage } from '../../data/databases/databaseContainer';
 import { textAt } from '../../../shared/jsonValues';
 import type { RunState } from '../apply/runState';
 import { TargetFolders } from '../folders/targetFolders';
-import { loadedText, loadSink, type LoadTarget } from './loadSink';
+import { loadSink, type LoadTarget } from './loadSink';
 import { ownersOf, serverIn } from './serverOnTarget';
+import { ignoredErrorsProblem } from '../../../shared/databases/loadLine';
 
 type StoredImage = NonNullable<SwarmManifest['images']>[number];
 
@@ -57,7 +58,8 @@ export class DatabaseRun {
         throwIfCancelled(context.signal);
         if (typeof outcome === 'string') {
           loaded.add(dump.id);
-          results.appendMessage(place, `Loaded ${dump.id}.${loadedText(outcome)}`);
+          results.appendMessage(place, `Loaded ${dump.id}.`);
+          results.addProblem(place, ignoredErrorsProblem(outcome));
         } else this.run.fail(place, outcome);
       },
     );

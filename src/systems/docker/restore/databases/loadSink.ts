@@ -84,8 +84,3 @@ export function loadSink(
     },
   };
 }
-
-/** Returns the message of a load's result. */
-export function loadedText(ignored: string): string {
-  return ignored === '' ? '' : ` Errors were ignored, the last of them: ${ignored.slice(-600)}`;
-}

@@ -5,7 +5,7 @@ import { isActiveChange } from '../../../../core/restoreChoices';
 import { type Definition, definitionId } from '../../archive/layout';
 import type { LiveTarget } from '../../changes/target';
 import { type LocalChange, localChanges } from '../../compose/projects/stops';
-import type { Planning } from '../../changes/model';
+import { answeredYes, type Planning } from '../../changes/model';
 import { bindDeviceOf } from '../../data/folders/write/pathsInUse';
 import { containerUser, hasRestartPolicy } from '../../compose/projects/hold';
 import { isMountedFile } from '../../objects/mountedFiles';
@@ -15,6 +15,12 @@ import { savedFolderOf } from '../../changes/savedFolder';
 import { serviceUser } from '../../swarm/restore/holdServices';
 import { sortByDependencies } from '../../objects/containers/order';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
+import { valueAt } from '../../../shared/jsonValues';
+import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
+import { isHeldBack, NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
+import { keepsRunning } from '../../compose/projects/dependsOn';
+import { containerStateOf } from '../../inventory/heldState';
+import { isJob } from '../../objects/serviceMode';
 
 /** Describes for the core what these changes write, and what must not run meanwhile. */
 export function plannedData(
@@ -35,7 +41,33 @@ export function plannedData(
   }
   // What is only in the way of a new container is stopped later, when the data is written.
   const first = changes.filter(({ kind }) => kind !== 'container');
-  return { places, users: usersToHold(first, planning, live), records: live.target.records ?? [] };
+  const users = usersToHold(first, planning, live);
+  const mustRun = expectedPrograms(changes, { places, users }, planning);
+  return { places, users, mustRun, records: live.target.records ?? [] };
+}
+
+/** As `PlannedData.mustRun`. The backup decides, because a crash may be the reason for the restore. */
+function expectedPrograms(
+  changes: readonly PlannedChange[],
+  { places, users }: Pick<PlannedData, 'places' | 'users'>,
+  planning: Planning,
+): Record<string, boolean> {
+  const mustRun: Record<string, boolean> = {};
+  if (answeredYes(planning.choices, WITHOUT_CONTAINERS)) return mustRun;
+  const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
+  for (const { id, code } of active.values()) if (code === NOT_IN_BACKUP) mustRun[id] = false;
+  for (const saved of planning.source.definitions) {
+    const change = active.get(saved.id);
+    if (saved.kind === 'service' && change && places.length > 0)
+      mustRun[definitionId('service', change.target ?? saved.name)] = !isJob(saved);
+    if (saved.kind !== 'container') continue;
+    const id = placeIdOf(saved, change?.target, planning);
+    const ranWell = keepsRunning(saved) && valueAt(saved.value, 'State', 'Restarting') !== true;
+    if (change) mustRun[id] = ranWell && !isHeldBack(change);
+    else if (ranWell && users.some((user) => user.id === id && containerStateOf(user)?.running))
+      mustRun[id] = true;
+  }
+  return mustRun;
 }
 
 export function writesPlace(

@@ -7,12 +7,14 @@ import { holdServices, releaseService } from '../../swarm/restore/holdServices';
 import { containerStateOf, serviceStateOf } from '../../inventory/heldState';
 import { recordVolumes } from '../../inventory/recordVolumes';
 import { keepingUnnamedVolumes } from '../../swarm/restore/keepUnnamed';
+import { watchStarts } from './watchStarts';
 
 /** Lets the core hold and release containers and services. */
 export function dockerSite(docker: DockerConnections): DataSite {
   return {
     records: recordVolumes(docker),
     runs: localRuns(docker.journals),
+    watchStarts: (data, context) => watchStarts(docker, data, context),
     async hold(users, context) {
       const reached = await docker.reach(context.signal, context.log);
       const services = users.flatMap((one) => serviceStateOf(one) ?? []);

@@ -98,8 +98,10 @@ function watchedOf(steps: readonly Step[], restored: Restored): (Watched & { id:
   const others = new Map(restarted.map((one) => [pathOf(one.ref), one]));
   const watched = steps.flatMap((step) => {
     const { id, ref, resource, object } = step;
-    others.delete(pathOf(ref));
-    const common = { id, ref, resource, seconds };
+    const isRestarted = others.delete(pathOf(ref));
+    const hasNewData =
+      isRestarted || (isWritten(step) && step.needs.some(({ isFilled }) => isFilled));
+    const common = { id, ref, resource, seconds, hasNewData };
     const pods = isCustom(resource) ? ownPods.get(uidOf(object)) : undefined;
     if (pods !== undefined) return { ...common, pods };
     // A Job that had failed is restored as failed, and one that is kept may have failed since.
@@ -112,7 +114,10 @@ function watchedOf(steps: readonly Step[], restored: Restored): (Watched & { id:
     const wasDegraded = !isJob && hasStatus && readinessOf(ref, object)?.isReady === false;
     return { ...common, hadPods: ready > 0, enoughPods: wasDegraded ? ready : undefined };
   });
-  return [...watched, ...[...others].map(([id, one]) => ({ ...one, id, seconds }))];
+  return [
+    ...watched,
+    ...[...others].map(([id, one]) => ({ ...one, id, seconds, hasNewData: true })),
+  ];
 }
 
 function findingOf({ text, isIntended, isTolerated }: Cause): Finding {

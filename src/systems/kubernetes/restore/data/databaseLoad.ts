@@ -1,7 +1,7 @@
 import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { ChangeResult } from '../../../../core/model';
 import type { DataReader, RunContext } from '../../../../core/ports';
-import { isLenient } from '../../../shared/databases/loadLine';
+import { ignoredErrorsProblem, isLenient } from '../../../shared/databases/loadLine';
 import { restoreDatabase } from '../../../shared/databases/restoreDatabase';
 import { volumeId } from '../../archive/storedData';
 import { withDatabasePod } from '../../data/helper/databasePod';
@@ -25,8 +25,8 @@ export async function runLoads(
   { run, data, choices }: DataWriting,
   loads: readonly DatabaseLoad[],
   { node, beforeWriting }: { node?: string | undefined; beforeWriting?: () => Promise<void> },
-): Promise<Pick<ChangeResult, 'message' | 'warning'>> {
-  const ignored: string[] = [];
+): Promise<Pick<ChangeResult, 'message' | 'problem'>> {
+  const problems: string[] = [];
   for (const { dump, content, request, only } of loads) {
     // A claim may allow only one pod.
     await run.helpers.take(volumeId(request))?.stop();
@@ -41,12 +41,11 @@ export async function runLoads(
     const errors = await withDatabasePod(run, { ...request, node }, (container) =>
       restoreDatabase(container, restore, run.context),
     );
-    if (errors !== '') ignored.push(errors.slice(-600));
+    const problem = ignoredErrorsProblem(errors);
+    if (problem !== undefined) problems.push(problem);
   }
   return {
     ...(loads.length > 0 && { message: loads.map((one) => `Loaded ${one.content.id}.`).join(' ') }),
-    ...(ignored.length > 0 && {
-      warning: `Errors were ignored, the last of them: ${ignored.join(' ')}`,
-    }),
+    ...(problems.length > 0 && { problem: problems.join(' ') }),
   };
 }

@@ -74,11 +74,10 @@ export async function writeFill(
     ? ''
     : `The helper may not run as root, so the files belong to the user ${uid}.`;
   const message = `${loaded.message ?? ''} ${owner}`.trim();
-  const warnings = `${loaded.warning ?? ''} ${warning ?? ''}`.trim();
   return {
     result: 'done',
     ...(message !== '' && { message }),
-    ...(warnings !== '' && { warning: warnings }),
+    ...defined({ warning, problem: loaded.problem }),
   };
 }
 
