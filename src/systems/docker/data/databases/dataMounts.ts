@@ -1,19 +1,23 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { normalizedPath } from '../../objects/folders/mounts';
 
-/** A volume or a folder of the machine that a container can write to. */
+/** A volume or a folder of the machine that a container mounts. */
 export type DataMount = { target: string } & (
   { volume: string; subpath: string } | { folder: string }
 );
 
-/** @param value an inspected container, or a service. A service's volumes without a name are left out */
-export function dataMountsOf(value: unknown): DataMount[] {
+/**
+ * @param value an inspected container, or a service. A service's volumes without a name are left out
+ * @param access what the container must be able to do
+ */
+export function dataMountsOf(value: unknown, access: 'read' | 'write' = 'write'): DataMount[] {
   const ofService = listAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Mounts');
   const specified = [...ofService, ...listAt(value, 'HostConfig', 'Mounts')];
   return [...ofService, ...listAt(value, 'Mounts')].flatMap((mount): DataMount[] => {
     const target = targetOf(mount);
     const source = textAt(mount, 'Name') ?? textAt(mount, 'Source');
-    if (!source || valueAt(mount, 'RW') === false || valueAt(mount, 'ReadOnly') === true) return [];
+    const isReadOnly = valueAt(mount, 'RW') === false || valueAt(mount, 'ReadOnly') === true;
+    if (!source || (isReadOnly && access === 'write')) return [];
     const type = textAt(mount, 'Type') ?? 'bind';
     if (type === 'bind') return [{ target, folder: normalizedPath(textAt(mount, 'Source') ?? '') }];
     const spec = specified.find((one) => targetOf(one) === target);

@@ -92,6 +92,8 @@ export class DatabaseRun {
     return {
       image: isAsSaved ? dump.database.image : found.image,
       Env: found?.Env ?? [],
+      // The user has not agreed to the mounts of a server that is neither restored nor exists.
+      mounts: isRestored || live ? (found?.mounts ?? []) : [],
       target: found?.mount?.target ?? dump.database.mount.target,
       container: isRestored && saved?.kind === 'container' ? saved : undefined,
     };
@@ -100,7 +102,7 @@ export class DatabaseRun {
   private async targetOf(dump: DatabaseDump): Promise<LoadTarget> {
     const { source, request, helpers, context } = this.run;
     const { engine } = this.on(dump);
-    const { image, container, Env, target } = this.serverOf(dump);
+    const { image, container, Env, mounts, target } = this.serverOf(dump);
     const input = { source, choices: request.choices };
     const restored = container && (await withEngineImage(container, engine, input, context));
     const name = textAt(restored?.value, 'Config', 'Image');
@@ -109,7 +111,7 @@ export class DatabaseRun {
       helpers: await helpers.on(engine),
       image: name ?? (await ensureDatabaseImage(engine, image, context)),
     };
-    return { host, Env, mount: { ...(await this.storeOf(dump)), target } };
+    return { host, Env, mounts, mount: { ...(await this.storeOf(dump)), target } };
   }
 
   private async storeOf({ database }: DatabaseDump) {

@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { asError } from '../../../../core/util/catchErrors';
+import { asError, succeeds } from '../../../../core/util/catchErrors';
 import type { RestoreChoices } from '../../../../core/model';
 import type { RunContext } from '../../../../core/ports';
 import { isLenient } from '../../../shared/databases/loadLine';
@@ -13,6 +13,10 @@ import { withDatabaseContainer } from '../../data/databases/databaseContainer';
 import { untilWritable } from '../../engine/untilWritable';
 import type { HelperMount } from '../../helperContainers/helperContainers';
 import type { ImageHost } from '../../helperContainers/runningHelper';
+import { otherMounts } from '../../../shared/databases/otherMounts';
+import type { DataMount } from '../../data/databases/dataMounts';
+import { PathReader } from '../../data/folders/pathReader';
+import { callEngine } from '../../engine/callEngine';
 
 /** Where a dump is loaded. */
 export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWriting'> {
@@ -21,6 +25,8 @@ export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWritin
   mount: HelperMount & { target: string };
   /** The container's own value of `Server.folderVariable`. */
   Env: string[];
+  /** All that the server's own container mounts. */
+  mounts: readonly DataMount[];
 }
 
 /**
@@ -39,9 +45,14 @@ export function loadSink(
   const total = checked?.bytes ?? 0;
   const input = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
   const load = async () => {
-    const { host, mount, Env, only, beforeWriting } = await open();
+    const { host, mount, Env, only, beforeWriting, ...server } = await open();
+    const others = await existingMounts(
+      host,
+      otherMounts(server.mounts, mount.target),
+      context.signal,
+    );
     const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
-    const mounts = [{ ...mount, writable: true }, ...scratch];
+    const mounts = [{ ...mount, writable: true }, ...others, ...scratch];
     const request = {
       server: dump.database,
       dump: { chunks: input, bytes: total },
@@ -83,4 +94,26 @@ export function loadSink(
       await onDone(error);
     },
   };
+}
+
+/** The engine creates no container with a mount that is missing, and the dump may not need it. */
+async function existingMounts(
+  { engine, helpers }: ImageHost,
+  mounts: readonly DataMount[],
+  signal: AbortSignal,
+): Promise<DataMount[]> {
+  const paths = new PathReader(helpers, signal);
+  const exists = async (mount: DataMount) => {
+    if ('folder' in mount) {
+      const status = await paths.status(mount.folder);
+      return status.state === 'exists' && status.type !== 'special';
+    }
+    const request = { purpose: `look at volume ${mount.volume}`, signal };
+    return succeeds(
+      callEngine(engine, (docker) => docker.getVolume(mount.volume).inspect(), request),
+    );
+  };
+  const existing: DataMount[] = [];
+  for (const mount of mounts) if (await exists(mount)) existing.push(mount);
+  return existing;
 }

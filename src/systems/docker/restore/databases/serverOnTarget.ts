@@ -37,5 +37,10 @@ export function serverIn({ kind, value }: Definition, { database }: DatabaseDump
   const name = textAt(value, ...CONTAINER_SPEC, 'Image') ?? '';
   const { digests, id, ...recorded } = recordedImage(value);
   const image: DatabaseImage = isService ? { name } : { ...recorded, id, digests: [...digests] };
-  return { image, Env, mount: mountWith(dataMountsOf(value), folder) };
+  return {
+    image,
+    Env,
+    mounts: dataMountsOf(value, 'read'),
+    mount: mountWith(dataMountsOf(value), folder),
+  };
 }

@@ -31,6 +31,8 @@ export interface DatabaseContainer extends Omit<ServerPod, 'user'> {
   envFrom: Json[];
   /** It has an empty volume at `SCRATCH_MOUNT`. */
   hasScratch?: boolean;
+  /** The server's mounts of ConfigMaps, Secrets and images, each with a volume of its own. */
+  otherMounts?: { volume: JsonObject; mount: JsonObject }[];
 }
 
 /** Keeps a new volume away from those of other replicas. */
@@ -153,6 +155,7 @@ function ownPod(
         },
         { name: 'tmp', emptyDir: {} },
         ...(database?.hasScratch ? [{ name: 'scratch', emptyDir: {} }] : []),
+        ...(database?.otherMounts ?? []).map(({ volume }) => volume),
       ],
       containers: [
         {
@@ -183,11 +186,12 @@ function resticFields({ access }: HelperRequest, { incremental }: Settings): Jso
 }
 
 function databaseFields(container: DatabaseContainer): JsonObject {
-  const { image, pullPolicy, mount, env, envFrom, hasScratch } = container;
+  const { image, pullPolicy, mount, env, envFrom, hasScratch, otherMounts = [] } = container;
   const volumeMounts = [
     { name: 'data', mountPath: mount.target, subPath: mount.path },
     TMP_MOUNT,
     ...(hasScratch ? [{ name: 'scratch', mountPath: SCRATCH_MOUNT }] : []),
+    ...otherMounts.map(({ mount: other }) => other),
   ];
   return { image, ...defined({ imagePullPolicy: pullPolicy }), env, envFrom, volumeMounts };
 }

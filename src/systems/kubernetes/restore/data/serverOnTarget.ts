@@ -1,6 +1,7 @@
+import { posix } from 'node:path';
 import { defined } from '../../../../core/util/defined';
 import { mountWith } from '../../../shared/databases/dataFiles';
-import { listAt, textAt } from '../../../shared/jsonValues';
+import { listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
 import { claimOfPlace } from '../../archive/storedData';
 import type { DatabaseDump } from '../../archive/storedData';
@@ -12,9 +13,10 @@ import { wantedClaims } from '../../data/site/claimUsers';
 import { findWorkloads } from '../../data/site/workloads';
 import { mountsOf, serverPodOf } from '../../objects/containers';
 import type { KubernetesObject } from '../../objects/object';
-import { controllerOf, containersOf } from '../../objects/pods';
+import { controllerOf, containersOf, podSpecOf } from '../../objects/pods';
 import { isWritten } from '../step';
 import type { Step } from '../step';
+import { otherMounts } from '../../../shared/databases/otherMounts';
 
 /**
  * Returns the pod that loads a dump. It is like the server that will run on the claim: the restored one, or else the
@@ -68,11 +70,33 @@ export async function serverOnTarget(
           // Those of a service account are only in the pod.
           pullSecrets: [...new Set([...pullSecrets, ...dump.pod.pullSecrets])],
           mount: { target, path },
+          otherMounts: otherMountsOf(owner, container, target),
         },
       };
     }
   }
   return saved;
+}
+
+/** Other claims are left out, because they may be in use, or bound to another node. */
+function otherMountsOf(owner: KubernetesObject, container: JsonObject, dataTarget: string) {
+  const volumes = listAt(podSpecOf(owner), 'volumes');
+  const mounts = listAt(container, 'volumeMounts').flatMap((own, index) => {
+    const found = objectAt(
+      volumes.find((volume) => textAt(volume, 'name') === textAt(own, 'name')),
+    );
+    const type = ['configMap', 'secret', 'image'].find((key) => key in found);
+    if (type === undefined || textAt(own, 'subPathExpr')) return [];
+    const name = `server-${index}`;
+    // An operator may create it only later.
+    const source = { ...objectAt(found, type), ...(type !== 'image' && { optional: true }) };
+    return {
+      target: posix.resolve('/', textAt(own, 'mountPath') ?? ''),
+      volume: { name, [type]: source },
+      mount: { ...pickKeys(objectAt(own), 'mountPath', 'subPath'), name, readOnly: true },
+    };
+  });
+  return otherMounts(mounts, dataTarget);
 }
 
 /** Gives a container the variable for the data folder as the server has it. Without one, the image decides. */

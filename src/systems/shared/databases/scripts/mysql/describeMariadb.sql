@@ -8,3 +8,6 @@ SELECT 'problem', 'It has system-versioned tables whose history can''t be dumped
     AND data_type = 'bigint')) LIMIT 1;
 SELECT 'setting.history_end', IF(FROM_UNIXTIME(2147483648) IS NULL, 2038, 2106) FROM information_schema.tables
   WHERE table_type = 'SYSTEM VERSIONED' LIMIT 1;
+-- The defaults of sessions that the user has set.
+SELECT 'changed', LOWER(variable_name), global_value FROM information_schema.system_variables
+  WHERE variable_scope = 'SESSION' AND global_value_origin IN ('CONFIG', 'COMMAND-LINE', 'SQL');

@@ -36,6 +36,23 @@ has_long_floats() {
     AND (table_schema, table_name) NOT IN (SELECT table_schema, table_name FROM information_schema.views)" |
     sql | sql --binary-mode 2>&1 | grep -q .
 }
+# The defaults of sessions decide which statements a server accepts, and have no secrets. A load gets all that the user
+# has set, except limits, and those about transactions, replication and the syntax, for which a dump needs the usual values.
+describe_with_defaults() {
+  described=$(describe_more) || return
+  printf '%s\n' "$described" | grep -v '^changed'
+  printf '%s\n' "$described" | grep '^changed' | while read -r _ name value; do
+    case $name in
+      *timeout | *_time | max_join_* | max_user_* | max_session_* | max_allowed_* | *_limit | *strict* | enforce_* | *log* | \
+        autocommit | completion_type | *read_only | *gtid* | wsrep_* | sql_* | character_set_* | collation_*) continue ;;
+    esac
+    case $value in
+      '' | *[!A-Za-z0-9_,=.+:-]*) ;;
+      *[!0-9.]*) say setting.defaults "SET GLOBAL $name = '$value';" ;;
+      *) say setting.defaults "SET GLOBAL $name = $value;" ;;
+    esac
+  done
+}
 describe() {
   say folder "$data"
   variables=$(echo 'SHOW GLOBAL VARIABLES' | sql) || return
@@ -63,7 +80,7 @@ describe() {
   echo "SELECT CONCAT('SHOW FIELDS FROM ', $full_name, ';') FROM information_schema.tables WHERE $own_tables AND engine IS NULL" |
     sql | sql --binary-mode >/dev/null 2>&1 || say problem "A table or view can't be read, so a dump would fail. CHECK TABLE shows which."
   ! has_long_floats || say caveat 'FLOAT values are rounded to six digits'
-  sql <<SQL && describe_more
+  sql <<SQL && describe_with_defaults
 SELECT 'problem', 'Its database sys has a table of yours, which no dump contains.' FROM information_schema.tables
   WHERE table_schema = 'sys' AND table_type <> 'VIEW' AND table_name <> 'sys_config' LIMIT 1;
 SELECT 'problem', CONCAT('A table has the engine ', engine, ', which is not dumped.') FROM information_schema.tables

@@ -5,7 +5,7 @@
 
 # Each call sets those that it needs.
 : "${data=}" "${run=}" "${lenient=}" "${text=}" "${database=}" "${target=}" "${source_run=}"
-: "${setting_options=}" "${setting_basedir=}" "${setting_binlog=}"
+: "${setting_options=}" "${setting_defaults=}" "${setting_basedir=}" "${setting_binlog=}"
 # From the other scripts.
 : "${server=}" "${client=}" "${daemon=}" "${client_options=}" "${temporary_options=}"
 : "${tick:?}" "${own_tables:?}" "${full_name:?}"
@@ -35,6 +35,8 @@ SQL
     --init-file="$run/first.sql" --skip-networking --event-scheduler=OFF --max-allowed-packet=1G --innodb-strict-mode=0 \
     --loose-skip-slave-start $temporary_options "$@"
   wait_for "$server" sql -e 'DO 1'
+  # Another version may not know all of them.
+  printf '%s\n' "$setting_defaults" | sql --binary-mode --force >/dev/null 2>&1 || :
 }
 create() {
   configure

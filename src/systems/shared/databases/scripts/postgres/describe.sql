@@ -9,6 +9,10 @@ SELECT unnest(ARRAY['setting.encoding', 'setting.collate', 'setting.ctype']),
   unnest(ARRAY[pg_encoding_to_char(encoding), datcollate, datctype]::text[]) FROM pg_database WHERE datname = 'template0';
 SELECT 'setting.checksums', current_setting('data_checksums');
 SELECT 'setting.libraries', current_setting('shared_preload_libraries');
+-- All that the user has set, except what ties a server to its machine or to other servers. Categories are translated.
+SET lc_messages = 'C';
 SELECT 'setting.conf', format('%s = ''%s''', name, replace(replace(setting, E'\\', E'\\\\'), '''', ''''''))
   FROM pg_settings WHERE source IN ('configuration file', 'command line') AND name !~* 'password|secret|token'
-  AND (name LIKE '%.%' OR name IN ('max_locks_per_transaction', 'dynamic_library_path', 'extension_control_path'));
+  AND name !~* 'passphrase|conninfo' AND setting !~* 'password *=|://[^/]*@|[\r\n]'
+  AND (category !~ '^(File Locations|Connections|Resource Usage|Write-Ahead Log|Replication|Reporting|Statistics)'
+    OR name IN ('max_connections', 'max_stack_depth'));

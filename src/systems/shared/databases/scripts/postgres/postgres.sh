@@ -115,9 +115,21 @@ enter() {
     export LD_PRELOAD="$library" NSS_WRAPPER_PASSWD="$run/passwd" NSS_WRAPPER_GROUP="$run/group"
   done
 }
+accepts_settings() { postgres -C port -D "$data" -c config_file="$1" </dev/null >/dev/null 2>&1; }
+# Another version or image may refuse some of the real server's settings.
+write_settings() {
+  printf '%s\n' "$setting_conf" >"$run/postgresql.conf"
+  accepts_settings "$run/postgresql.conf" && return
+  printf '%s\n' "$setting_conf" | while IFS= read -r line; do
+    printf '%s\n' "$line" >"$run/line.conf"
+    ! accepts_settings "$run/line.conf" || cat "$run/line.conf"
+  done >"$run/postgresql.conf"
+}
 # The arguments win over what ALTER SYSTEM has stored, which may need files, memory or replicas that are not here.
 run_server() {
-  printf '%s\n' "$setting_conf" >"$run/postgresql.conf"
+  write_settings
+  # The workers of extensions and subscriptions would run jobs, and keep databases in use. A replica needs its primary's number.
+  [ -e "$data/standby.signal" ] || [ -e "$data/recovery.signal" ] || set -- -c max_worker_processes=0 "$@"
   echo 'local all all trust' >"$run/hba.conf"
   : >"$run/ident.conf"
   chmod u+rwx,g-w,o-rwx "$data"
@@ -126,7 +138,7 @@ run_server() {
     -c ident_file="$run/ident.conf" -k "$run" -p 5432 -h '' -c ssl=off -c logging_collector=off -c autovacuum=off \
     -c synchronous_standby_names= -c shared_buffers=128MB -c huge_pages=off -c dynamic_shared_memory_type=sysv \
     -c shared_preload_libraries="$setting_libraries" -c cron.launch_active_jobs=off -c timescaledb.restoring=on \
-    "$@" </dev/null >"$run/log" 2>&1 &
+    -c lc_messages=C "$@" </dev/null >"$run/log" 2>&1 &
   echo $! >"$run/pid"
   wait_for $! pg_isready
 }
