@@ -32,6 +32,7 @@ import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../restoreNeeds';
+import { lackLines } from './lackLines';
 
 export interface PlanOptions {
   safetyBackup: boolean;
@@ -131,6 +132,9 @@ async function readAndCompare(
   items.push(...(await lossLines(deps, manifest)), ...systemPlan.items);
   if (damage === undefined && systemPlan.changes === undefined)
     items.push(...needLines(joinedNeeds(content, manifest ?? source.manifest), systemPlan.items));
+  const selected = defined({ changes: systemPlan.changes, choices: options.choices });
+  const recorded = manifest ?? source.manifest ?? content.leftOut ?? {};
+  items.push(...lackLines(recorded, { cluster: deps.name, items, ...selected }));
   const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
   const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
   if (backupFolderWarning !== undefined) items.push(backupFolderWarning);

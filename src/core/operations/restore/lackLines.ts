@@ -1,0 +1,49 @@
+import { missingObjectsOf } from '../../backups/halfRestored';
+import { missingObjectsText, type Manifest } from '../../model';
+import type { PlanLine, RestorePlan } from '../../plan';
+import { warning } from '../../planLines';
+import { inventoryReasons } from '../../protection/protection';
+import { UNDUMPED } from '../../protection/reasons';
+
+/** The causes that have lines of their own, or that do not mean that data is missing. */
+const OTHER_CAUSES = new Set([
+  ...UNDUMPED,
+  'imageNotSaved',
+  'noFiles',
+  'unusedExclusion',
+  'stopped',
+  'uncheckedPipe',
+]);
+
+const overlap = (a: string, b: string) => `${a}/`.startsWith(`${b}/`) || b.startsWith(`${a}/`);
+
+/** Names what a backup is known to lack of the selected data, unless the plan says so already. */
+export function lackLines(
+  backup: Pick<Manifest, 'incomplete' | 'halfRestored' | 'gaps' | 'inventory'>,
+  {
+    cluster,
+    items,
+    changes = [],
+    choices,
+  }: Pick<RestorePlan, 'cluster' | 'items' | 'changes' | 'choices'>,
+): PlanLine[] {
+  const isAll = choices?.only === undefined;
+  const isSelected = (id: string) =>
+    choices?.except?.includes(id) !== true &&
+    (isAll || changes.some((change) => change.chosen && overlap(change.id, id)));
+  const missing = (missingObjectsOf(backup) ?? []).filter(isSelected);
+  const gaps = (backup.gaps ?? [])
+    .filter(({ cause, ids }) => !OTHER_CAUSES.has(cause) && (ids?.some(isSelected) ?? isAll))
+    .filter(
+      ({ cause, text }) =>
+        !items.some(({ code, detail }) => code === cause || detail?.includes(text)),
+    );
+  const lacking = (backup.inventory?.lacking ?? []).filter(
+    ({ id, cause }) => !OTHER_CAUSES.has(cause) && isSelected(id),
+  );
+  const inventory = backup.inventory && { ...backup.inventory, lacking, lost: [] };
+  const texts = [...gaps, ...inventoryReasons({ inventory }, cluster)].map(({ text }) => text);
+  if (missing.length > 0) texts.unshift(missingObjectsText(missing));
+  if (texts.length === 0) return [];
+  return [warning('core.lacking', 'This backup does not protect all data', texts.join(' '))];
+}
