@@ -163,8 +163,12 @@ export interface RehearsalSystem {
   /**
    * Maps a path in the backup to its path in this system, or to undefined if the object can't be identical there.
    * Default: the same path.
+   *
+   * @param id of the restored object that is at this path, or contains it
    */
-  mapPath?: (path: string) => string | undefined;
+  mapPath?: (path: string, id: string) => string | undefined;
+  /** The kind that an object has in the backup, if it is restored as another. */
+  kindOf?: (change: { id: string; kind: string }) => string;
   /** Environment variables for the connection. */
   env?: Readonly<Record<string, string | undefined>>;
   /** Removes the system completely. */

@@ -68,7 +68,8 @@ export async function restoreAndCompare(
         : await listMissingOrChanged(live, backup, expectedIds, system, signal);
     if (differing.length > 0) throw dataDiffersError(differing);
     for (const id of expectedIds) done.add(id);
-    for (const { kind } of changes?.filter(isActiveChange) ?? []) count(kind);
+    for (const change of changes?.filter(isActiveChange) ?? [])
+      count(system.kindOf?.(change) ?? change.kind);
     if (changes === undefined) {
       for await (const { kind } of backup.walk()) {
         if (!system.volatileKinds.includes(kind)) count(kind);
@@ -162,8 +163,9 @@ async function listMissingOrChanged(
   const found: string[] = [];
   for await (const { path, kind, fingerprint } of backup.walk()) {
     throwIfCancelled(signal);
-    if (volatileKinds.includes(kind) || !isWithinObjects(path, restored)) continue;
-    const livePath = livePathOf(path);
+    const id = objectAt(path, restored);
+    if (volatileKinds.includes(kind) || id === undefined) continue;
+    const livePath = livePathOf(path, id);
     if (livePath === undefined) continue;
     const liveObject = live.find(livePath);
     if (liveObject?.fingerprint === fingerprint) continue;
@@ -172,12 +174,12 @@ async function listMissingOrChanged(
   return found;
 }
 
-/** Whether a path is one of these objects, or is inside one. */
-function isWithinObjects(path: string, ids: ReadonlySet<string>): boolean {
-  for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
-    if (ids.has(path.slice(0, end))) return true;
+/** Returns the innermost of these objects that is at a path, or contains it. */
+function objectAt(path: string, ids: ReadonlySet<string>): string | undefined {
+  for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
+    if (ids.has(path.slice(0, end))) return path.slice(0, end);
   }
-  return ids.has(path);
+  return undefined;
 }
 
 function dataDiffersError(paths: readonly string[]) {

@@ -7,6 +7,7 @@ import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
 import { BLOCKER_CODES } from '../changes/model';
 import { KEEP_UNNAMED } from '../changes/unnamed';
 import { isInMemoryVolume, externalStorageOf } from '../objects/volumeStorage';
+import { rehearsalVolumeOf } from '../restore/folders/foldersAsVolumes';
 
 /** The kinds that differ from one swarm to another. */
 const SWARM_SPECIFIC_KINDS = ['node', 'swarm', 'network'];
@@ -22,7 +23,7 @@ interface Volume {
 
 /** Lists the backup's node names, those with volumes first. */
 export function nodeNamesIn(contents: Contents): string[] {
-  const names = ['volume/', 'node/'].flatMap((folder) =>
+  const names = ['volume/', 'folder/', 'node/'].flatMap((folder) =>
     contents.list(folder, NO_LIMIT).entries.map(({ path }) => path.split('/')[1] ?? ''),
   );
   return [...new Set(names)].filter((name) => name !== '');
@@ -36,7 +37,7 @@ export function nodeNamesIn(contents: Contents): string[] {
 export async function planSingleNodeRounds(
   host: string,
   contents: Contents,
-): Promise<Pick<RehearsalSystem, 'volatileKinds' | 'rounds' | 'bounds' | 'mapPath'>> {
+): Promise<Pick<RehearsalSystem, 'volatileKinds' | 'rounds' | 'bounds' | 'kindOf' | 'mapPath'>> {
   const nodes = nodeNamesIn(contents);
   // Nothing runs in a rehearsal, and each object is compared with the one of the same name.
   const answers = {
@@ -85,12 +86,18 @@ export async function planSingleNodeRounds(
     volatileKinds: SWARM_SPECIFIC_KINDS,
     rounds: [first, ...others],
     bounds: [BLOCKER_CODES.mountedElsewhere],
-    mapPath: (path) =>
-      pinnedServices.has(path) || SWARM_SECRET.test(path)
-        ? undefined
-        : path.replace(/^volume\/[^/]+\//, `volume/${host}/`),
+    kindOf: ({ id, kind }) => (isFolderId(id) ? 'folder' : kind),
+    mapPath(path, id) {
+      if (pinnedServices.has(path) || SWARM_SECRET.test(path)) return undefined;
+      if (!isFolderId(id)) return path.replace(/^volume\/[^/]+\//, `volume/${host}/`);
+      // A single file is at the top of its volume.
+      const inside = path.slice(path === id ? id.lastIndexOf('/') : id.length);
+      return `volume/${host}/${rehearsalVolumeOf(id)}${inside}`;
+    },
   };
 }
+
+const isFolderId = (id: string) => id.startsWith('folder/');
 
 async function readObjectText(contents: Contents, path: string): Promise<string> {
   const content = await contents.find(path)?.content(true);

@@ -7,7 +7,7 @@ import type { Definition } from '../../archive/layout';
 import { isWithin, machinePathOf } from '../../objects/folders/folder';
 import { normalizedPath } from '../../objects/folders/mounts';
 import { isMountedFile, isPlainPath } from '../../objects/mountedFiles';
-import type { PlanInput, RestoreSource } from '../../changes/model';
+import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
 import { shortListText } from '../../changes/decideNetwork';
 import {
   bindDeviceOf,
@@ -16,6 +16,8 @@ import {
   PROJECT_FOLDER_LABEL,
   projectFolderOf,
 } from '../../data/folders/write/pathsInUse';
+import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
+import { foldersAsVolumes } from './foldersAsVolumes';
 
 /** Begins the answer that restores a path to another one: `folder:/srv/shop=/opt/shop`. */
 export const MOVE_ANSWER = 'folder:';
@@ -40,6 +42,7 @@ function movesOf({ answers = {} }: RestoreChoices): Move[] {
 
 /** Returns the backup as if everything at or below the answered paths had been at the new ones. IDs do not change. */
 export function moveFolders(source: RestoreSource, choices: RestoreChoices): RestoreSource {
+  if (answeredYes(choices, WITHOUT_CONTAINERS)) return foldersAsVolumes(source);
   const moves = movesOf(choices).filter((one) => problemOf(one, source) === undefined);
   if (moves.length === 0) return source;
   const move: Mover = (path) => {
