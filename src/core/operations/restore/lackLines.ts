@@ -10,12 +10,11 @@ const OTHER_CAUSES = new Set([
   ...UNDUMPED,
   'imageNotSaved',
   'noFiles',
+  'notFound',
   'unusedExclusion',
   'stopped',
   'uncheckedPipe',
 ]);
-
-const overlap = (a: string, b: string) => `${a}/`.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 
 /** Names what a backup is known to lack of the selected data, unless the plan says so already. */
 export function lackLines(
@@ -30,7 +29,7 @@ export function lackLines(
   const isAll = choices?.only === undefined;
   const isSelected = (id: string) =>
     choices?.except?.includes(id) !== true &&
-    (isAll || changes.some((change) => change.chosen && overlap(change.id, id)));
+    (isAll || changes.some((change) => change.chosen && `${id}/`.startsWith(`${change.id}/`)));
   const missing = (missingObjectsOf(backup) ?? []).filter(isSelected);
   const gaps = (backup.gaps ?? [])
     .filter(({ cause, ids }) => !OTHER_CAUSES.has(cause) && (ids?.some(isSelected) ?? isAll))

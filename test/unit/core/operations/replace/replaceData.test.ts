@@ -67,7 +67,10 @@ describe('Replacing data', () => {
       records: records(),
       objects: [],
       finish: { backup: 'source', choices: {} },
-      save: (standstill) => standstill.begin().then(() => 'safety'),
+      save: async (standstill) => {
+        await standstill?.begin();
+        return 'safety';
+      },
       keepBackups: () => Promise.resolve(),
       async write(replacement) {
         for (const { id } of places) {
@@ -81,6 +84,22 @@ describe('Replacing data', () => {
     };
     return replaceData(site, request, context);
   }
+
+  it('starts a server again if only one of its databases is half restored', async () => {
+    const database = { ...part('/postgres/reports'), letsUsersRun: true };
+    await assert.rejects(replace([database], { failsAt: A }), /Half restored/);
+    assert.equal(events.at(-1), 'release app');
+    assert.deepEqual((await unfinished()).halfRestored, [A]);
+  });
+
+  it('ends the mark of a load when all places of its program are replaced', async () => {
+    const load = { ...whole('dump/db'), letsUsersRun: true, live: { storedIn: [A, B] } };
+    await assert.rejects(replace([load], { users: [], failsAt: load.id }), /Half restored/);
+    await replace([whole(A)]);
+    assert.deepEqual((await unfinished()).halfRestored, [load.id]);
+    await replace([whole(A), whole(B)]);
+    assert.deepEqual(records(), []);
+  });
 
   it('starts an independent application whose data is complete, and finishes without it', async () => {
     const users = [userOf('one', A), userOf('two', B)];

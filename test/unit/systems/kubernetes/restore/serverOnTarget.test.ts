@@ -33,6 +33,7 @@ function statefulSet(container: object, volume = 'data'): KubernetesObject {
   const volumeMounts = [{ name: volume, mountPath: '/var/lib/postgresql/', subPath: 'pg' }];
   const spec = {
     imagePullSecrets: [{ name: 'own' }],
+    volumes: [{ name: 'words', configMap: { name: 'words' } }],
     containers: [{ name: 'main', image: 'postgres:18', volumeMounts, ...container }],
   };
   const volumeClaimTemplates = [{ metadata: { name: volume } }];
@@ -78,6 +79,19 @@ describe('The pod that loads a dump', () => {
     ];
     const { database } = await podFor([statefulSet({ env })]);
     assert.deepEqual(database.env, [{ name: 'PGDATA', value: FOLDER }]);
+  });
+
+  it('reads the other mounts of the server, except those in its data folder', async () => {
+    const volumeMounts = [
+      { name: 'data', mountPath: FOLDER },
+      { name: 'words', mountPath: '/usr/share/words' },
+      { name: 'words', mountPath: `${FOLDER}/words` },
+    ];
+    const { database } = await podFor([statefulSet({ volumeMounts })]);
+    assert.deepEqual(
+      database.otherMounts?.map(({ mount }) => mount),
+      [{ name: 'server-1', mountPath: '/usr/share/words', readOnly: true }],
+    );
   });
 
   it('uses the present claim of the server only if the dump is restored alone', async () => {

@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { useQuickResticKeys } from '../../programs/storage/restic';
+import { waitFor } from '../../programs/wait';
+import { DatabaseMachine } from '../databases/support/databaseMachine';
+
+const IDLE = 'trap exit TERM; sleep 1000 & wait';
+/** It gives up a second after its start, if it finds this file. */
+const STORE = `[ ! -e /data/torn ] || { sleep 1; exit 2; }; ${IDLE}`;
+const REPLACE = ['--conflict', 'replace'];
+
+const service = (script: string, more = '') =>
+  `{ image: 'shell:1', network_mode: none, command: [sh, -c, '${script}'], volumes: ['data:/data'], ${more} }`;
+
+describe('After a restore of data', () => {
+  useQuickResticKeys();
+  let at: DatabaseMachine;
+  const docker = (...args: string[]) => at.machine.engine.docker(...args);
+  const up = (...services: string[]) =>
+    at.machine.up('shop', `services: { ${services.join(', ')} }\nvolumes: { data: {} }`);
+
+  beforeEach(async () => {
+    at = await DatabaseMachine.make();
+    await at.configure({ databases: false });
+  });
+  afterEach(() => at.remove());
+
+  it('only the container that crashes is a problem, and a paused one is paused', async () => {
+    await up(
+      `store: ${service(STORE)}`,
+      `app: ${service(`! rm /data/early || exit 1; ${IDLE}`, 'restart: always')}`,
+      `job: ${service(`[ ! -e /data/torn ] || exit 0; ${IDLE}`)}`,
+      `mailer: ${service(IDLE)}`,
+    );
+    await at.exec('shop-store-1', 'sleep 1; touch /data/torn /data/early');
+    const backup = await at.backUp();
+    await at.exec('shop-store-1', 'rm /data/torn');
+    await docker('pause', 'shop-mailer-1');
+    const { code, out } = await at.tryRestore(
+      backup,
+      '--only',
+      'volume:shop_data',
+      '--json',
+      ...REPLACE,
+    );
+    assert.equal(code, 4, out);
+    assert.deepEqual(out.match(/"problem": "[^:]*/g), ['"problem": "It ended with exit code 2']);
+    assert.equal(await docker('inspect', '-f', '{{.State.Status}}', 'shop-mailer-1'), 'paused\n');
+  });
+
+  it('a load command that has failed is reported until it is finished or gone back', async () => {
+    const labels = `labels: { cluster-backup.dump: cat /data/rows, cluster-backup.load: 'cat > /data/rows; ! rm /tmp/full' }`;
+    await up(`db: ${service(IDLE, labels)}`);
+    await at.exec('shop-db-1', 'echo old > /data/rows');
+    const backup = await at.backUp();
+    for (const [way, rows] of Object.entries({ '--go-back': 'new\n', '--finish': 'old\n' })) {
+      await at.exec('shop-db-1', 'echo new > /data/rows; touch /tmp/full');
+      const failed = await at.tryRestore(backup, '--only', 'dump/shop-db-1/dump');
+      assert.match(failed.err, /Half\s+restored:\s+dump\/shop-db-1\/dump/);
+      await assert.rejects(at.backUp(), /"halfRestored"/);
+      const repaired = await at.cli.run(['repair', 'shop', way, '--yes']);
+      assert.equal(repaired.code, 0, repaired.err);
+      assert.equal(await at.exec('shop-db-1', 'cat /data/rows'), rows);
+    }
+  });
+
+  it('a rehearsal has compared the mounted folders and files, and kept the real ones', async () => {
+    await at.machine.write({ 'shop/site/a/page': 'old', 'shop/notes': 'old' });
+    await up(`web: ${service(IDLE).replace("'data:/data'", "'./site:/site', './notes:/notes'")}`);
+    const inOneFile = await at.backUp();
+    await at.configureIncremental();
+    const incremental = await at.backUp();
+    await at.machine.write({ 'shop/site/a/page': 'new' });
+    for (const backup of [inOneFile, incremental]) {
+      const { out, err } = await at.cli.run(['rehearse', backup, '--json']);
+      assert.match(out, /"folder": 2/, err + out);
+    }
+    assert.equal(await at.machine.sh('cat shop/site/a/page'), 'new');
+  });
+
+  it('a service whose tasks crash is a problem', async () => {
+    await at.machine.initSwarm();
+    await at.configure({ system: 'swarm', databases: false });
+    const options = ['--detach', '--no-resolve-image', '--mount', 'source=data,target=/data'];
+    await docker('service', 'create', '--name', 'store', ...options, 'shell:1', 'sh', '-c', STORE);
+    const task = await waitFor(
+      'a task',
+      async () => (await docker('ps', '-q')).trim() || undefined,
+      { timeoutMs: 120_000 },
+    );
+    await at.exec(task, 'sleep 1; touch /data/torn');
+    const backup = await at.backUp();
+    await at.exec(task, 'rm /data/torn');
+    const { code, out, err } = await at.tryRestore(backup, ...REPLACE);
+    assert.equal(code, 4, err + out);
+    assert.match(err + out, /A\s+task\s+has\s+failed/);
+  });
+});
