@@ -65,14 +65,16 @@ describe('After a restore of data', () => {
 
   it('a rehearsal has compared the mounted folders and files, and kept the real ones', async () => {
     await at.machine.write({ 'shop/site/a/page': 'old', 'shop/notes': 'old' });
-    await up(`web: ${service(IDLE).replace("'data:/data'", "'./site:/site', './notes:/notes'")}`);
+    await up(
+      `web: ${service(IDLE).replace("'data:/data'", "'./site:/site', './notes:/notes', './empty:/empty'")}`,
+    );
     const inOneFile = await at.backUp();
     await at.configureIncremental();
     const incremental = await at.backUp();
     await at.machine.write({ 'shop/site/a/page': 'new' });
     for (const backup of [inOneFile, incremental]) {
       const { out, err } = await at.cli.run(['rehearse', backup, '--json']);
-      assert.match(out, /"folder": 2/, err + out);
+      assert.match(out, /"folder": 3/, err + out);
     }
     assert.equal(await at.machine.sh('cat shop/site/a/page'), 'new');
   });

@@ -48,7 +48,7 @@ function releasedContainer(
     ...value,
     HostConfig: { ...objectAt(value, 'HostConfig'), RestartPolicy },
     ...(isStopped && {
-      State: { Status: 'running', Running: true, ExitCode: 0, ...(paused && { Paused: true }) },
+      State: { Status: paused ? 'paused' : 'running', Running: true, ExitCode: 0 },
     }),
   };
 }

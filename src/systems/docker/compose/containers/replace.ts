@@ -59,7 +59,7 @@ export async function startContainer(engine: DockerEngine, id: string, name: str
 }
 
 export function isContainerPaused(container: unknown): boolean {
-  return objectAt(container, 'State').Paused === true;
+  return objectAt(container, 'State').Status === 'paused';
 }
 
 /** Pauses a container. It is no error if it is paused already, or does not run. */

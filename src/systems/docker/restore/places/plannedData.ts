@@ -62,7 +62,7 @@ function expectedPrograms(
       mustRun[definitionId('service', change.target ?? saved.name)] = !isJob(saved);
     if (saved.kind !== 'container') continue;
     const id = placeIdOf(saved, change?.target, planning);
-    const ranWell = keepsRunning(saved) && valueAt(saved.value, 'State', 'Restarting') !== true;
+    const ranWell = keepsRunning(saved) && valueAt(saved.value, 'State', 'Status') !== 'restarting';
     if (change) mustRun[id] = ranWell && !isHeldBack(change);
     else if (ranWell && users.some((user) => user.id === id && containerStateOf(user)?.running))
       mustRun[id] = true;

@@ -151,7 +151,9 @@ export async function planFiles(
 /** Whether these changes come from `planFiles`. A volume's own ID has only three segments, and a folder's name lacks its node. */
 export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
   return changes.some(({ id, kind, name }) =>
-    kind === 'folder' ? id === `folder/${name}` : kind === 'volume' && id.split('/').length > 3,
+    kind === 'folder'
+      ? id === `folder/${name}`
+      : id.startsWith('volume/') && id.split('/').length > 3,
   );
 }
 

@@ -43,7 +43,7 @@ describe_with_defaults() {
   printf '%s\n' "$described" | grep -v '^changed'
   printf '%s\n' "$described" | grep '^changed' | while read -r _ name value; do
     case $name in
-      *timeout | *_time | max_join_* | max_user_* | max_session_* | max_allowed_* | *_limit | *strict* | enforce_* | *log* | \
+      *timeout | *_time | max_join_* | max_user_* | max_session_* | max_allowed_* | *_limit | *_strict_* | enforce_* | *log* | \
         autocommit | completion_type | *read_only | *gtid* | wsrep_* | sql_* | character_set_* | collation_*) continue ;;
     esac
     case $value in
