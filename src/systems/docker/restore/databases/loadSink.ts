@@ -17,6 +17,7 @@ import { otherMounts } from '../../../shared/databases/otherMounts';
 import type { DataMount } from '../../data/databases/dataMounts';
 import { PathReader } from '../../data/folders/pathReader';
 import { callEngine } from '../../engine/callEngine';
+import { isLog } from '../../../shared/databases/record';
 
 /** Where a dump is loaded. */
 export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWriting'> {
@@ -46,11 +47,8 @@ export function loadSink(
   const input = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
   const load = async () => {
     const { host, mount, Env, only, beforeWriting, ...server } = await open();
-    const others = await existingMounts(
-      host,
-      otherMounts(server.mounts, mount.target),
-      context.signal,
-    );
+    const wanted = isLog(dump.database) ? [] : otherMounts(server.mounts, mount.target);
+    const others = await existingMounts(host, wanted, context.signal);
     const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
     const mounts = [{ ...mount, writable: true }, ...others, ...scratch];
     const request = {

@@ -17,6 +17,7 @@ import { controllerOf, containersOf, podSpecOf } from '../../objects/pods';
 import { isWritten } from '../step';
 import type { Step } from '../step';
 import { otherMounts } from '../../../shared/databases/otherMounts';
+import { isLog } from '../../../shared/databases/record';
 
 /**
  * Returns the pod that loads a dump. It is like the server that will run on the claim: the restored one, or else the
@@ -70,7 +71,7 @@ export async function serverOnTarget(
           // Those of a service account are only in the pod.
           pullSecrets: [...new Set([...pullSecrets, ...dump.pod.pullSecrets])],
           mount: { target, path },
-          otherMounts: otherMountsOf(owner, container, target),
+          otherMounts: isLog(database) ? [] : otherMountsOf(owner, container, target),
         },
       };
     }
