@@ -13,17 +13,17 @@ const POSTGRES = `services:
 volumes: { db: {} }
 `;
 
-/** Each table can be created and filled only with its option. */
+/** Each table can be created and filled only while its setting is off. */
 const MYSQL_CASES = [
   {
     server: mysqlServer(),
-    option: '--restrict-fk-on-non-standard-key=OFF',
+    setting: 'restrict_fk_on_non_standard_key',
     table: `CREATE TABLE depots (n INT, KEY (n)); INSERT INTO depots VALUES (1);
       CREATE TABLE parcels (n INT, FOREIGN KEY (n) REFERENCES depots (n))`,
   },
   {
     server: mariadbServer(),
-    option: '--check-constraint-checks=OFF',
+    setting: 'check_constraint_checks',
     table: 'CREATE TABLE parcels (n INT CHECK (n > 5))',
   },
 ];
@@ -56,11 +56,11 @@ describe('The load of a dump', () => {
     assert.equal(await sql('shop', 'SELECT count(*) FROM picky'), '0');
   });
 
-  for (const { server, option, table } of MYSQL_CASES) {
+  for (const { server, setting, table } of MYSQL_CASES) {
     it(`has the settings of ${server.image}`, async () => {
       at = await DatabaseMachine.make(server.image);
-      const service = server.service.replace('command: [', `command: [${option}, --autocommit=0, `);
-      await startServer(at, { ...server, service });
+      await startServer(at, server);
+      await ask(at, server, `SET GLOBAL ${setting} = OFF, GLOBAL autocommit = OFF`);
       await ask(at, server, `${table}; INSERT INTO parcels VALUES (1); COMMIT`);
       await at.restore(
         await at.backUp(),
