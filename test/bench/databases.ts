@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { CLI } from '../integration/cli/support/cliWorkspace';
@@ -67,7 +66,7 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
     await sql(text);
   const compressed = await byHand(`${DB} pg_dump -U postgres --format=custom >"$2"`);
   const plain = await byHand(`${DB} pg_dump -U postgres >"$2"`);
-  const { size } = await stat(file);
+  const size = await at.exec(DB, 'du -sk $PGDATA/base');
   await at.configure({ encryption: { passphrase: { env: 'PASSPHRASE' } } });
   const inFile = await backUp();
   await at.configureIncremental();
@@ -82,7 +81,10 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
   const load = { floor: 'psql in a new container', floorValue: performance.now() - began };
   const restore = async (id: string) => {
     await at.machine.lose();
-    return cli('restore', id, '--to', 'shop', '--yes');
+    const restored = await cli('restore', id, '--to', 'shop', '--yes');
+    const ended = performance.now();
+    await at.until(DB, `psql -U postgres -c 'SELECT * FROM orders WHERE id = 1'`);
+    return { ...restored, ms: restored.ms + performance.now() - ended };
   };
   const fromFile = await restore(inFile.manifest.id);
   const fromRepository = await restore(later.manifest.id);
@@ -95,19 +97,19 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
     { what: 'pg_dump with its own compression', ...dump, ours: compressed.ms },
     {
       what: 'Stored after 1% of new rows',
-      floor: 'the dump',
-      floorValue: size / 1e6,
+      floor: 'the data folder without its log',
+      floorValue: (Number.parseInt(size, 10) * 1024) / 1e6,
       ours: later.added / 1e6,
       unit: 'MB',
-      atMost: 0.03,
+      atMost: 0.05,
     },
-    { what: `Restore ${of}`, ...load, ours: fromFile.ms, unit: 'ms', atMost: 1.3 },
+    { what: `Restore ${of}`, ...load, ours: fromFile.ms, unit: 'ms', atMost: 0.5 },
     {
       what: 'Restore it from an incremental backup',
       ...load,
       ours: fromRepository.ms,
       unit: 'ms',
-      atMost: 1.3,
+      atMost: 0.5,
     },
     { what: 'Memory to back it up', ours: Math.max(inFile.rss, later.rss), unit: 'MB' },
     { what: 'Memory to restore it', ours: Math.max(fromFile.rss, fromRepository.rss), unit: 'MB' },

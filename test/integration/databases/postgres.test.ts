@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { backUpWhileBusy, restoreEach } from './support/busyBackups';
 import { DatabaseMachine } from './support/databaseMachine';
 import { assertTransfers, sqlIn, startTransfers, type Sql } from './support/postgres';
 
@@ -25,8 +26,7 @@ const OF_AN_EXTENSION =
 describe('A busy PostgreSQL without labels', () => {
   let at: DatabaseMachine;
   let sql: Sql;
-  let committed: string;
-  let backup: string;
+  let rounds: Awaited<ReturnType<typeof backUpWhileBusy<string>>>;
   let identity: string;
 
   before(async () => {
@@ -39,22 +39,20 @@ describe('A busy PostgreSQL without labels', () => {
     await sql('shop', OF_AN_EXTENSION);
     identity = await sql('shop', IDENTITY);
     await startTransfers(at, DB, sql);
-    committed = await sql('shop', 'SELECT n FROM total');
-    backup = await at.backUp();
+    rounds = await backUpWhileBusy(at, () => sql('shop', 'SELECT n FROM total'));
   });
   after(() => at.remove());
 
   it('comes back on an empty machine with its transactions, roles and settings', async () => {
-    await at.machine.lose();
-    assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
+    await restoreEach(at, rounds, (committed) => assertTransfers(sql, committed));
     assert.equal(await sql('shop', IDENTITY), identity);
     assert.equal(await sql('shop', 'SELECT count(*) FROM articles'), '300');
-    await assertTransfers(sql, committed);
     assert.equal(await sqlIn(at, DB, 'clerk')('old blog', 'SHOW work_mem'), '7MB');
     assert.equal(await at.machine.engine.docker('volume', 'ls', '--quiet'), 'shop_db\n');
   });
 
   it('gets one database back under another name, and keeps the others', async () => {
+    const [{ backup, committed }] = rounds;
     await sql('shop', 'DROP TABLE moves');
     await at.restore(backup, '--only', `${DUMP}/shop`, '--rename', `${DUMP}/shop=tuesday`);
     assert.equal(await sql('tuesday', `SELECT count(*) >= ${committed} FROM moves`), 't');

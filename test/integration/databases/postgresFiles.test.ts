@@ -21,6 +21,15 @@ volumes: { db: {}, replica: {}, log: {}, socket: {}, a_uploads: {} }
 `;
 const OURS = `SELECT (SELECT count(*) FROM pg_replication_slots) +
   (SELECT count(*) FROM pg_stat_activity WHERE application_name = 'cluster-backup')`;
+/** What the server shows about the backup's session. */
+const STEPS = {
+  'during the checkpoint': `wait_event LIKE 'Checkpoint%'`,
+  'after the start': `state = 'idle' AND query ~ '^SELECT .(start|end)'`,
+  'while it reads the log': `query ~ '^SELECT .end'`,
+};
+/** Keeps a backup from reading the log, and so from ending. */
+const HOLD_BACKUP = `printf '%s\\n' '#!/bin/sh' 'case $1 in */pg_wal/*) while [ -e "$0" ]; do sleep 0.1; done ;; esac' \\
+  'exec /usr/bin/cat "$@"' >/usr/local/bin/cat && chmod 755 /usr/local/bin/cat`;
 
 describe('The files of a busy PostgreSQL', () => {
   useQuickResticKeys();
@@ -35,19 +44,24 @@ describe('The files of a busy PostgreSQL', () => {
   });
   after(() => at.remove());
 
-  const steps = [
-    'Waiting for a checkpoint',
-    'Reading volume shop_db',
-    'Reading dump/shop-db-1/postgres.log',
-  ];
-  for (const step of steps) {
-    it(`keep no slot or session of a backup that is killed at "${step}"`, async () => {
-      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images'], {
-        stdio: 'pipe',
-      });
-      child.stderr?.on('data', (text) => String(text).includes(step) && child.kill('SIGKILL'));
-      const { err } = await result;
-      assert.equal(child.signalCode, 'SIGKILL', err);
+  for (const [step, state] of Object.entries(STEPS)) {
+    it(`keep no slot or session of a backup that is killed ${step}`, async () => {
+      const checkpointer = await sql(
+        'shop',
+        `SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'`,
+      );
+      await at.exec(DB, HOLD_BACKUP);
+      if (step.includes('checkpoint')) await at.exec(DB, `kill -STOP ${checkpointer}`);
+      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
+      const isReached = `SELECT 1 FROM pg_stat_activity WHERE application_name = 'cluster-backup' AND ${state}`;
+      await at.exec(
+        DB,
+        `until psql -U boss shop -Atc "${isReached}" | grep .; do sleep 0.05; done`,
+      );
+      assert.equal(await sql('shop', OURS), '2');
+      child.kill('SIGKILL');
+      await result;
+      await at.exec(DB, `rm /usr/local/bin/cat; kill -CONT ${checkpointer}`);
       await waitFor('no slot', async () => (await sql('shop', OURS)) === '0' || undefined, {
         timeoutMs: 60_000,
       });

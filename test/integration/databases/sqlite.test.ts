@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { backUpWhileBusy, restoreEach } from './support/busyBackups';
 import { DatabaseMachine } from './support/databaseMachine';
 import { APP, assertCommitted, committedIn, reasonsOf } from './support/sqlite';
 import { sqliteProject, startWriters } from './support/sqlite';
@@ -25,15 +26,13 @@ describe('Busy SQLite databases', () => {
     assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned dumps on/);
 
     await at.exec(APP, 'chown 1234:1235 /data/app.db');
-    const committed = await committedIn(at);
-    const backup = await at.backUp();
+    const rounds = await backUpWhileBusy(at, () => committedIn(at));
+    const [{ backup }] = rounds;
     assert.deepEqual(await reasonsOf(at), []);
     const { code: rehearsed, out, err: log } = await at.cli.run(['rehearse', backup]);
     assert.equal(rehearsed, 0, log);
     assert.match(out + log, /started from .* 4 tables/);
-    await at.machine.lose();
-    await at.restore(backup);
-    await assertCommitted(at, committed);
+    await restoreEach(at, rounds, (committed) => assertCommitted(at, committed));
     assert.equal(await at.exec(APP, 'stat -c %u:%g /data/app.db'), '1234:1235\n');
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { useQuickResticKeys } from '../../programs/storage/restic';
+import { backUpWhileBusy, restoreEach } from './support/busyBackups';
 import { DatabaseMachine } from './support/databaseMachine';
 import { STORE_CONTAINER, countStoreKeys, startBusyStore } from './support/etcd';
 import { reasonsOf } from './support/sqlite';
@@ -18,13 +19,12 @@ describe('A busy store that the backup does not know', () => {
   };
 
   async function assertRoundTrip(): Promise<void> {
-    const committed = await countStoreKeys(at);
-    const backup = await at.backUp();
+    const rounds = await backUpWhileBusy(at, () => countStoreKeys(at));
     assert.deepEqual(await reasonsOf(at), []);
-    assert.deepEqual(await pausedContainers(), [STORE_CONTAINER]);
-    await at.machine.lose();
-    await at.restore(backup);
-    assert.ok((await countStoreKeys(at)) >= committed);
+    assert.deepEqual(new Set(await pausedContainers()), new Set([STORE_CONTAINER]));
+    await restoreEach(at, rounds, async (committed) =>
+      assert.ok((await countStoreKeys(at)) >= committed),
+    );
   }
 
   beforeEach(async () => {

@@ -11,6 +11,7 @@ import { runCommand, type Shell } from '../../../../src/systems/shared/databases
 import { TemporaryServer } from '../../../../src/systems/shared/databases/temporaryServer';
 import { databaseTypeOf } from '../../../../src/systems/shared/databases/types';
 import type { DatabaseImage } from '../../../programs/databases/images';
+import { backUpWhileBusy, restoreEach, type BusyBackup } from './busyBackups';
 import { DatabaseMachine } from './databaseMachine';
 import { followSheetOn } from './sheet';
 
@@ -74,21 +75,22 @@ interface BusyServer {
   backup: string;
   /** The number of moves before the backup began. */
   committed: number;
+  /** That backup, and those of the earlier rounds. */
+  rounds: BusyBackup<number>[];
   startWriter: () => Promise<unknown>;
   moves: (database?: string) => Promise<number>;
   /** Waits for the server, and checks that it has all that the backup has. */
-  assertBack: () => Promise<void>;
+  assertBack: (committed?: number) => Promise<void>;
 }
 
 /** Starts and backs up the server before the tests of the calling suite. */
 export function useBusyServer(server: ServerUnderTest): () => BusyServer {
   let at: DatabaseMachine;
-  let committed: number;
-  let backup: string;
+  let rounds: Awaited<ReturnType<typeof backUpWhileBusy<number>>>;
 
   const startWriter = () => at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', server.writer);
   const moves = async (database?: string) => Number(await ask(at, server, server.moves, database));
-  const assertBack = async () => {
+  const assertBack = async (committed = rounds[0].committed) => {
     await at.until(DB, server.ready);
     assert.ok((await moves()) >= committed);
     await server.assertComplete(at);
@@ -101,22 +103,24 @@ export function useBusyServer(server: ServerUnderTest): () => BusyServer {
     await at.exec(DB, `cd ${server.folder} && mkdir notes && echo kept > notes/today.txt`);
     await startWriter();
     await at.until(DB, `[ "$(${server.client(server.names[0], server.moves)})" -gt 2 ]`);
-    committed = await moves();
-    backup = await at.backUp();
+    rounds = await backUpWhileBusy(at, moves);
   });
   after(() => at.remove());
 
-  return () => ({ at, backup, committed, startWriter, moves, assertBack });
+  return () => ({ at, ...rounds[0], rounds, startWriter, moves, assertBack });
 }
 
 /** Adds the main path to the calling suite: a backup, a loss and a restore. */
 export function lossTrial(server: ServerUnderTest, busy: () => BusyServer): void {
   it('comes back on an empty machine, with all that was committed', async () => {
-    const { at, backup, assertBack } = busy();
-    await at.machine.lose();
-    const isLoaded = (await at.restore(backup)).includes('Loaded from a dump');
-    assert.equal(isLoaded, databaseTypeOf(server).dumpsOwnFiles === true);
-    await assertBack();
+    const { at, rounds, assertBack } = busy();
+    await restoreEach(at, rounds, (committed, printed) => {
+      assert.equal(
+        printed.includes('Loaded from a dump'),
+        databaseTypeOf(server).dumpsOwnFiles === true,
+      );
+      return assertBack(committed);
+    });
     assert.equal(await at.exec(DB, `cat ${server.folder}/notes/today.txt`), 'kept\n');
   });
 }
@@ -138,7 +142,7 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
   it('loads into a temporary server, which counts, answers and finds damage', async () => {
     const { at, committed } = busy();
     const { engine } = at.machine;
-    const archive = `"$(ls ${at.cli.backupFolder}/shop/*.tar | head -n 1)"`;
+    const archive = `"$(ls ${at.cli.backupFolder}/shop/*.tar | tail -n 1)"`;
     const manifest = await at.machine.sh(`tar -xOf ${archive} manifest.json`);
     const [{ database, folder } = {}] = swarmManifestSchema.parse(JSON.parse(manifest)).dumps ?? [];
     assert.ok(database);
