@@ -1,6 +1,6 @@
 import { coreErrors } from '../../../core/errors';
 import { parentOf, isExact } from '../../../core/incremental/parent';
-import type { NodeRepository, SavedSnapshot, SaveStop } from '../../../core/ports';
+import type { NodeRepository, SavedSnapshot, SaveRequest, SaveStop } from '../../../core/ports';
 import { stageOf } from '../../shared/databases/backUpData';
 import { dataFilePatterns } from '../../shared/databases/dataFiles';
 import type { NoticedDatabases } from '../../shared/databases/noticedDatabases';
@@ -69,27 +69,32 @@ export async function saveVolume(
     ]);
     const stored = { ...volume, ...(paths.excluded.length > 0 && { excluded: paths.excluded }) };
     const own = stop && { ...stop, readsAhead: stop.readsAhead && wasInUse };
-    const saved = await noticed.save(
-      { save: (_, ...rest) => repository.save(shell, ...rest) },
-      confirmedShell,
-      {
-        contents: [{ id, path: MOUNT }],
-        exclude: [
-          ...resticPatternsOf(MOUNT, paths.excluded),
-          `${MOUNT}/lost+found`,
-          ...leftOut.flatMap((record) => dataFilePatterns(record, MOUNT)),
-        ],
-        parent: parentOf(
-          [id],
-          stageOf([id], servers) === 'logged'
-            ? repository.earlier.filter(isExact)
-            : repository.earlier,
-        ),
-        stop: own && (reading?.watch(own, stored, confirmedShell) ?? own),
-        phase: `Reading ${id}`,
-      },
-      context,
-    );
+    const save = (pass: Pick<SaveRequest, 'parent' | 'stop' | 'around' | 'reread'>) =>
+      noticed.save(
+        { save: (_, ...rest) => repository.save(shell, ...rest) },
+        confirmedShell,
+        {
+          ...pass,
+          contents: [{ id, path: MOUNT }],
+          exclude: [
+            ...resticPatternsOf(MOUNT, paths.excluded),
+            `${MOUNT}/lost+found`,
+            ...leftOut.flatMap((record) => dataFilePatterns(record, MOUNT)),
+          ],
+          phase: `Reading ${id}`,
+        },
+        context,
+      );
+    const watched = own && (reading?.watch(own, stored, confirmedShell) ?? own);
+    const { earlier } = repository;
+    const parents = stageOf([id], servers) === 'logged' ? earlier.filter(isExact) : earlier;
+    let saved = await save({ parent: parentOf([id], parents), stop: watched });
+    while (watched && reading?.awaits(id)) {
+      const { snapshot: parent, recent: reread, added } = saved;
+      saved = await save({ parent, reread, around: (read) => watched.begin().then(read).then(watched.end) });
+      saved.added += added;
+      await repository.discard(parent, context.signal);
+    }
     if (wasInUse && !needsAll && reading?.pause.by !== 'stop')
       await noticed.lookAgain(id, lookThroughShell(confirmedShell, MOUNT, context.signal), context);
     const gaps: Gap[] = [];

@@ -10,8 +10,13 @@ import type { Pause } from './pause';
 const MAX_LISTED = 1000;
 /** A locked server still writes what it has in memory. It gets about this many seconds for that. */
 const SETTLE_ROUNDS = 10;
-/** Servers write these also under a lock, and start without them. */
-const DIAGNOSTICS = /\/diagnostic\.data(\/|$)|\.err$|-slow\.log$/;
+/** InnoDB can write its statistics ten seconds after the last change. A further pass reads only those files. */
+const LOCKED_PASSES = 3;
+/**
+ * A locked server may write these. It starts without its diagnostics, and while no data file changes, any beginning of
+ * InnoDB's log fits.
+ */
+const HARMLESS = /\/diagnostic\.data(\/|$)|\.err$|-slow\.log$|\/(ib_logfile|#ib_redo)\d+$/;
 /** BusyBox compares whole seconds. */
 const MARK = 'touch /tmp/paused && sleep 1';
 /** A failure counts as a change of the top folder. */
@@ -53,9 +58,16 @@ export class PausedReading {
     return this.problems.length === 0 && this.#unchanged.has(id);
   }
 
+  /** Whether the pause goes on for another pass over a claim that was just read. */
+  awaits(id: string): boolean {
+    return this.#ending === undefined && this.#unread.has(id);
+  }
+
   /** Adds to the stop of one claim. Commands need not stop all writes, so the times of the files must show that. */
   watch(stop: SaveStop, volume: Omit<StoredVolume, 'wasInUse'>, shell: HelperShell): SaveStop {
     const { signal } = this.context;
+    const isLocked = this.pause.by === 'lock';
+    let passes = 0;
     const needsProof = () => this.pause.by !== 'stop' && this.#ending === undefined;
     const isUnchanged = async () => {
       const skipped = volume.excluded?.includes(FILER_PATTERN) ? `./${FILER_FOLDER}` : '';
@@ -67,7 +79,7 @@ export class PausedReading {
         names.length < MAX_LISTED &&
         names.every(
           (name) =>
-            DIAGNOSTICS.test(name) ||
+            (isLocked && HARMLESS.test(name)) ||
             isLeftOut(name.slice(2), false) ||
             isLeftOut(name.slice(2), true),
         )
@@ -81,7 +93,7 @@ export class PausedReading {
         await stop.begin();
         for (let round = 0; needsProof() && round < SETTLE_ROUNDS; round++) {
           await runCommand(shell, ['sh', '-c', MARK], signal);
-          if (this.pause.by !== 'lock' || (await isUnchanged())) break;
+          if (!isLocked || (await isUnchanged())) break;
         }
       },
       end: async () => {
@@ -94,6 +106,8 @@ export class PausedReading {
           throwIfCancelled(signal);
           this.#fail(error);
         }
+        const isChanged = needsProof() && !this.#unchanged.has(id);
+        if (isLocked && isChanged && ++passes < LOCKED_PASSES) return;
         this.#unread.delete(id);
         if (this.#unread.size === 0) await this.end();
       },
