@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { mariadbServer } from './support/mysql';
 import { lossTrial, useBusyServer } from './support/serverTrials';
 
@@ -5,4 +6,9 @@ describe('A busy MariaDB with history, a sequence and a binary log', () => {
   const server = mariadbServer();
   const busy = useBusyServer(server);
   lossTrial(server, busy);
+
+  it('is copied by its own program, without a pause of its container', async () => {
+    const { at, backup } = busy();
+    assert.match((await at.cli.run(['show', backup, '--json'])).out, /"state": "logged"/);
+  });
 });

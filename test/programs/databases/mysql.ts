@@ -58,13 +58,13 @@ const MARIADB_PROGRAMS: Layer = {
     ...['mariadb-server', 'mariadb-server-core', 'mariadb-client', 'mariadb-client-core'],
     ...['libaio1t64', 'libbsd0', 'libcap2', 'libcrypt1', 'libedit2', 'libgcc-s1', 'libmd0'],
     ...['libncurses6', 'libnuma1', 'libpcre2-8-0', 'libssl3t64', 'libstdc++6', 'libsystemd0'],
-    ...['liburing2', 'libzstd1', 'zlib1g'],
+    ...['liburing2', 'libzstd1', 'zlib1g', 'mariadb-backup'],
   ],
   build: `
 mkdir -p usr/bin usr/sbin usr/lib/mysql/plugin usr/share/mariadb
 cp -a "$from"/usr/lib/*-linux-gnu usr/lib
 cp "$from"/usr/sbin/mariadbd usr/sbin
-for name in mariadb mariadb-dump mariadb-check mariadb-admin mariadb-install-db my_print_defaults resolveip; do
+for name in mariadb mariadb-dump mariadb-check mariadb-admin mariadb-install-db mariadb-backup mbstream my_print_defaults resolveip; do
   cp "$from"/usr/bin/$name usr/bin
 done
 for name in english charsets '*.sql'; do cp -a "$from"/usr/share/mariadb/$name usr/share/mariadb; done

@@ -55,8 +55,14 @@ export function serverBackupOf(
     subfolders: [],
     log: undefined,
     dumpProblem: undefined,
+    canCopy: false,
     wantsDump: true,
     ...more,
   };
-  return new ServerBackup(`dump/db/${type}`, found, false, SILENT_RUN);
+  return new ServerBackup(
+    `dump/db/${type}`,
+    found,
+    { isPausedAnyway: false, mayPause: true },
+    SILENT_RUN,
+  );
 }

@@ -348,7 +348,7 @@ export const swarmManifestSchema = z.object({
   order: z.array(text).optional(),
   /** The output of dump commands. */
   dumps: z.array(dumpSchema).optional(),
-  /** What completes the files of PostgreSQL. Each is stored like a dump, but can't be restored alone. */
+  /** What completes the places of PostgreSQL and MariaDB. Each is stored like a dump, but can't be restored alone. */
   logs: z.array(dumpSchema.required({ database: true })).optional(),
   /** The servers of which no dump was made, for rehearsals. Their `folder` has no content. */
   servers: z.array(dumpSchema.required({ database: true })).optional(),

@@ -35,10 +35,7 @@ export class ArchiveStreams {
   async addOfServer(stream: DatabaseStream): Promise<void> {
     const { server, id } = stream;
     const read = () => stream.read(this.context);
-    const spooled =
-      stream === server.dump && !server.database.hasFiles
-        ? await this.#spool(id, read())
-        : undefined;
+    const spooled = stream === server.copy ? await this.#spool(id, read()) : undefined;
     this.add(id, { read: spooled ?? read, fail: (error) => (stream.failure = error) });
   }
 

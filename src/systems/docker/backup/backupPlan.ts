@@ -152,7 +152,7 @@ export async function planBackup(
   const { groups, rules, sizes } = mayPause
     ? await withShortPauses(
         contents,
-        placesToPause(serviceParts, request.knownDatabases ?? []),
+        () => placesToPause(serviceParts, request.knownDatabases ?? []),
         from,
         context,
       )

@@ -1,3 +1,4 @@
+import { LOG_TYPES } from '../../shared/databases/record';
 import type { DatabaseEntry } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
 import { SQLITE } from '../../../core/protection/databaseFiles';
@@ -18,18 +19,22 @@ export type StagedGroups = Record<Stage, VolumeGroup[]>;
 /** In a live backup, gives a pause to the places that only a pause makes safe. Other containers of their projects go on. */
 export async function withShortPauses(
   contents: ContentsPlan,
-  places: ReadonlySet<string>,
+  placesNow: () => ReadonlySet<string>,
   from: FolderCluster,
   context: RunContext,
 ): Promise<ContentsPlan> {
   const all = contents.groups.flatMap(({ volumes }) => volumes);
+  const places = placesNow();
   const wanted = all.filter(({ id }) => places.has(id));
   if (contents.rules !== undefined || wanted.length === 0) return contents;
   const { cluster, reached, connections } = from;
   const rules = await readPauseRules(from);
-  const paused = (
-    await groupVolumesForPause(wanted, cluster, reached, rules, context.signal)
-  ).flatMap((group) => group.projects?.parts ?? group);
+  const paused = (await groupVolumesForPause(wanted, cluster, reached, rules, context.signal))
+    .flatMap((group) => group.projects?.parts ?? group)
+    .map((group) => ({
+      ...group,
+      isSpared: () => !group.volumes.some(({ id }) => placesNow().has(id)),
+    }));
   // restic measures what it reads.
   const measured = connections.connection.incremental ? [] : paused;
   const folderSizes = await measurePausedFolders(
@@ -89,13 +94,16 @@ export function contentOrder(
 ): string[] {
   const placesIn = (stage: Stage) =>
     staged[stage].flatMap(({ volumes }) => volumes.map(contentFolderOf));
+  const logsOf = (type: string) =>
+    logs.flatMap(({ folder, database }) => (database.type === type ? folder : []));
   const dumpsWith = (hasFiles: boolean | undefined) =>
     dumps.flatMap(({ folder, database }) => (database?.hasFiles === hasFiles ? folder : []));
   return [
     ...dumpsWith(undefined),
     ...placesIn('logged'),
-    ...logs.map(({ folder }) => folder),
+    ...logsOf(LOG_TYPES.postgres),
     ...placesIn('paused'),
+    ...logsOf(LOG_TYPES.mariadb),
     ...dumpsWith(true),
     ...placesIn('other'),
     ...dumpsWith(false),

@@ -81,7 +81,15 @@ export async function planServiceParts(
   if (wantsSecrets || dumps.length > 0 || field) {
     tasks.push(...(await listRunningTasks(reached, context.signal)));
   }
-  const search = { ...places, field, owners: labelled, labelled: dumps, tasks, engines };
+  const search = {
+    ...places,
+    field,
+    mayPause: connections.connection.pause === true,
+    owners: labelled,
+    labelled: dumps,
+    tasks,
+    engines,
+  };
   const { servers, unasked } = await findDatabases(search, context);
   const { values, missing } = wantsSecrets
     ? await readMountedSecrets(secrets, tasks, context)
@@ -174,7 +182,7 @@ function dumpEntries(own: readonly DumpCommand[], servers: readonly DockerServer
     ...own.map(({ service, name, load }) => ({ ...named(service, name), ...defined({ load }) })),
     ...entriesOf(({ dump }) => (dump ? [dump] : [])),
   ];
-  const logs = entriesOf((backup) => backup.logs);
+  const logs = entriesOf((backup) => backup.supplements);
   const undumped = entriesOf(({ dump, canStartAlone, database }) =>
     !dump && canStartAlone ? [{ ending: '', database }] : [],
   );

@@ -32,7 +32,16 @@ export async function surveyDatabases(
   const owners = chosen.definitions;
   const tasks = [...containerTasks(owners, engines), ...(await listRunningTasks(reached, signal))];
   const labelled = dumpCommands(owners, withProjectNames(cluster.definitions, dumps));
-  const search = { field, owners, contents, isPaused: false, labelled, tasks, engines };
+  const search = {
+    field,
+    owners,
+    contents,
+    isPaused: false,
+    mayPause: pause,
+    labelled,
+    tasks,
+    engines,
+  };
   const { servers, unasked } = await findDatabases(search, context);
   return [
     ...servers.map(({ backup, service }) => ({ ...expectedEntry(backup, pause), owner: service })),

@@ -47,7 +47,7 @@ export const storedDataSchema = z.object({
   dumps: z.array(
     z.union([databaseDumpSchema, dumpSchema.extend({ database: z.undefined().optional() })]),
   ),
-  /** What completes the files of PostgreSQL. Each is stored like a dump, but can't be restored alone. */
+  /** What completes the claims of PostgreSQL and MariaDB. Each is stored like a dump, but can't be restored alone. */
   logs: z.array(databaseDumpSchema).optional(),
   /** The servers without a dump, for rehearsals. */
   servers: z.array(databaseDumpSchema).optional(),

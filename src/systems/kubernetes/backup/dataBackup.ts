@@ -86,11 +86,8 @@ export class DataBackup {
   ): Promise<void> {
     const volumes = claims.map((claim) => ({ id: volumeId(claimNameOf(claim)), claim }));
     const stopped = volumes.filter(({ id }) => standstill?.places.includes(id));
-    const pauses = this.needsAll
-      ? []
-      : await planPauses(this.run, claims.filter(canMount), this.#backups);
-    const paused = new Set(pauses.flatMap((one) => one.claims));
-    const live = volumes.filter((one) => !stopped.includes(one) && !paused.has(one.claim));
+    // A server whose copy has succeeded needs no lock, so the pauses are planned after the copies.
+    let pauses: Awaited<ReturnType<typeof planPauses>> | undefined;
     const isIn = (stage: Stage, some: readonly Volume[]) =>
       stageOf(
         some.map(({ id }) => id),
@@ -108,6 +105,13 @@ export class DataBackup {
         throwIfCancelled(this.run.context.signal);
       },
       storePlaces: async (stage) => {
+        pauses ??= this.needsAll
+          ? []
+          : await planPauses(this.run, claims.filter(canMount), this.#backups);
+        const paused = new Set(pauses.flatMap((group) => group.claims));
+        const live = volumes.filter(
+          (volume) => !stopped.includes(volume) && !paused.has(volume.claim),
+        );
         await this.#saveAll(live.filter((volume) => isIn(stage, [volume])));
         for (const { claims: together, pause } of pauses) {
           const own = volumes.filter(({ claim }) => together.includes(claim));
@@ -119,7 +123,7 @@ export class DataBackup {
     this.#recordServers();
     if (standstill && stopped.length > 0) await this.#saveAtStandstill(stopped, standstill);
     // Only now, so that a slow start holds up no other claim.
-    await Promise.all(pauses.map((one) => this.#untilRunning(one.claims, one.pause)));
+    await Promise.all((pauses ?? []).map((one) => this.#untilRunning(one.claims, one.pause)));
     throwIfCancelled(this.run.context.signal);
   }
 

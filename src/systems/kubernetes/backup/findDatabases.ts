@@ -70,7 +70,15 @@ export async function findDatabases(
   const servers = withDistinctIds(all.flat().filter((result) => 'found' in result)).map(
     ({ owner, found }) => {
       const isStopped = found.places.some((place) => stopped.includes(place));
-      return { owner, backup: new ServerBackup(dumpId(owner), found, isStopped, context) };
+      return {
+        owner,
+        backup: new ServerBackup(
+          dumpId(owner),
+          found,
+          { isPausedAnyway: isStopped, mayPause: run.settings.pause === true },
+          context,
+        ),
+      };
     },
   );
   return { servers, unasked: all.flat().filter((result) => 'problem' in result) };

@@ -9,7 +9,7 @@ export function recordServers(data: StoredData, servers: readonly PodServer[]): 
   return servers.map(({ owner, backup }) => {
     const outcome = backup.outcome(wasStill);
     const { state, loads } = outcome;
-    const { dump, logs, database } = backup;
+    const { dump, supplements: logs, database } = backup;
     const noTables = { databases: [], tables: [] };
     const recordOf = (stream: DatabaseStream): DatabaseDump => ({
       ...owner,

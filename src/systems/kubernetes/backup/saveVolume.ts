@@ -91,7 +91,11 @@ export async function saveVolume(
     let saved = await save({ parent: parentOf([id], parents), stop: watched });
     while (watched && reading?.awaits(id)) {
       const { snapshot: parent, recent: reread, added } = saved;
-      saved = await save({ parent, reread, around: (read) => watched.begin().then(read).then(watched.end) });
+      saved = await save({
+        parent,
+        reread,
+        around: (read) => watched.begin().then(read).then(watched.end),
+      });
       saved.added += added;
       await repository.discard(parent, context.signal);
     }

@@ -32,7 +32,9 @@ export async function backUpData(
   context: RunContext,
 ): Promise<void> {
   await store.storeOwnDumps();
-  await store.storeStreams(servers.flatMap(({ dump }) => dump ?? []));
+  await store.storeStreams(
+    servers.flatMap(({ streams, logs }) => streams.filter((stream) => !logs.includes(stream))),
+  );
   try {
     for (const server of servers) await server.beforeFiles(context);
     await store.storePlaces('logged');

@@ -25,9 +25,10 @@ export function addDatabases(
 ): (id: string) => boolean {
   const fullyListed: string[] = [];
   for (const { server, state } of outcomes) {
-    const { type, database, dump } = server;
+    const { type, database } = server;
     const { place } = database;
-    for (const { id } of server.logs) Reflect.deleteProperty(stored, id);
+    const copied = stored[server.copy?.id ?? '']?.bytes ?? 0;
+    for (const { id } of server.supplements) Reflect.deleteProperty(stored, id);
     const ofDump = stored[server.id];
     if (ofDump) stored[server.id] = { ...ofDump, isTransient: true };
     for (const id of [place, ...(database.linkedPlaces ?? [])]) {
@@ -35,11 +36,10 @@ export function addDatabases(
       if (amount === undefined) continue;
       // What stands for the files that were left out counts instead of them.
       const standIns = server.leftOutOf(id);
-      const copied = dump && standIns.includes(dump.database) ? (ofDump?.bytes ?? 0) : 0;
       stored[id] = {
         ...amount,
         files: amount.files + standIns.length,
-        bytes: amount.bytes + copied,
+        bytes: amount.bytes + (standIns.length > 0 ? copied : 0),
         ...(!type.findByFiles && { hasDatabase: true }),
       };
     }

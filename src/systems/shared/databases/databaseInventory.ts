@@ -146,7 +146,7 @@ export function expectedEntry(
   server: ServerBackup,
   mayPause: boolean,
 ): DatabaseEntry & { problem?: string } {
-  if (server.logs.length > 0) return serverEntry(server, 'logged');
+  if (server.supplements.length > 0) return serverEntry(server, 'logged');
   if (server.needsPause && mayPause) return serverEntry(server, 'paused');
   return {
     ...serverEntry(server, server.dump ? 'dumped' : 'live'),

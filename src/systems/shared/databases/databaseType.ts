@@ -41,7 +41,8 @@ export interface DatabaseType {
   /**
    * Defines further functions for the server's own container, which follow `login`:
    * - `catalog` says `database`, `table` with the fields of a `Table`, and `warning`. It scans no table.
-   * - `describe_log`, if defined, says `logFolder` if the server can be backed up with its log.
+   * - `describe_backup`, if defined, says `logFolder` if the server has PostgreSQL's protocol, or `canCopy` if `copy_files`
+   *   prints the stream of mariadb-backup.
    * - `session` talks to us on its input and output. With `hasLock`, it says `locked`, and keeps writers waiting until a
    *   line arrives, the input ends, or `$seconds` have passed. In the first case, it then says `unlocked`.
    */

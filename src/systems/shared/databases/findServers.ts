@@ -55,6 +55,8 @@ export interface FoundServer {
   subfolders: string[];
   /** Set if it can be backed up with its log. */
   log: LogFolder | undefined;
+  /** Whether its own program can copy its files while it runs. */
+  canCopy: boolean;
   /** Why it can't be dumped, as a sentence. */
   dumpProblem: string | undefined;
   wantsDump: boolean;
@@ -208,6 +210,7 @@ function locateFiles(server: Server & Location, said: Said, container: SearchedC
     log: hasLog
       ? { folder: logFolder, apart: outside.includes(logFolder) ? locate(logFolder) : undefined }
       : undefined,
+    canCopy: said.keys().includes('canCopy') && dumpProblem === undefined,
     dumpProblem,
   };
 }
@@ -225,14 +228,12 @@ async function readCatalog(
   if (result?.code !== 0) return {};
   const said = new Said(result.output);
   const count = (text = '') => Math.max(0, Math.round(Number(text))) || 0;
-  const tables = said
-    .rows('table')
-    .map(([database = '', name = '', rows, bytes]) => ({
-      database,
-      name,
-      rows: count(rows),
-      bytes: count(bytes),
-    }));
+  const tables = said.rows('table').map(([database = '', name = '', rows, bytes]) => ({
+    database,
+    name,
+    rows: count(rows),
+    bytes: count(bytes),
+  }));
   const warnings = [...new Set(said.all('warning'))].slice(0, MAX_WARNINGS);
   return {
     catalog: withLargestTables({

@@ -15,3 +15,13 @@ export function loadScriptOf(server: Server): string {
   const variables = { ...settingVariables(server), data: server.folder, has_live_files };
   return scriptCommand(type, variables, loadByHand).at(-1) ?? '';
 }
+
+/** Returns the record of a log that stands for some files in a folder. */
+export function logRecord(
+  type: string,
+  { version, uid, gid, image, place, mount, folder }: StoredDatabase,
+  files: string[],
+): StoredDatabase {
+  const log = { type, version, folder, uid, gid, files, settings: { files: files.join('\n') } };
+  return { ...log, loadScript: loadScriptOf(log), image, place, mount, hasFiles: false };
+}

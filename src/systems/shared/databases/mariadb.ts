@@ -3,6 +3,7 @@ import type { DatabaseType } from './databaseType';
 import { mysqlFamilyScript } from './mysqlFamily';
 import { mysqlScanner } from './mysqlScanner';
 import backup from './scripts/mysql/backup.sh';
+import mariadbBackup from './scripts/mysql/mariadbBackup.sh';
 import describe from './scripts/mysql/describeMariadb.sql';
 import functions from './scripts/mysql/mariadb.sh';
 
@@ -11,7 +12,7 @@ export const mariadb: DatabaseType = {
   title: 'MariaDB',
   processes: ['mariadbd', 'mysqld'],
   script: mysqlFamilyScript(functions, describe),
-  backupScript: shellScript([backup]),
+  backupScript: shellScript([backup, mariadbBackup]),
   hasLock: true,
   scanner: mysqlScanner,
 };

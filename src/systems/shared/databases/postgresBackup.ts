@@ -5,8 +5,8 @@ import type { RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { withoutComments } from '../../../text/script';
 import { databaseErrors } from './errors';
-import { loadScriptOf } from './loadScript';
-import { LOG_ENDINGS, LOG_TYPE, type StoredDatabase } from './record';
+import { logRecord } from './loadScript';
+import { LOG_ENDINGS, LOG_TYPES, type StoredDatabase } from './record';
 import { Said } from './scripts';
 import beginBackup from './scripts/postgres/beginBackup.sql';
 import endBackup from './scripts/postgres/endBackup.sql';
@@ -106,21 +106,11 @@ export class PostgresBackup {
 
   #part(
     ending: string,
-    { place, mount, folder }: Pick<StoredDatabase, 'place' | 'mount' | 'folder'>,
+    where: Pick<StoredDatabase, 'place' | 'mount' | 'folder'>,
     files: string[],
     addEntries: AddEntries,
   ): LogPart {
-    const { version, uid, gid, image } = this.server;
-    const settings = { files: files.join('\n') };
-    const log = { type: LOG_TYPE, version, folder, uid, gid, files, settings };
-    const database = {
-      ...log,
-      loadScript: loadScriptOf(log),
-      image,
-      place,
-      mount,
-      hasFiles: false,
-    };
+    const database = logRecord(LOG_TYPES.postgres, { ...this.server, ...where }, files);
     return { ending, database, read: () => streamTar(addEntries) };
   }
 

@@ -64,13 +64,17 @@ export type StoredDatabase = z.infer<typeof storedDatabaseSchema>;
 export type Table = z.infer<typeof tableSchema>;
 export type DumpContents = z.infer<typeof dumpContentsSchema>;
 
-/** The `type` of a stored log. Its record is like that of a dump, because it is loaded into a place in the same way. */
-export const LOG_TYPE = 'postgres-log';
+/**
+ * The `type` of a stored log, which for MariaDB includes the files. Its record is like that of a dump, because it is loaded
+ * into a place in the same way.
+ */
+export const LOG_TYPES = { postgres: 'postgres-log', mariadb: 'mariadb-copy' };
 
-export const isLog = ({ type }: Pick<Server, 'type'>): boolean => type === LOG_TYPE;
+export const isLog = ({ type }: Pick<Server, 'type'>): boolean =>
+  Object.values(LOG_TYPES).includes(type);
 
 /** A log's ID and name are those of its server's dump, with one of these endings. */
-export const LOG_ENDINGS = { inDataFolder: '.log', elsewhere: '.wal' };
+export const LOG_ENDINGS = { inDataFolder: '.log', elsewhere: '.wal', withFiles: '.files' };
 
 export const isLogOf = (logId: string, serverId: string): boolean =>
   Object.values(LOG_ENDINGS).some((ending) => logId === serverId + ending);

@@ -1,3 +1,5 @@
+import { logRecord } from './loadScript';
+import { LOG_ENDINGS, LOG_TYPES } from './record';
 import { throwIfCancelled } from '../../../core/errors';
 import type { DatabaseState } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
@@ -58,31 +60,46 @@ export interface ServerOutcome {
   loads: DatabaseStream[];
 }
 
+interface PauseChoices {
+  /** The user has asked for a pause or a stop, which gives the server's files the same moment as the others. */
+  isPausedAnyway: boolean;
+  /** The field `pause`. */
+  mayPause: boolean;
+}
+
 /** One running server during a backup. It decides how the server is read, and how it comes back. */
 export class ServerBackup {
   readonly type: DatabaseType;
   readonly database: StoredDatabase;
   readonly dump: DatabaseStream | undefined;
+  /** What PostgreSQL's protocol gives after the files were read. */
   readonly logs: readonly DatabaseStream[];
+  /** A copy of its files that the server makes before they would be read. It may be the dump. */
+  readonly copy: DatabaseStream | undefined;
   readonly #protocol: PostgresBackup | undefined;
   #standIns: readonly DatabaseStream[] = [];
 
-  /**
-   * @param id that of its dump, also if none is made
-   * @param isPausedAnyway the user has asked for a pause or a stop, which gives its files the same moment as the others
-   */
+  /** @param id that of its dump, also if none is made */
   constructor(
     readonly id: string,
     readonly found: FoundServer,
-    isPausedAnyway: boolean,
+    { isPausedAnyway, mayPause }: PauseChoices,
     context: RunContext,
   ) {
     const { access, log, wantsDump, dumpProblem } = found;
     this.type = access.type;
     this.database = { ...found.database, hasFiles: isPausedAnyway || !this.type.dumpsOwnFiles };
-    const readDump = (run: RunContext) => commandOutput(access, callCommand(access, 'dump'), run);
+    const outputOf = (call: string) => (run: RunContext) =>
+      commandOutput(access, callCommand(access, call), run);
     if (wantsDump && dumpProblem === undefined)
-      this.dump = new DatabaseStream(this, '', this.database, readDump);
+      this.dump = new DatabaseStream(this, '', this.database, outputOf('dump'));
+    if (!this.database.hasFiles) this.copy = this.dump;
+    else if (found.canCopy && mayPause && !isPausedAnyway) {
+      // The image looks at this file before it starts the server, and not every copy has it.
+      const files = this.database.files.filter((name) => !name.endsWith('_upgrade_info'));
+      const record = logRecord(LOG_TYPES.mariadb, this.database, files);
+      this.copy = new DatabaseStream(this, LOG_ENDINGS.withFiles, record, outputOf('copy_files'));
+    }
     if (log && !isPausedAnyway)
       this.#protocol = new PostgresBackup(access, this.database, log, context);
     this.logs = (this.#protocol?.parts ?? []).map(
@@ -91,12 +108,23 @@ export class ServerBackup {
   }
 
   get streams(): DatabaseStream[] {
-    return [...this.logs, ...(this.dump ? [this.dump] : [])];
+    return [...new Set([this.dump, this.copy, ...this.logs])].filter(
+      (stream) => stream !== undefined,
+    );
   }
 
-  /** Whether a pause is what makes its files safe. */
+  /** The streams that only work together with the server's places. */
+  get supplements(): DatabaseStream[] {
+    return this.streams.filter((stream) => stream !== this.dump);
+  }
+
+  /** Whether a pause is what makes its files safe. That ends when a copy stands for them. */
   get needsPause(): boolean {
-    return this.logs.length === 0 && !this.type.dumpsOwnFiles && this.found.hasAllFiles;
+    return (
+      this.logs.length + this.#standIns.length === 0 &&
+      !this.type.dumpsOwnFiles &&
+      this.found.hasAllFiles
+    );
   }
 
   /** Whether its image can start it without its container. What prevents a dump often prevents that too. */
@@ -113,7 +141,7 @@ export class ServerBackup {
 
   /** Files are left out only for what has worked so far, so that a failure costs as little as possible. */
   async beforeFiles(context: RunContext): Promise<void> {
-    if (!this.database.hasFiles && this.dump?.isStored) this.#standIns = [this.dump];
+    if (this.copy?.isStored) this.#standIns = [this.copy];
     if (this.#protocol === undefined) return;
     context.progress({ phase: `Waiting for a checkpoint of ${this.found.access.name}` });
     await this.#protocol.begin(context).then(
@@ -134,14 +162,14 @@ export class ServerBackup {
 
   /** @param wasStill whether nothing could write to a place while it was read */
   outcome(wasStill: (place: string) => boolean): ServerOutcome {
-    const { dump, logs, found } = this;
+    const { dump, supplements, found } = this;
     const outcome = (state: ServerOutcome['state'], ...loads: DatabaseStream[]) => ({
       server: this,
       state,
       loads,
     });
-    if (logs.length > 0 && logs.every(({ isStored }) => isStored))
-      return outcome('logged', ...logs);
+    if (supplements.length > 0 && supplements.every(({ isStored }) => isStored))
+      return outcome('logged', ...supplements);
     const hasFiles = found.hasAllFiles && this.#standIns.length === 0;
     if (hasFiles && found.places.every(wasStill)) return outcome('paused');
     return dump?.isStored ? outcome('dumped', dump) : outcome('live', ...this.#standIns);
@@ -161,7 +189,7 @@ export function streamFailures(outcomes: readonly ServerOutcome[]) {
     const instead =
       state === 'dumped'
         ? 'A restore loads the dump instead.'
-        : "A restore uses the server's files, so it does not need the dump.";
+        : "A restore uses the server's files, so it does not need this.";
     for (const { id, failure } of server.streams) {
       if (failure === undefined) continue;
       if (state === 'live') missing.set(id, failure);

@@ -4,7 +4,7 @@ import { mariadb } from './mariadb';
 import { mongo } from './mongo';
 import { mysql } from './mysql';
 import { postgres } from './postgres';
-import { postgresLog } from './postgresLog';
+import { mariadbCopy, postgresLog } from './logTypes';
 import { redis, valkey } from './redis';
 import { sqlite } from './sqlite';
 
@@ -20,7 +20,7 @@ export const DATABASE_TYPES: readonly DatabaseType[] = [
 
 /** @throws `database.unknownType` */
 export function databaseTypeOf({ type }: { type: string }): DatabaseType {
-  const found = [...DATABASE_TYPES, postgresLog].find(({ id }) => id === type);
+  const found = [...DATABASE_TYPES, postgresLog, mariadbCopy].find(({ id }) => id === type);
   if (found !== undefined) return found;
   throw databaseErrors.unknownType({ message: `This version can't load a dump of "${type}".` });
 }

@@ -33,7 +33,7 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
   useQuickResticKeys();
 
   for (const { name, image, folder, setUp, writer, count } of SERVERS) {
-    it(`is read under the lock of ${image}, and comes back from its files`, async () => {
+    it(`comes back from the files of ${image}`, async () => {
       const cluster = await sharedKubernetes();
       const namespace = `locked-${name}`;
       const inPod = (script: string) =>
@@ -71,7 +71,7 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
         const { id, inventory } = (await site.backUp()).manifest;
         assert.deepEqual(
           [inventory?.lacking, inventory?.databases?.[0]?.state],
-          [undefined, 'paused'],
+          [undefined, name === 'mariadb' ? 'logged' : 'paused'],
         );
         const afterwards = Number(await inPod(count));
         const args = ['restore', id, '--conflict', 'replace', '--yes', '--no-safety-backup'];

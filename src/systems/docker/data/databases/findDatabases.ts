@@ -36,6 +36,8 @@ interface Search {
   /** The volumes and folders that are read. */
   contents: readonly Definition[];
   isPaused: boolean;
+  /** The field `pause`. */
+  mayPause: boolean;
   /** The user's own dumps, which take precedence. */
   labelled: readonly DumpCommand[];
   tasks: readonly RunningTask[];
@@ -111,7 +113,7 @@ function candidatesOf({ owners, labelled, tasks, engines }: Search): Candidate[]
 
 async function lookInto(
   { owner, node, engine, container, suffix }: Candidate,
-  { field, contents, isPaused }: Search,
+  { field, contents, isPaused, mayPause }: Search,
   context: RunContext,
 ): Promise<(DockerServer | Unasked)[]> {
   const { signal } = context;
@@ -158,7 +160,12 @@ async function lookInto(
     // Such files of SQLite get a pause of their own.
     if ('problem' in found) return found.title === SQLITE ? [] : [{ ...found, service }];
     const name = found.access.type.id + suffix;
-    const backup = new ServerBackup(dumpId(service, name), found, isPaused, context);
+    const backup = new ServerBackup(
+      dumpId(service, name),
+      found,
+      { isPausedAnyway: isPaused, mayPause },
+      context,
+    );
     for (const content of onNode) if (found.places.includes(content.id)) addServer(content, backup);
     return [{ service, name, node, backup }];
   });

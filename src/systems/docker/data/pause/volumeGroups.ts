@@ -16,13 +16,15 @@ export interface VolumeGroup {
   users?: RunningContainer[];
   /** Why no container is paused for them, as a sentence. */
   live?: string;
+  /** Whether the pause has become needless since the backup was planned. */
+  isSpared?: () => boolean;
   /** If whole Compose projects are paused: their names, and the smaller groups to use if that takes too long. */
   projects?: { names: string[]; parts: VolumeGroup[] };
 }
 
 /** Whether the group is meant to be read in a pause. */
-export function wantsPause({ users }: VolumeGroup): boolean {
-  return users !== undefined;
+export function wantsPause({ users, isSpared }: VolumeGroup): boolean {
+  return users !== undefined && !isSpared?.();
 }
 
 /** Returns one group per volume, for reading without a pause. */

@@ -12,7 +12,7 @@ say uid "$uid"
 say gid "$gid"
 say setting.programs "$programs"
 describe || exit
-! have describe_log || describe_log
+! have describe_backup || describe_backup
 # shellcheck disable=SC2016 # The inner shell expands them.
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\t%s\n" "$f"; done' "$data"
 while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo

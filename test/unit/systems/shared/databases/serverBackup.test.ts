@@ -120,6 +120,19 @@ describe('The backup of a database server', () => {
     assert.deepEqual([failed.result.missing, failed.leftOut], [['dump/db/redis'], []]);
   });
 
+  it('needs a pause of MariaDB only if its own program has failed', async () => {
+    const [copied, failed] = [
+      serverBackupOf('mariadb', { canCopy: true }),
+      serverBackupOf('mariadb', { canCopy: true }),
+    ];
+    assert.deepEqual((await backUp(copied)).result.loads, ['dump/db/mariadb.files']);
+    assert.equal(
+      (await backUp(failed, { failing: ['.files'], isStill: true })).result.state,
+      'paused',
+    );
+    assert.deepEqual([copied.needsPause, failed.needsPause], [false, true]);
+  });
+
   it('misses a database only if its server has listed the others', async () => {
     const { outcomes } = await backUp(serverBackupOf('mysql'), { isStill: true });
     const stored: Record<string, Amount> = { [SERVER_PLACE]: { files: 9, bytes: 9 } };

@@ -6,7 +6,7 @@ list_tables() { choose_encoding && printf '%s\n' "$catalog_sql" | sql; }
 catalog() { each_database list_tables; }
 
 # The log is unpacked with the image's tar. Version 10 is the first whose slots end with their connection.
-describe_log() {
+describe_backup() {
   have tar || return 0
   [ "$(sql -c "SELECT current_setting('server_version_num')::int >= 100000 AND current_setting('wal_level') <> 'minimal'")" != t ] ||
     say logFolder "$($as readlink -f "$data/pg_wal")"

@@ -1,7 +1,9 @@
 import { shellScript } from '../../../text/script';
 import { TarReader } from '../tar/tarReader';
 import type { DatabaseType, DumpScanner } from './databaseType';
-import { LOG_TYPE } from './record';
+import { LOG_TYPES } from './record';
+import unpackCopy from './scripts/mysql/unpackCopy.sh';
+import unpackFiles from './scripts/unpackFiles.sh';
 import unpackLog from './scripts/postgres/unpackLog.sh';
 
 function scanner(): DumpScanner {
@@ -15,9 +17,18 @@ function scanner(): DumpScanner {
 
 /** The tar that completes the files of PostgreSQL. It can only be loaded. `postgresBackup.ts` makes it. */
 export const postgresLog: DatabaseType = {
-  id: LOG_TYPE,
+  id: LOG_TYPES.postgres,
   title: 'PostgreSQL',
   processes: [],
-  script: shellScript([unpackLog]),
+  script: shellScript([unpackFiles, unpackLog]),
   scanner,
+};
+
+/** The stream of mariadb-backup, with the files and the log. It has no end mark, so the program's exit code counts. */
+export const mariadbCopy: DatabaseType = {
+  id: LOG_TYPES.mariadb,
+  title: 'MariaDB',
+  processes: [],
+  script: shellScript([unpackFiles, unpackCopy]),
+  scanner: () => ({ push: () => undefined, finish: () => ({ databases: [], tables: [] }) }),
 };

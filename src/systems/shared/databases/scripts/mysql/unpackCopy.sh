@@ -1,0 +1,16 @@
+#!/bin/sh
+# Turns the stream of mariadb-backup into the files of a server. It needs unpackFiles.sh.
+: "${data=}" "${run=}"
+
+load() {
+  new=$data/cluster-backup.new
+  mkdir "$new" && mbstream -x -C "$new" || return
+  mariadb-backup --no-defaults --prepare --target-dir="$new" >"$run/log" 2>&1 || fail "$(tail -n 8 "$run/log")"
+  rm -f "$new/backup-my.cnf" "$new"/xtrabackup_* "$new"/mariadb_backup_*
+  for file in "$new"/*; do
+    # A database that was created during the backup was also read as files. Anything else that exists is the user's.
+    [ ! -e "$file/db.opt" ] || rm -rf "${data:?}/${file##*/}"
+    [ -e "$data/${file##*/}" ] || mv "$file" "$data/" || return
+  done
+  rm -rf "$new"
+}
