@@ -73,8 +73,10 @@ export async function readMovedPlaces(folder: string): Promise<MovedPlace[]> {
 }
 
 export async function addMovedPlaces(folder: string, moves: readonly MovedPlace[]): Promise<void> {
-  const all = [...(await readMovedPlaces(folder)), ...moves];
-  const newest = [...new Map(all.map((one) => [one.from, one])).values()].slice(-MAX_MOVED);
+  const others = (await readMovedPlaces(folder)).filter(
+    (earlier) => !moves.some(({ from, to }) => from === earlier.from && to === earlier.to),
+  );
+  const newest = [...others, ...moves].slice(-MAX_MOVED);
   await writeRecord(folder, MOVED_FILE, `${JSON.stringify(newest)}\n`);
 }
 

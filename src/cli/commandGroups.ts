@@ -142,7 +142,7 @@ export const MANAGE_GROUPS: CommandGroups = {
       load: async () => (await import('./commands/setup/folders')).foldersCommand,
     },
     databases: {
-      summary: 'list the databases of a cluster, and turn dumps on',
+      summary: 'list the databases of a cluster, and protect them',
       load: async () => (await import('./commands/setup/databases')).databasesCommand,
     },
     retention: {

@@ -19,6 +19,8 @@ const amountSchema = z.object({
   isTransient: z.boolean().optional(),
   /** Only in backups of earlier releases: a server's files were left out, and its dump's tables are counted instead. */
   isDumped: z.boolean().optional(),
+  /** A server's files were left out, and the copy that it has made of them counts as one file. */
+  isCopied: z.boolean().optional(),
   /** It has a server's files, whose size swings with the server's log. Its databases are entries of their own. */
   hasDatabase: z.boolean().optional(),
   /** For a database: its tables. `bytes` is their size on disk. */
@@ -49,6 +51,8 @@ const lackSchema = z.object({
   problem: z.string().optional(),
   /** Allowing the short pause would end it. */
   needsPause: z.boolean().optional(),
+  /** For `dumpOnly`: the last rehearsal of such a dump. It is passed on, because the rehearsed backup may be pruned. */
+  rehearsed: z.object({ at: z.iso.datetime({ offset: true }), isGood: z.boolean() }).optional(),
 });
 
 const databaseSchema = z.object({
@@ -87,7 +91,7 @@ export const inventorySchema = z.object({
   selection: z.array(selectionRuleSchema).optional(),
   /** What an earlier backup has, and this one does not. Each backup passes these on, until they are back or acknowledged. */
   lost: z.array(lossSchema).optional(),
-  /** The causes that the user has acknowledged permanently. Each backup passes these on. */
+  /** The causes that the user has accepted. Each backup passes on those that still apply. */
   acknowledged: z.array(lackSchema.pick({ id: true, cause: true })).optional(),
 });
 
@@ -127,12 +131,47 @@ export type LackCause =
   | 'noFiles'
   | 'imageNotSaved'
   | 'unusedExclusion';
+
 /**
+ * The losses that put the verdict at risk, the most important first.
+ *
  * - `allGone`: it vanished together with all other data, as on a machine that is not restored yet.
+ * - `replaced`: it was created again, with other contents.
+ * - `dropped`, `tablesLost`: a server no longer has a database, or most of its tables.
  * - `unlabelled`: it exists, but its labels no longer select it.
  * - `moved`: it was read on another node, which has other files.
  */
-export type LossCause = 'emptied' | 'unmounted' | 'gone' | 'allGone' | 'unlabelled' | 'moved';
+export const ALARMS = [
+  'unmounted',
+  'allGone',
+  'replaced',
+  'dropped',
+  'tablesLost',
+  'emptied',
+  'unlabelled',
+  'moved',
+] as const;
+
+/**
+ * The losses that only keep a backup.
+ *
+ * - `gone`: it is no longer found, like a project that is down.
+ * - `unread`: nothing is known about it since.
+ * - `cleared`: it has lost its contents, which is normal for it.
+ */
+export const QUIET_LOSSES = ['gone', 'unread', 'cleared'] as const;
+
+export type Alarm = (typeof ALARMS)[number];
+export type LossCause = Alarm | (typeof QUIET_LOSSES)[number];
+
+export function isAlarm(cause: string | undefined): cause is Alarm {
+  return ALARMS.some((alarm) => alarm === cause);
+}
+
+/** A database counts as one file, even without tables. */
+export function hasContents({ files, bytes, tables }: Amount): boolean {
+  return files > 0 && (tables !== 0 || bytes > 0);
+}
 
 /** The part of an inventory that a cluster type reports. */
 export interface FoundInventory extends Pick<

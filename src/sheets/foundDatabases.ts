@@ -35,10 +35,10 @@ export function foundDatabasesText(databases: readonly ListedDatabase[]): string
   return truncatedListText(databases.map(({ title, owner, id }) => `${title} in ${owner ?? id}`));
 }
 
-/** Returns a sentence for each database that can't be dumped. */
+/** Returns a sentence for each database that has a problem. */
 export function databaseProblems(databases: readonly ListedDatabase[]): string[] {
-  const texts = databases.flatMap(({ owner, id, problem }) =>
-    problem === undefined ? [] : `The database in ${owner ?? id} can't be dumped. ${problem}`,
+  const texts = databases.flatMap(({ title, owner, id, problem }) =>
+    problem === undefined ? [] : `${title} in ${owner ?? id}: ${problem}`,
   );
   return [...new Set(texts)];
 }

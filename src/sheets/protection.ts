@@ -1,6 +1,8 @@
 import { pickNextStep } from '../core/advice';
 import type { SystemDefinition } from '../core/ports';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
+import type { Acknowledgement } from '../core/protection/acknowledge';
+import { canBeNormal } from '../core/protection/normalLosses';
 import type { Notice, Row, Sheet, Table, Tone } from '../core/sheet';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
@@ -78,10 +80,17 @@ export function protectionTable(protection: readonly Protection[]): Table {
       const details = otherMachineText(one, machines) ?? detailsOf(one, protection.length);
       return {
         cells: [{ text: one.id, as: 'code' }, STATES[one.state], details],
-        actions: [canAcknowledge(one) && { id: 'acknowledge', on: one.id, title: 'Acknowledge…' }],
+        actions: [
+          canAcknowledge(one) && { id: 'acknowledge', on: entryKey(one), title: 'Acknowledge…' },
+        ],
       };
     }),
   };
+}
+
+/** A place has an entry for each cause. */
+export function entryKey({ id, cause = '' }: Protection): string {
+  return `${cause} ${id}`;
 }
 
 const VOLUME_ID = /^volume\/([^/]+)\/(.+)$/;
@@ -110,15 +119,26 @@ function otherMachineText(
   return other && `backed up on ${other}, not yet on ${machine}${next}`;
 }
 
+const NORMAL_TEXTS = new Map<string | undefined, string>([
+  ['emptied', 'may be emptied'],
+  ['replaced', 'may be created again'],
+  ['dropped', 'may be dropped'],
+  ['tablesLost', 'may lose its tables'],
+]);
+
 function detailsOf(one: Protection, entries: number): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
   if (state === 'unprotected') return reason?.label ?? 'new: waits for the next scheduled backup';
+  if (cause === 'cleared') return `earlier contents are kept in backup ${backupId}`;
+  if (cause === 'unread') return `not read since backup ${backupId}, which is kept for it`;
   if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;
-  if (one.isAcknowledged) return cause === 'emptied' ? 'may be emptied' : 'acknowledged';
+  if (one.isAcknowledged) return NORMAL_TEXTS.get(cause) ?? 'acknowledged';
   if (state === 'leftOut') return 'excluded';
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';
-  if (/^(dump|image)\//.test(id)) return bytesText(amount.bytes);
+  if (amount.tables !== undefined && !amount.isVolatile)
+    return `${counted(amount.tables, 'table')}, ${bytesText(amount.bytes)}`;
+  if (/^(database|dump|image)\//.test(id)) return bytesText(amount.bytes);
   // Its tables are counted as files.
   if (amount.isDumped) return `${bytesText(amount.bytes)}, with the rows in its dump`;
   // A restore plan counts more, such as the volumes and networks of a project.
@@ -132,7 +152,13 @@ function detailsOf(one: Protection, entries: number): string {
 }
 
 /** Says what acknowledging these entries does. */
-export function acknowledgeConsequence(chosen: readonly Protection[]): string {
+export function acknowledgeConsequence(
+  chosen: readonly Protection[],
+  how: Acknowledgement['how'] = 'once',
+): string {
+  if (how === 'undo') return 'These are reported again.';
+  if (how === 'always' && chosen.every(({ cause }) => canBeNormal(cause)))
+    return 'This is no longer reported, and only the last backup before it happens is kept.';
   const backups = new Set(chosen.flatMap(({ backupId }) => backupId ?? []));
   return backups.size === 0
     ? 'Backups still lack this, but it is no longer reported.'

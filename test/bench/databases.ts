@@ -81,10 +81,17 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
   const load = { floor: 'psql in a new container', floorValue: performance.now() - began };
   const restore = async (id: string) => {
     await at.machine.lose();
-    const restored = await cli('restore', id, '--to', 'shop', '--yes');
-    const ended = performance.now();
-    await at.until(DB, `psql -U postgres -c 'SELECT * FROM orders WHERE id = 1'`);
-    return { ...restored, ms: restored.ms + performance.now() - ended };
+    await run('sync', []);
+    const begun = performance.now();
+    // The command goes on for a moment, to see whether the server crashes.
+    const answered = at
+      .until(DB, `psql -U postgres -c 'SELECT * FROM orders WHERE id = 1'`)
+      .then(() => performance.now() - begun);
+    const [{ rss }, ms] = await Promise.all([
+      cli('restore', id, '--to', 'shop', '--yes'),
+      answered,
+    ]);
+    return { rss, ms };
   };
   const fromFile = await restore(inFile.manifest.id);
   const fromRepository = await restore(later.manifest.id);

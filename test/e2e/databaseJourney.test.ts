@@ -108,20 +108,20 @@ describe('A person who has lost a table @repeatable', function () {
     assert.deepEqual(await workbench.notifications(), []);
   });
 
-  it('turns dumps on for a cluster that is at risk without them', async () => {
+  it('protects the databases of a cluster that is at risk', async () => {
     await at.configure({ databases: undefined });
     await at.backUp();
     const clusters = { shop: { system: 'docker', host: at.machine.engine.host } };
     const { backupFolder } = at.cli;
     await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
-    await workbench.row(VIEW, { spoken: /^Cluster shop, .*database without a dump/ });
-    await workbench.runCommand('Cluster Backup: Manage', 'Turn On Database Dumps…');
+    await workbench.row(VIEW, { spoken: /^Cluster shop, .*database read live/ });
+    await workbench.runCommand('Cluster Backup: Manage', 'Protect Databases…');
     await workbench.pick('shop');
-    assert.match(await workbench.dialogText(), /Dump the databases of shop\?/);
+    assert.match(await workbench.dialogText(), /Protect the databases of shop\?/);
     await workbench.screenshot('database-turn-on');
-    await workbench.answerDialog('Turn On');
-    await workbench.notification('New backups of shop have dumps');
-    assert.match(await readFile(configuration(), 'utf8'), /"databases": true/);
+    await workbench.answerDialog('Allow Pause');
+    await workbench.notification('New backups of shop protect its databases');
+    assert.match(await readFile(configuration(), 'utf8'), /"databases": true,\s*"pause": true/);
     await workbench.hideNotifications();
   });
 

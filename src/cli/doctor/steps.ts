@@ -2,6 +2,7 @@ import { refillHelps } from '../../core/backups/policyBackup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { Recovery } from '../../core/ports';
+import { canBeNormal } from '../../core/protection/normalLosses';
 import { canAcknowledge } from '../../core/protection/protection';
 import { backUpArguments } from '../../core/protection/reasons';
 import type { UnfinishedRestore } from '../../core/restoreRecord';
@@ -57,11 +58,33 @@ export function recoverySteps(cluster: string, { steps }: Recovery): Step[] {
 /** Returns the commands that can end a reason of the verdict. Some reasons need a person, and have none. */
 export function stepsOfReason(reason: VerdictReason, report: ClusterReport): Step[] {
   const { name } = report.config;
-  const ids = (report.verdict.protection ?? [])
-    .filter((one) => one.reason?.text === reason.text && canAcknowledge(one))
-    .map(({ id }) => id);
-  const accept = step('Accept this as intended', 'repair', name, '--acknowledge', ...new Set(ids));
-  return applicableEntries([...(fixesOf(reason, report) ?? []), ids.length > 0 && accept]);
+  const pause =
+    reason.needsPause && step('Allow a short pause', 'manage', 'databases', name, '--pause');
+  return applicableEntries([
+    pause,
+    ...(fixesOf(reason, report) ?? []),
+    ...acceptSteps(reason, report),
+  ]);
+}
+
+function acceptSteps({ text }: VerdictReason, { config, verdict }: ClusterReport): Step[] {
+  const open = (verdict.protection ?? []).filter(canAcknowledge);
+  const own = open.filter(({ reason }) => reason?.text === text);
+  const cause = own[0]?.cause;
+  if (cause === undefined) return [];
+  const ids = new Set(own.map(({ id }) => id));
+  const hasOther = open.some((other) => ids.has(other.id) && other.cause !== cause);
+  const args = [
+    'repair',
+    config.name,
+    '--acknowledge',
+    ...ids,
+    ...(hasOther ? ['--cause', cause] : []),
+  ];
+  return applicableEntries([
+    step('Accept this as intended', ...args),
+    canBeNormal(cause) && step('Accept this as normal for this place', ...args, '--always'),
+  ]);
 }
 
 function fixesOf(
@@ -95,7 +118,9 @@ function fixesOf(
     case 'undelivered':
       return [step('Send the notifications', 'manage', 'notify', name)];
     case 'liveDatabase':
-      return [step('Turn dumps on', 'manage', 'databases', name, '--dump')];
+      return [step('Turn database backups on', 'manage', 'databases', name, '--dump')];
+    case 'dumpOnly':
+      return [step('Rehearse a restore', 'verify', name, '--restore'), backUp];
     case 'foldersUndecided':
       return [step('Decide on the mounted folders', 'manage', 'folders', name)];
     case 'stopped':

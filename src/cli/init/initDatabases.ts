@@ -1,5 +1,6 @@
 import { dumpsObstacle, withWeeklyRehearsal } from '../../core/config/databases';
 import type { ClusterConfig } from '../../core/config/parse';
+import { isPauseOn, newPauseText } from '../../core/config/pause';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { ListedDatabase, SystemDefinition } from '../../core/ports';
 import { changeConfigFile } from '../../runtime/setup/configFiles';
@@ -24,6 +25,7 @@ export async function initDatabases(
   // Folders may have been included since.
   const { clusters = [] } = (await cli.services.readConfig(file, cli.context.log)) ?? {};
   const config = clusters.find((one) => one.name === name) ?? added;
+  if (isPauseOn(config)) cli.out.note(newPauseText(system));
   const found = await tryListingDatabases(cli, config);
   if (found === undefined || found.length === 0) return found;
   printDatabases(cli, found);

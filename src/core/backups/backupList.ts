@@ -13,7 +13,7 @@ import { knownRenames } from './renamedClusters';
 import { hasAllData, hasIntactFile, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
 import { isDatedBy } from './policyBackup';
-import type { Loss } from '../inventory';
+import { isAlarm, type Loss } from '../inventory';
 
 /** All backups of one cluster, computed from what is stored. */
 export interface BackupList<B extends PolicyBackup = Backup> {
@@ -191,7 +191,7 @@ export function dependsOnCopies(
   const newest = newestRestorable(list.backups, requirement, now);
   if (newest === undefined) return true;
   const isOnlyInCopies = ({ cause, at }: Loss) =>
-    cause !== 'gone' && !list.backups.some((one) => isDatedBy(one, Date.parse(at)));
+    isAlarm(cause) && !list.backups.some((one) => isDatedBy(one, Date.parse(at)));
   if (newest.inventory?.lost?.some(isOnlyInCopies) === true) return true;
   // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.
   const isFlawless = isDatedBy(newest, now.getTime()) && hasAllData(newest, requirement);

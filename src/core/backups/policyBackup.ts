@@ -112,19 +112,21 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(manifest.incremental && {
       incremental: { size: sizeOf(manifest), added: addedBytesOf(manifest) },
     }),
-    ...(manifest.drill !== undefined && {
-      rehearsed: {
-        at: Date.parse(manifest.drill.at),
-        isGood: manifest.drill.result === 'ok',
-        ...defined({ isPartial: manifest.drill.partial, databases: manifest.drill.databases }),
-      },
-    }),
+    ...defined({ rehearsed: rehearsalOf(manifest) }),
     ...defined({ copies: manifest.copies?.flatMap(({ at, damaged }) => (damaged ? [] : at)) }),
     ...(state === 'present' && verification?.result !== 'damaged' && copiesToUpdate(manifest)),
     alike:
       JSON.stringify([format, scope, encryption.kind, incomplete]) +
       (manifest.incremental ? ' incremental' : ''),
   };
+}
+
+export function rehearsalOf({
+  drill,
+}: Pick<BackupFile['manifest'], 'drill'>): PolicyBackup['rehearsed'] {
+  if (drill === undefined) return undefined;
+  const { at, result, partial: isPartial, databases } = drill;
+  return { at: Date.parse(at), isGood: result === 'ok', ...defined({ isPartial, databases }) };
 }
 
 /** A new incremental backup is due at once, because it may be pruned long before the old data that it shares. */

@@ -12,9 +12,12 @@ export function withDumpsOn(text: string, config: Pick<ClusterConfig, 'name' | '
   return areDumpsOn(config) ? text : editConfig(text, ['clusters', config.name, 'databases'], true);
 }
 
-/** The fields that turn dumps on in the entry of a new cluster. */
-export function newDatabaseFields({ capabilities }: SystemDefinition): { databases?: true } {
-  return capabilities.databases === undefined ? {} : { databases: true };
+/** The fields that protect databases in the entry of a new cluster. */
+export function newDatabaseFields({ capabilities }: SystemDefinition): {
+  databases?: true;
+  pause?: true;
+} {
+  return capabilities.databases === undefined ? {} : { databases: true, pause: true };
 }
 
 /** Returns the text of a configuration in which a cluster is rehearsed each week. */
@@ -29,5 +32,5 @@ export function dumpsObstacle(
 ): string | undefined {
   if (capabilities.databases?.needsIncremental !== true || connection['incremental'])
     return undefined;
-  return 'Dumps need incremental backups. Add "incremental": true to the cluster in the configuration.';
+  return 'Database backups need incremental backups. Add "incremental": true to the cluster in the configuration.';
 }

@@ -25,7 +25,7 @@ export interface SortedEntry {
 /** A field that is in no list stays off. */
 const HARMLESS_FIELDS = [
   ...['timeouts', 'staleLimit', 'encryptedBy', 'dataDir', 'walDir'],
-  ...['excludeVolumes', 'folders', 'neverPause', 'projectSecrets'],
+  ...['excludeVolumes', 'folders', 'pause', 'neverPause', 'projectSecrets'],
   ...['namespaces', 'resources', 'clusterObjects', 'claims'],
 ];
 const ADDRESS_FIELDS = ['address', 'host', 'context', 'kubeconfig', 'clientBundle'];

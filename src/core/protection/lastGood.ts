@@ -1,7 +1,7 @@
 import { newerFirst } from '../backups/backup';
 import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup';
 import { isProtection } from '../backups/restorable';
-import type { Inventory, Loss } from '../inventory';
+import { hasContents, type Inventory, type Loss } from '../inventory';
 
 type Inventoried<B> = B & { inventory: Inventory };
 
@@ -39,6 +39,7 @@ export function lastGoodOfPlaces<B extends PolicyBackup>(backups: readonly B[]):
 function contains(backup: PolicyBackup, { id, at }: Loss): boolean {
   if (!isDatedBy(backup, Date.parse(at))) return false;
   const { inventory, incomplete = [], part } = backup;
-  if (inventory !== undefined) return (inventory.stored[id]?.files ?? 0) > 0;
+  const amount = inventory?.stored[id];
+  if (inventory !== undefined) return amount !== undefined && hasContents(amount);
   return !incomplete.includes(id) && (part !== true || backup.created === Date.parse(at));
 }

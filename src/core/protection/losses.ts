@@ -1,103 +1,107 @@
-import type { Amount, Inventory, Loss, LossCause } from '../inventory';
-
-/** A place as its last good backup has it. It has a `cause` if it was lost before the previous backup. */
-export type State = Omit<Loss, 'cause'> & { cause?: string };
+import { isDumpId, isInDump } from '../dumpId';
+import { isAlarm, type Inventory, type Loss, type LossCause } from '../inventory';
+import type { MovedPlace } from '../ports/backupFolder';
+import { lossIn, sizeOf, type State } from './lossRules';
 
 interface Comparison {
-  /** What the previous backup has stored, and what the new one has. */
+  /** What the previous backup has stored, and when it was made. */
   before: Inventory['stored'];
+  beforeAt: string;
   now: Inventory['stored'];
+  /** What restores have written, oldest first. */
+  writes: readonly MovedPlace[];
+  /** The previous backup is a copy, which does not say what was restored since. */
+  hasUnknownWrites: boolean;
   /** Whether the new backup did not try to read a place, or failed to. */
   isUnread(id: string): boolean;
   /** Whether a place has lost the labels that selected it. */
-  isUnlabelled?(id: string): boolean;
-  /** The ID under which a restore has written a place since. */
-  movedTo?(was: State): string | undefined;
-  /** Whether a restore may have run after this time. */
-  isRestoredSince(time: string): boolean;
+  isUnlabelled(id: string): boolean;
 }
 
-/** With fewer files and bytes, large changes are ordinary. */
-const NOTABLE = { files: 10, bytes: 10_000 };
-
-/** Returns the places that a new backup does not have as they were. */
-export function findLosses(states: readonly State[], comparison: Comparison): Loss[] {
-  const { now } = comparison;
-  const data = states.filter(({ cause, bytes }) => cause === undefined && bytes > 0);
-  const idNow = (was: State) => (now[was.id] ? was.id : (comparison.movedTo?.(was) ?? was.id));
-  const isAllGone =
-    data.length > 0 && data.map(idNow).every((id) => !now[id] && !comparison.isUnread(id));
+/** Decides what to keep: returns the places that a new backup does not have as they were. */
+export function findLosses(earlier: readonly State[], comparison: Comparison): Loss[] {
+  // What was not read was not lost, so it is compared like any other place.
+  const states = earlier.map((was) =>
+    was.cause === 'unread' ? { ...was, cause: undefined } : was,
+  );
   const moved = states.filter(({ cause }) => cause === 'moved');
-  const usedDisks = new Set(Object.values(now).map(({ mount }) => mount));
-  const absenceOf = ({ id, cause, mount = '/' }: State): string => {
-    if (comparison.isUnread(id)) return cause ?? 'gone';
-    if (comparison.isUnlabelled?.(id) === true) return 'unlabelled';
-    if (cause === 'allGone' || (cause === undefined && isAllGone)) return 'allGone';
-    return mount === '/' || usedDisks.has(mount) ? 'gone' : 'unmounted';
-  };
-  return states.flatMap((was): Loss[] => {
-    const currentId = idNow(was);
-    const amount = now[currentId];
-    if (amount === undefined) return [{ ...was, cause: absenceOf({ ...was, id: currentId }) }];
+  const isAllGone = hasLostAllData(states, comparison);
+  const losses = states.flatMap((was): Loss[] => {
+    if (was.cause === 'cleared') return [{ ...was, cause: was.cause }];
+    const id = currentIdOf(was, comparison);
+    const now = comparison.now[id];
+    if (now === undefined)
+      return [{ ...was, cause: absenceOf({ ...was, id }, isAllGone, comparison) }];
     // A place that is back on its first node does not miss the other node's files.
-    const isBack = moved.some(({ id, node }) => id === was.id && node === amount.node);
-    if (isBack && was.node !== amount.node) return [];
-    // A moved place has other disks, so only its contents are compared.
+    const isBack = moved.some((first) => first.id === was.id && first.node === now.node);
+    if (was.isTransient === true || (isBack && was.node !== now.node)) return [];
+    // Under another ID, a place has other disks, so only its contents are compared.
     const { mount: _mount, inner: _inner, node: _node, instance: _instance, ...contents } = was;
-    const cause = causeOf(
-      currentId === was.id ? was : { ...contents, id: currentId },
-      amount,
-      comparison,
-    );
+    const cause = lossIn({
+      was: id === was.id ? was : contents,
+      previous: comparison.before[id],
+      now,
+      isRestored: isRestoredSince(was.at, id, comparison),
+      isJustRestored: isRestoredSince(comparison.beforeAt, id, comparison),
+    });
     if (cause === undefined) return [];
-    return [{ ...was, cause, left: Math.min(was.left ?? Infinity, sizeOf(amount, was)) }];
+    return [{ ...was, cause, left: Math.min(was.left ?? Infinity, sizeOf(now, was)) }];
   });
+  // A database is waited for only as long as its place is.
+  const places = new Set([...Object.keys(comparison.now), ...losses.map(({ id }) => id)]);
+  return losses.filter(({ cause, place }) => cause !== 'unread' || !place || places.has(place));
 }
 
-function causeOf(was: State, now: Amount, comparison: Comparison): LossCause | undefined {
-  const between = comparison.before[was.id];
-  if (hasLostMount(was, now)) return 'unmounted';
-  if (was.node && now.node && was.node !== now.node) return 'moved';
-  if (was.isDumped !== now.isDumped) {
-    // Tables and files can't be compared.
-    const isOther = !!was.instance && !!now.instance && was.instance !== now.instance;
-    const isLost = (isOther || was.cause !== undefined) && !comparison.isRestoredSince(was.at);
-    return now.files === 0 || isLost ? 'emptied' : undefined;
-  }
-  if (isEmptied(was, now) || isReplaced(was, now, comparison)) return 'emptied';
-  if (was.cause === undefined) return undefined;
-  const [size, sizeNow] = [sizeOf(was, was), sizeOf(now, was)];
-  if (was.cause !== 'emptied' || between === undefined)
-    return sizeNow < size / 2 ? 'emptied' : undefined;
-  // What comes back does so at once. What grows slowly is new data.
-  const gained = sizeNow - sizeOf(between, was);
-  return sizeNow >= size * 0.9 && gained >= (size - (was.left ?? 0)) / 2 ? undefined : 'emptied';
+function absenceOf(was: State, isAllGone: boolean, comparison: Comparison): LossCause {
+  const { id, cause, place, mount = '/' } = was;
+  const isPlaceMissing =
+    place !== undefined && !comparison.now[movedIdOf(place, was.at, comparison)];
+  if (comparison.isUnread(id) || isPlaceMissing)
+    return isAlarm(cause) || cause === 'gone' ? cause : 'unread';
+  if (place !== undefined) return 'dropped';
+  if (comparison.isUnlabelled(id)) return 'unlabelled';
+  if (cause === 'allGone' || (cause === undefined && isAllGone)) return 'allGone';
+  const hasDisk = mount === '/' || Object.values(comparison.now).some((now) => now.mount === mount);
+  return hasDisk ? 'gone' : 'unmounted';
 }
 
-function hasLostMount(was: Amount, { mount, inner }: Amount): boolean {
-  if (was.mount !== undefined && mount !== undefined && mount.length < was.mount.length)
-    return true;
-  return inner !== undefined && was.inner?.some((point) => !inner.includes(point)) === true;
+function hasLostAllData(states: readonly State[], comparison: Comparison): boolean {
+  const ids = states
+    .filter(({ cause, bytes, place, isTransient }) => !cause && bytes > 0 && !place && !isTransient)
+    .map((was) => currentIdOf(was, comparison));
+  return ids.length > 0 && ids.every((id) => !comparison.now[id] && !comparison.isUnread(id));
 }
 
-/** Projects and namespaces have no bytes. */
-function sizeOf({ files, bytes }: Amount, was: Amount): number {
-  return was.bytes > 0 ? bytes : files;
+/** Follows a place that a restore has moved, and a database whose container was renamed. */
+function currentIdOf({ id, at, place, cause }: State, comparison: Comparison): string {
+  const { before, now } = comparison;
+  if (place === undefined) return movedIdOf(id, at, comparison);
+  if (id in now || !comparison.isUnread(id)) return id;
+  const placeNow = movedIdOf(place, at, comparison);
+  const typeAndName = `/${id.split('/').slice(-2).join('/')}`;
+  const namesakes = Object.keys(now).filter(
+    (other) => now[other]?.place === placeNow && other.endsWith(typeAndName),
+  );
+  // A namesake that existed at the same time belongs to another server in that place.
+  return namesakes.find((other) => cause !== undefined || !(other in before)) ?? id;
 }
 
-/** A program that finds its folder empty often writes a few new files. */
-function isEmptied(was: Amount, now: Amount): boolean {
-  if (now.files === 0 || (was.bytes > 0 && now.bytes === 0)) return true;
-  const hadMany = was.files >= NOTABLE.files;
-  if (hadMany && now.files * 2 < was.files && now.bytes * 2 < was.bytes) return true;
-  const isNotable = hadMany || was.bytes >= NOTABLE.bytes || now.files < was.files;
-  return isNotable && now.bytes * 10 < was.bytes;
+function movedIdOf(id: string, since: string, { now, writes }: Comparison): string {
+  if (id in now || isDumpId(id)) return id;
+  return writes.findLast(({ from, at }) => from === id && isAfter(at, since))?.to ?? id;
 }
 
-/** Whether a place was created again, and did not get its contents back. */
-function isReplaced(was: State, now: Amount, comparison: Comparison): boolean {
-  if (!was.instance || !now.instance || was.instance === now.instance) return false;
-  if (now.files < was.files * 0.9 || now.bytes < was.bytes * 0.9) return true;
-  const isEqual = now.files === was.files && now.bytes === was.bytes;
-  return !isEqual && !comparison.isRestoredSince(was.at);
+/** A database is written with its place, or from its dump. */
+function isRestoredSince(since: string, id: string, comparison: Comparison): boolean {
+  const place = comparison.now[id]?.place;
+  const hasWritten = ({ from, to }: MovedPlace) =>
+    to === id || (to === place && (!isDumpId(from) || isInDump(id, from)));
+  return (
+    comparison.hasUnknownWrites ||
+    comparison.writes.some((write) => hasWritten(write) && isAfter(write.at, since))
+  );
+}
+
+function isAfter(time: string, other: string): boolean {
+  return Date.parse(time) > Date.parse(other);
 }

@@ -1,9 +1,14 @@
-import { isPartialScope } from '../backups/policyBackup';
+import { isPartialScope, rehearsalOf } from '../backups/policyBackup';
+import { hasContents } from '../inventory';
 import type { Amount, FoundInventory, Inventory, Loss } from '../inventory';
 import type { Manifest } from '../model';
 import type { MovedPlace } from '../ports/backupFolder';
 import { defined } from '../util/defined';
-import { findLosses, type State } from './losses';
+import { stillAcknowledged } from './acknowledge';
+import { lastRehearsalOf } from './dumpProof';
+import { findLosses } from './losses';
+import type { State } from './lossRules';
+import { withNormalLossesCleared } from './normalLosses';
 import { UNDUMPED } from './reasons';
 import { isDumpId } from '../dumpId';
 
@@ -14,7 +19,7 @@ const MAX_ENTRIES = { stored: MAX_STORED, lost: 500, other: 300 };
 type Earlier = Pick<
   Manifest,
   | 'id'
-  | 'restored'
+  | 'drill'
   | 'created'
   | 'origin'
   | 'scope'
@@ -29,7 +34,7 @@ type Earlier = Pick<
  * between may be pruned, and a slow change would then look like a sudden one.
  *
  * @param earlier the cluster's manifests, newest first
- * @param made what the new backup has not read, and the places that restores have moved
+ * @param made what the new backup has not read, and the places that restores have written
  */
 export function nextInventory(
   found: FoundInventory,
@@ -38,14 +43,12 @@ export function nextInventory(
 ): Inventory {
   const compared = earlier.filter(isCompared);
   const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
-  const { stored: before = {}, acknowledged } = previous?.inventory ?? {};
+  const { stored: before = {} } = previous?.inventory ?? {};
   // What is not known this time stays as it was.
   const amounts = Object.entries(found.stored).map(([id, amount]): [string, Amount] => {
     const { mount, inner } = { ...before[id], ...amount };
     return [id, { ...amount, ...defined({ mount, inner }) }];
   });
-  const mayBeEmptied = ({ id, cause }: Loss) =>
-    cause === 'emptied' && acknowledged?.some((one) => one.id === id && one.cause === cause);
   // Others than the owner of the backups can change a label. So only a changed selector is a decision.
   const isUnlabelled = (id: string) => {
     const field = found.unmatchedField?.(id);
@@ -53,46 +56,57 @@ export function nextInventory(
       selection?.find((rule) => rule.field === field)?.patterns.join();
     return field !== undefined && selectorIn(previous?.inventory) === selectorIn(found);
   };
-  const comparison = {
-    before,
-    isUnlabelled,
-    movedTo: ({ id, at }: State) =>
-      made.moves?.find((one) => one.from === id && Date.parse(one.at) > Date.parse(at))?.to,
-    isRestoredSince: (time: string) =>
-      // A copy does not record its restores.
-      previous?.vault !== undefined ||
-      earlier.some(
-        ({ restored, origin, created }) =>
-          Date.parse((origin.kind === 'safety' ? created : restored) ?? '') > Date.parse(time),
-      ),
-    now: Object.fromEntries(amounts),
-    isUnread: (id: string) =>
-      isPartialScope(made.scope) ||
-      made.incomplete?.includes(id) === true ||
-      found.isUnread?.(id) === true,
-  };
+  const isUnread = (id: string) =>
+    isPartialScope(made.scope) ||
+    made.incomplete?.includes(id) === true ||
+    found.isUnread?.(id) === true ||
+    isMissedDump(id, found);
+  const rehearsals = compared.map((backup) => ({
+    inventory: backup.inventory,
+    rehearsed: rehearsalOf(backup),
+  }));
+  const lacking = (found.lacking ?? []).map((lack) => ({
+    ...lack,
+    ...defined({ rehearsed: lastRehearsalOf(lack, rehearsals) }),
+  }));
+  const acknowledged = stillAcknowledged(
+    previous?.inventory ?? {},
+    lacking,
+    (id) => !found.stored[id] && isUnread(id),
+  );
   const states = [
     ...(previous?.inventory?.lost ?? []),
     ...(previous ? statesOf(previous, found) : []),
   ];
-  const wanted = states.filter(({ id }) => !found.isExcluded(id) || isUnlabelled(id));
-  const lost = findLosses(wanted, comparison).filter((one) => !mayBeEmptied(one));
+  const wanted = states.filter(
+    ({ id, place = id }) => !found.isExcluded(place) || isUnlabelled(place),
+  );
+  const losses = findLosses(wanted, {
+    before,
+    beforeAt: previous?.created ?? '',
+    now: Object.fromEntries(amounts),
+    writes: made.moves ?? [],
+    hasUnknownWrites: previous?.vault !== undefined,
+    isUnread,
+    isUnlabelled,
+  });
+  const lost = withNormalLossesCleared(losses, acknowledged);
   const stored = amounts.sort(([, a], [, b]) => b.bytes - a.bytes).slice(0, MAX_ENTRIES.stored);
   const some = <T>(list: T[] = []) => (list.length ? list.slice(0, MAX_ENTRIES.other) : undefined);
   return {
     stored: Object.fromEntries(stored),
     ...defined({
       excluded: some(found.excluded),
-      lacking: some(found.lacking?.toSorted((a, b) => rankOf(a.id) - rankOf(b.id))),
+      lacking: some(lacking.toSorted((a, b) => rankOf(a.id) - rankOf(b.id))),
       databases: some(found.databases),
       selection: found.selection?.length ? found.selection : undefined,
       lost: lost.length > 0 ? withinLimit(lost) : undefined,
-      acknowledged,
+      acknowledged: acknowledged.length > 0 ? acknowledged : undefined,
     }),
   };
 
   function rankOf(id: string): number {
-    return Number(acknowledged?.some((one) => one.id === id) === true);
+    return Number(acknowledged.some((one) => one.id === id));
   }
 }
 
@@ -101,11 +115,15 @@ export function isCompared({ origin, scope }: Pick<Manifest, 'origin' | 'scope'>
   return (origin.kind === 'manual' || origin.kind === 'schedule') && !scope?.only?.length;
 }
 
+/** While a server has neither safe files nor a dump, its last dump may be its last good state. */
+function isMissedDump(id: string, { stored, lacking = [] }: FoundInventory): boolean {
+  return isDumpId(id) && !stored[id] && lacking.some(({ cause }) => UNDUMPED.includes(cause));
+}
+
 function statesOf(backup: Earlier, found: FoundInventory): State[] {
-  const missesDumps = found.lacking?.some(({ cause }) => UNDUMPED.includes(cause)) === true;
-  const isMissedDump = (id: string) => missesDumps && isDumpId(id) && !found.stored[id];
   return Object.entries(backup.inventory?.stored ?? storedByOlderVersion(backup, found))
-    .filter(([id, { files, isTransient }]) => files > 0 && (!isTransient || isMissedDump(id)))
+    .filter(([, amount]) => hasContents(amount))
+    .filter(([id, { isTransient }]) => !isTransient || isMissedDump(id, found))
     .map(([id, amount]) => ({ id, at: backup.created, of: backup.id, ...amount }));
 }
 

@@ -3,17 +3,19 @@ import { advise, commandPart, nextStep, pickNextStep, type Advice } from '../adv
 import { missingObjectsOf } from '../backups/halfRestored';
 import { backupName, type PolicyBackup } from '../backups/policyBackup';
 import { lacksParts } from '../backups/restorable';
-import type { Amount, Inventory } from '../inventory';
+import { ALARMS, isAlarm, type Amount, type Inventory, type Lack } from '../inventory';
 import { missingObjectsText } from '../model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
 import { lossesOf, newestInventoried } from './lastGood';
-import { dumpsPendingReason, lackReason, lossReason, UNDUMPED } from './reasons';
-import type { KeptLoss, ProtectionReason } from './reasons';
+import { dumpsPendingReason, lackReason, UNDUMPED } from './reasons';
+import type { ProtectionReason } from './reasons';
+import { lacksOf, unprovedLacks, type RehearsedBackup } from './dumpProof';
+import { lossReason, type KeptLoss } from './lossReasons';
 import { hasPattern, widerFields, type Selection } from './selection';
 import type { PolicyConfig } from '../config/policy';
 import { MAX_STORED } from './nextInventory';
-import { isDumpId } from '../dumpId';
+import { isDatabaseId, isDumpId } from '../dumpId';
 
 /** One thing that a cluster has, and whether it could be restored. */
 export interface Protection {
@@ -75,19 +77,22 @@ export function protectionOf(
       .flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
         unprotected(ids, { code, label, text, ...pickNextStep(gap) }),
       );
+  const lacks = unprovedLacks(lacksOf(backup.inventory), backups);
   const problems = [
     ...gapsWith('stopped'),
     ...losses.filter(({ reason }) => reason !== undefined),
     ...missingPlaces(cluster, judged),
-    ...lackingPlaces(backup.inventory, acknowledged, cluster, judged.backUp),
+    ...lackingPlaces(lacks, { stored, ...backup.inventory, acknowledged }, cluster, judged.backUp),
     ...gapsWith('gap'),
   ];
-  problems.push(...newPlaces(cluster, judged, problems));
+  problems.push(...newPlaces(cluster, judged, problems), ...unsafeDatabases(stored, problems));
   // It may be the last good state of a server, so the server's own reason must end first. Acknowledging does not end a crash.
   const needsDumps =
     problems.some(({ cause = '' }) => UNDUMPED.includes(cause)) ||
     backup.inventory?.lacking?.some(({ cause }) => cause === 'databaseCrashed') === true;
-  for (const one of losses) if (needsDumps && one.isGone && isDumpId(one.id)) delete one.cause;
+  for (const lost of losses)
+    if (needsDumps && lost.isGone && (isDumpId(lost.id) || isDatabaseId(lost.id)))
+      delete lost.cause;
   const listed = new Set([...problems, ...acknowledged].map(({ id }) => id));
   const kept = (id: string, amount?: Amount): Protection => ({
     id,
@@ -108,6 +113,7 @@ export function protectionOf(
     ...rest.filter(({ id, isGone }) =>
       isGone ? !problems.some((one) => one.id === id) : !listed.has(id),
     ),
+    ...losses.filter(({ cause }) => cause === 'cleared'),
     ...acknowledged.map(({ id, cause }): Protection => {
       const isKept = id in stored && !problems.some((one) => one.id === id);
       const entry = isKept ? kept(id, stored[id]) : { id, state: 'leftOut' as const };
@@ -122,15 +128,14 @@ export function reasonsOf(protection: readonly Protection[]): ProtectionReason[]
 }
 
 /** Returns the reasons in one backup's inventory, as they were when it was made or last acknowledged. */
-export function inventoryReasons(
-  { inventory }: { inventory?: Inventory | undefined },
-  name: string,
-): ProtectionReason[] {
-  const { lost = [], acknowledged = [] } = inventory ?? {};
+export function inventoryReasons(backup: RehearsedBackup, name: string): ProtectionReason[] {
+  const { inventory } = backup;
+  if (inventory === undefined) return [];
+  const { lost = [], lacking = [] } = inventory;
   const losses = lost.map((loss) => ({ loss, keptIn: loss.of }));
   return reasonsOf([
-    ...emptiedPlaces(losses, { name }),
-    ...lackingPlaces(inventory, acknowledged, { name }),
+    ...alarmingPlaces(losses, { name }, inventory),
+    ...lackingPlaces(unprovedLacks(lacking, [backup]), inventory, { name }),
   ]);
 }
 
@@ -151,24 +156,45 @@ function lostPlaces(
   const losses = lossesOf(backups).map(({ loss, backup }) => ({
     loss,
     keptIn: backup?.id,
+    stored: backup?.inventory?.stored,
     hasUnlisted,
   }));
-  const gone = losses
-    .filter(({ loss, keptIn }) => loss.cause === 'gone' && keptIn !== undefined)
-    .filter(({ loss }) => inventory?.stored[loss.id] === undefined)
-    .map((one): Protection => ({ ...entryOf(one), state: 'protected', isGone: true }));
-  return [...emptiedPlaces(losses, cluster), ...gone];
+  const absent = new Set(losses.flatMap(({ loss: { id } }) => (inventory?.stored[id] ? [] : id)));
+  const quiet = losses.flatMap((kept): Protection[] => {
+    const { id, cause, place = '' } = kept.loss;
+    if (isAlarm(cause) || kept.keptIn === undefined) return [];
+    const entry = { ...entryOf(kept), state: 'protected' } as const;
+    if (cause === 'cleared') return [entry];
+    // The entry of a place stands for its databases too.
+    return absent.has(id) && !absent.has(place) ? [{ ...entry, isGone: true }] : [];
+  });
+  return [...alarmingPlaces(losses, cluster, newestInventoried(backups)?.inventory), ...quiet];
 }
 
-function emptiedPlaces(
+function alarmingPlaces(
   losses: readonly KeptLoss[],
   { name, policy }: ProtectedCluster,
+  inventory: Inventory | undefined,
 ): Protection[] {
-  return (['unmounted', 'allGone', 'emptied', 'unlabelled', 'moved'] as const).flatMap((code) => {
+  return ALARMS.flatMap((code) => {
     const own = losses.filter(({ loss }) => loss.cause === code);
     if (own.length === 0) return [];
-    const reason = lossReason(code, own, name, policy?.mode);
+    const reason = lossReason(code, own, { name, mode: policy?.mode, inventory });
     return own.map((one): Protection => ({ ...entryOf(one), state: 'unprotected', reason }));
+  });
+}
+
+/** A database is not protected while its server's files are not. Only their place can be acknowledged. */
+function unsafeDatabases(
+  stored: Inventory['stored'],
+  problems: readonly Protection[],
+): Protection[] {
+  const unsafe = problems.filter(
+    ({ cause = '' }) => cause === 'dumpOnly' || UNDUMPED.includes(cause),
+  );
+  return Object.entries(stored).flatMap(([database, { place }]) => {
+    const reason = unsafe.find(({ id }) => id === place)?.reason;
+    return reason ? unprotected([database], reason) : [];
   });
 }
 
@@ -235,16 +261,15 @@ function incompletePlaces(backup: PolicyBackup, backUp: Advice): Protection[] | 
 }
 
 function lackingPlaces(
-  inventory: Inventory | undefined,
-  acknowledged: NonNullable<Inventory['acknowledged']>,
+  lacking: readonly Lack[],
+  inventory: Inventory,
   { name, selection, policy }: ProtectedCluster,
   backUp: Advice = [],
 ): Protection[] {
-  const lacks = (inventory?.lacking ?? [])
+  const { acknowledged = [], lost = [] } = inventory;
+  const lacks = lacking
     .filter(({ id, cause }) => !acknowledged.some((one) => one.id === id && one.cause === cause))
-    .filter(
-      ({ id, cause }) => cause !== 'noFiles' || !inventory?.lost?.some((one) => one.id === id),
-    )
+    .filter(({ id, cause }) => cause !== 'noFiles' || !lost.some((one) => one.id === id))
     .filter(
       ({ id, cause }) =>
         cause !== 'unusedExclusion' || !selection || hasPattern(selection.rules, id),
@@ -254,7 +279,7 @@ function lackingPlaces(
     const isPending = cause === 'liveDatabase' && selection?.areDumpsOn === true;
     const reason = isPending
       ? dumpsPendingReason(own, backUp)
-      : lackReason(cause, own, name, inventory?.lost, policy?.mode);
+      : lackReason(cause, own, { name, mode: policy?.mode, inventory });
     return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
   });
 }

@@ -1,9 +1,10 @@
 import { shellWord } from '../../text/escape';
-import { bytesText, counted, truncatedListText } from '../../text/figures';
+import { truncatedListText } from '../../text/figures';
 import { advise, cliOnly, commandPart, nextStep } from '../advice';
 import type { Advice, AdvicePart, NextStep } from '../advice';
-import type { Lack, LackCause, Loss } from '../inventory';
+import type { Inventory, Lack, LackCause, Loss } from '../inventory';
 import { isDumpId } from '../dumpId';
+import { lacksOf } from './dumpProof';
 
 export type ProtectionCode =
   | 'incomplete'
@@ -24,23 +25,52 @@ export interface ProtectionReason extends NextStep {
   /** A few words for a row. */
   label: string;
   text: string;
+  /** Allowing the short pause would end it. */
+  needsPause?: true;
+}
+
+export interface AdvisedCluster {
+  name: string;
+  /** The mode of its policy. */
+  mode?: string | undefined;
+  inventory?: Inventory | undefined;
 }
 
 /** With more IDs, a command uses a pattern or refers to `status`. */
 const MAX_NAMED = 5;
 
 /** The command that says "this is intended". */
-export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advice {
+export function acknowledgeAdvice(cluster: string, ids: readonly string[], cause?: string): Advice {
+  const option = cause === undefined ? '' : ` --cause ${shellWord(cause)}`;
   const name = shellWord(cluster);
   if (ids.length <= MAX_NAMED)
     return [
-      commandPart('acknowledge', `repair ${name} --acknowledge ${ids.map(shellWord).join(' ')}`),
+      commandPart(
+        'acknowledge',
+        `repair ${name} --acknowledge ${ids.map(shellWord).join(' ')}${option}`,
+      ),
     ];
   const listed = { text: ` with the IDs from "cluster-backup status ${name}"`, editorText: '' };
-  return advise`${commandPart('acknowledge', `repair ${name} --acknowledge ID…`)}${listed}`;
+  return advise`${commandPart('acknowledge', `repair ${name} --acknowledge ID…${option}`)}${listed}`;
 }
 
-/** The command that turns dumps on. */
+/** Names the cause if a place has another one, so that the command does not accept both. */
+export function acknowledgeCause(
+  { name, inventory }: AdvisedCluster,
+  ids: readonly string[],
+  cause: string,
+): Advice {
+  const all = [...(inventory?.lost ?? []), ...lacksOf(inventory)];
+  const hasOther = all.some((other) => other.cause !== cause && ids.includes(other.id));
+  return acknowledgeAdvice(name, ids, hasOther ? cause : undefined);
+}
+
+/** The command that allows the short pause. */
+export function pausePart(cluster: string): AdvicePart {
+  return commandPart('dumpDatabases', `manage databases ${shellWord(cluster)} --pause`);
+}
+
+/** The command that turns the field `databases` on. */
 export function dumpsPart(cluster: string): AdvicePart {
   return commandPart('dumpDatabases', `manage databases ${shellWord(cluster)} --dump`);
 }
@@ -55,7 +85,7 @@ export function backUpAgain(cluster: string, mode: string | undefined): Advice {
   return advise`back up again${cliOnly(` with "cluster-backup ${command}"`)}`;
 }
 
-interface Words {
+export interface Words {
   label: string;
   /** What comes before the list of IDs. */
   text: string;
@@ -65,28 +95,28 @@ interface Words {
 
 const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   liveDatabase: {
-    label: 'database without a dump',
+    label: 'database read live',
     text: 'The files of these databases were read while they could change, so a restore may give damaged data',
-    fix: 'Turn dumps on',
+    fix: 'Turn database backups on',
   },
   databaseNotDumped: {
-    label: 'database not dumped',
-    text: 'These databases were not dumped, and their files were read while they could change',
+    label: 'database not protected',
+    text: 'The files of these databases were read while they could change, and there is no dump',
     fix: 'Fix that, or give them a dump command of your own',
   },
   dumpOnly: {
     label: 'dump not rehearsed',
     text: 'The files of these databases were not read safely, so a restore loads their dumps, which no rehearsal has proved',
-    fix: 'Fix that',
+    fix: 'Rehearse a restore',
   },
   rewritten: {
     label: 'files changed while read',
     text: 'Files in these places were rewritten while they were read, so a restore may give damaged data',
-    fix: 'Stop their programs during the backup',
+    fix: 'Let backups pause or stop their programs',
   },
   databaseCrashed: {
     label: 'database has crashed',
-    text: 'The servers of these databases have failed, so they were not dumped, and their files may be damaged',
+    text: 'The servers of these databases have failed, so their files may be damaged',
     fix: 'Start the servers, or restore an earlier backup',
   },
   dumpInexact: {
@@ -154,9 +184,7 @@ function lastDumpsText(lost: readonly Loss[]): string | undefined {
 export function lackReason(
   cause: string,
   lacks: readonly Lack[],
-  cluster: string,
-  lost: readonly Loss[] = [],
-  mode?: string,
+  cluster: AdvisedCluster,
 ): ProtectionReason {
   const isKnown = Object.hasOwn(LACK_WORDS, cause);
   const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
@@ -169,94 +197,44 @@ export function lackReason(
   const whose = (problem: string) =>
     `${truncatedListText(lacks.flatMap((one) => (one.problem === problem ? one.id : [])))}: ${problem}`;
   const explained = problems.length > 1 ? problems.slice(0, MAX_NAMED).map(whose) : problems;
-  const dumps = UNDUMPED.includes(cause) ? lastDumpsText(lost) : undefined;
-  const first = cause === 'liveDatabase' ? advise`${fix} with ${dumpsPart(cluster)}` : fix;
-  const step = fix.endsWith('.') ? fix : advise`${first}, and ${backUpAgain(cluster, mode)}.`;
+  const dumps = UNDUMPED.includes(cause) ? lastDumpsText(cluster.inventory?.lost ?? []) : undefined;
+  const needsPause = lacks.some((lack) => lack.needsPause);
+  const step = lackStep(cause, fix, needsPause, cluster);
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
     text: [`${text}: ${truncatedListText(names)}.`, ...explained, dumps].filter(Boolean).join(' '),
-    ...nextStep(advise`${step} If this is intended, run ${acknowledgeAdvice(cluster, ids)}.`),
+    ...nextStep(advise`${step} If this is intended, run ${acknowledgeCause(cluster, ids, cause)}.`),
+    ...(needsPause && { needsPause }),
   };
+}
+
+function lackStep(
+  cause: string,
+  fix: string,
+  needsPause: boolean,
+  { name, mode }: AdvisedCluster,
+): Advice {
+  const backUp = backUpAgain(name, mode);
+  const pause = advise`a short pause with ${pausePart(name)}, and ${backUp}`;
+  if (cause === 'dumpOnly') {
+    const command = cliOnly(` with "cluster-backup verify ${shellWord(name)} --restore"`);
+    const files = needsPause
+      ? advise`allow ${pause}`
+      : advise`fix the cause, if any, and ${backUp}`;
+    return advise`${fix}${command}. Or ${files}.`;
+  }
+  if (needsPause) return advise`Allow ${pause}.`;
+  if (cause === 'liveDatabase') return advise`${fix} with ${dumpsPart(name)}, and ${backUp}.`;
+  return fix.endsWith('.') ? advise`${fix}` : advise`${fix}, and ${backUp}.`;
 }
 
 /** Replaces the reason `liveDatabase` once dumps are on. */
 export function dumpsPendingReason(lacks: readonly Lack[], backUp: Advice): ProtectionReason {
   return {
     code: 'selectionWider',
-    label: 'databases not dumped yet',
-    text: `The backup was made before you turned dumps on, so it has only the files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
+    label: 'databases not protected yet',
+    text: `The backup was made before you turned database backups on, so it may have damaged files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
     ...nextStep(backUp),
-  };
-}
-
-const LOSS_WORDS = {
-  unmounted: {
-    label: 'disk not mounted',
-    text: 'No longer found on their disks',
-    fix: 'Stop its containers, mount the disk, start them',
-  },
-  emptied: {
-    label: 'data was emptied',
-    text: 'Emptied or replaced',
-    fix: 'Mount the disk or restore the contents',
-  },
-  allGone: {
-    label: 'all data is gone',
-    text: 'The cluster no longer has any of its data',
-    fix: 'Restore it',
-  },
-  moved: {
-    label: 'read on another node',
-    text: 'Read on another node, which has other files',
-    fix: 'Run its pods on the earlier node',
-  },
-  unlabelled: {
-    label: 'no longer selected',
-    text: 'No longer backed up, because their labels have changed',
-    fix: 'Set the labels again',
-  },
-} satisfies Record<string, Words>;
-
-/** A place that has lost its contents, and the ID of the last backup that has them. */
-export interface KeptLoss {
-  loss: Loss;
-  keptIn: string | undefined;
-  /** There may be backups that could not be listed. */
-  hasUnlisted?: boolean | undefined;
-}
-
-export function lossReason(
-  cause: keyof typeof LOSS_WORDS,
-  losses: readonly KeptLoss[],
-  cluster: string,
-  mode?: string,
-): ProtectionReason {
-  const names = losses.map(({ loss: { id, mount = '/', inner = [], node, files, bytes } }) => {
-    if (cause === 'moved') return `${id} (was on ${node ?? 'another node'})`;
-    const had = bytes > 0 ? ` (had ${counted(files, 'file')}, ${bytesText(bytes)})` : '';
-    return (
-      id +
-      (cause === 'unmounted'
-        ? ` (had disks at ${[mount, ...inner].filter((one) => one !== '/').join(', ')})`
-        : had)
-    );
-  });
-  const backups = [...new Set(losses.flatMap(({ keptIn }) => keptIn ?? []))];
-  const kept =
-    backups.length === 0
-      ? losses.some(({ hasUnlisted }) => hasUnlisted)
-        ? 'It is not known whether a backup with the earlier contents is left.'
-        : 'No backup with the earlier contents is left.'
-      : `The earlier contents are kept in backup ${truncatedListText(backups, 3)}.`;
-  const { label, text, fix } = LOSS_WORDS[cause];
-  const ids = [...new Set(losses.map(({ loss }) => loss.id))];
-  return {
-    code: cause === 'unmounted' ? cause : 'emptied',
-    label,
-    text: `${text}: ${truncatedListText(names)}. ${kept}`,
-    ...nextStep(
-      advise`${fix}, and ${backUpAgain(cluster, mode)}. If this was intended, run ${acknowledgeAdvice(cluster, ids)}.`,
-    ),
   };
 }

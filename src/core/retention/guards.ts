@@ -58,7 +58,7 @@ export function pruneStopOf(
       (backup) =>
         backup.alike === newest.alike && isUsable(backup) && !hasFilesOfDump(backup, newest),
     );
-  if (before === undefined) return undefined;
+  if (before === undefined || isKeptAsCleared(before, newest)) return undefined;
   const sizeOf = ({ incremental, bytes }: PolicyBackup) => incremental?.size ?? bytes;
   const less = sizeOf(before) - sizeOf(newest);
   if (less * 100 <= sizeOf(before) * smallerBy) return undefined;
@@ -68,6 +68,11 @@ export function pruneStopOf(
     text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
+}
+
+/** A rotated log can be most of a backup. The backup before it is kept, so pruning need not stop. */
+function isKeptAsCleared({ id }: PolicyBackup, { inventory }: PolicyBackup): boolean {
+  return inventory?.lost?.some(({ cause, of }) => cause === 'cleared' && of === id) === true;
 }
 
 /** A server's files are often many times as large as its dump. */

@@ -68,6 +68,8 @@ export interface VerdictReason {
   id?: string;
   /** With `onlyCopy`: the cluster was added from a location, so a restore comes first. */
   awaitsRestore?: true;
+  /** Allowing the short pause would end it. */
+  needsPause?: true;
   /** A few words for a row. */
   label: string;
   /** Times are in UTC. */

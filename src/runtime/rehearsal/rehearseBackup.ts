@@ -88,7 +88,7 @@ export async function rehearseBackup(
   const notes = [
     ...system.notes,
     ...started.notes,
-    ...undumpedNotes(stored),
+    ...unstartedNotes(stored),
     ...untestedNeedsNotes(joinedNeeds(report, stored.backup?.manifest), testedNeeds),
   ];
   const restored = { ...system.restored, ...started.restored };
@@ -110,12 +110,18 @@ function assertNoneCrashed({ backup }: StoredSource): void {
     throw databaseErrors.notRestorable({ message: `${crashed.text} Start or restore them first.` });
 }
 
-function undumpedNotes({ backup }: StoredSource): string[] {
+function unstartedNotes({ backup }: StoredSource): string[] {
   const names = (backup?.manifest.inventory?.databases ?? [])
-    .filter(({ state }) => state !== 'dumped')
+    .filter(({ state, isFound }) => isFound !== true && state !== 'dumped')
     .map(({ title, id, path }) => `${title} in ${id}${path === undefined ? '' : `/${path}`}`);
   if (names.length === 0) return [];
   return [`These databases were not started: ${truncatedListText([...new Set(names)])}.`];
+}
+
+/** A server whose dump has failed or is turned off is only in the inventory. */
+function hasServers({ backup }: StoredSource, report: SnapshotReport): boolean {
+  const { databases = [] } = backup?.manifest.inventory ?? {};
+  return report.databases !== undefined || databases.some(({ isFound }) => isFound);
 }
 
 /** @param read the report of the backup as one file */
@@ -128,7 +134,7 @@ async function startDatabases(
   const databases = await definition.loadDatabases?.();
   if (databases === undefined || cluster === undefined) {
     const note = 'Its databases were not started, because its cluster is not in the configuration.';
-    return { databases: [], notes: read.databases ? [note] : [] };
+    return { databases: [], notes: hasServers(stored, read) ? [note] : [] };
   }
   const isRebuilt = stored.backup?.manifest.incremental && read.incremental === undefined;
   const report = isRebuilt ? await verifiedReport(stored, decryption, context) : read;
@@ -189,7 +195,7 @@ async function restoreIntoSystem(
       throwIfCancelled(context.signal);
       // Data that is still in repositories was not meant for the temporary system.
       const hasData =
-        (report.databases ?? report.incremental) !== undefined && cluster !== undefined;
+        (hasServers(stored, report) || report.incremental !== undefined) && cluster !== undefined;
       if (!hasData || !isClusterBackupError(error) || isBackupFault(error)) throw error;
       // A host that is refused is the wrong one for databases, too.
       if (on !== undefined && error.category === 'refused') throw error;

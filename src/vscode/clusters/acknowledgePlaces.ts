@@ -1,11 +1,13 @@
 import { newestInventoried } from '../../core/protection/lastGood';
+import { canBeNormal } from '../../core/protection/normalLosses';
 import { canAcknowledge, type Protection } from '../../core/protection/protection';
-import { acknowledgeConsequence } from '../../sheets/protection';
+import { acknowledgeConsequence, entryKey } from '../../sheets/protection';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { fitSummaryDialog } from '../ui/messages/dialog';
 
 const ONCE = 'Acknowledge';
-const ALWAYS = 'Acknowledge Permanently';
+const ALWAYS = 'Normal for This Place';
 
 /** Returns the places of a cluster whose state can be acknowledged. */
 function placesToAcknowledge(
@@ -15,24 +17,26 @@ function placesToAcknowledge(
   return (policyStatus.of(entry).verdict?.protection ?? []).filter(canAcknowledge);
 }
 
-/** Asks whether the state of these places is intended, and records that. */
+/** Asks whether the state of these places is intended, and records that. @param keys see `entryKey` */
 export async function acknowledgePlaces(
   services: Services,
   entry: ClusterEntry,
-  ids: readonly string[],
+  keys: readonly string[],
 ): Promise<void> {
-  const chosen = placesToAcknowledge(services, entry).filter(({ id }) => ids.includes(id));
+  const chosen = placesToAcknowledge(services, entry).filter((place) =>
+    keys.includes(entryKey(place)),
+  );
   const backupId = newestInventoried(entry.backups)?.id;
   if (chosen.length === 0 || backupId === undefined) return;
-  const isEmptied = chosen.some(({ cause }) => cause === 'emptied');
+  const mayRecur = chosen.some(({ cause }) => canBeNormal(cause));
   const answer = await services.ui.decide({
-    message: 'Is this intended?',
-    detail: [
-      ids.join(', '),
-      acknowledgeConsequence(chosen),
-      ...(isEmptied ? [`"${ALWAYS}" also accepts that it is emptied again.`] : []),
-    ].join('\n'),
-    buttons: isEmptied ? [ONCE, ALWAYS] : [ONCE],
+    ...fitSummaryDialog(
+      'Is this intended?',
+      [[...new Set(chosen.map(({ id }) => id))].join(', ')],
+      [acknowledgeConsequence(chosen)],
+      [mayRecur && `With "${ALWAYS}", it is not reported again, and the last such backup is kept.`],
+    ),
+    buttons: mayRecur ? [ONCE, ALWAYS] : [ONCE],
   });
   if (answer === undefined) return;
   const { name: cluster, backupFolder } = entry.config;

@@ -5,6 +5,7 @@ import { readKeyFile, resolveCluster } from '../../runtime/cluster/resolvedClust
 import { newDatabaseFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';
+import { newPauseText } from '../../core/config/pause';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { configErrors } from '../../core/config/configErrors';
 import { isCancellation, toErrorInfo, unlessCancelled } from '../../core/errors';
@@ -79,7 +80,9 @@ export async function addCluster(services: Services): Promise<void> {
       : added;
   const backUp = 'Back Up Now';
   const open = 'Open Configuration';
-  void ui.info(`Added ${name}: ${summary}.`, backUp, open).then((answer) => {
+  const text = `Added ${name}: ${summary}.`;
+  const more = cluster.system.capabilities.databases && newPauseText(cluster.system);
+  void ui.info(more ? { text, more } : text, backUp, open).then((answer) => {
     if (answer === backUp)
       void vscode.commands.executeCommand(commands.createBackup, { entry, quick: true });
     if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));

@@ -1,4 +1,5 @@
 import { areDumpsOn, dumpsObstacle, withDumpsOn } from '../../core/config/databases';
+import { isPauseOn, planPause } from '../../core/config/pause';
 import type { ClusterArgument } from '../commands/choose';
 import { chooseCluster } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
@@ -6,36 +7,47 @@ import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { fitDialog } from '../ui/messages/dialog';
+import { fitSummaryDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
 import { currentEntry } from './chooseFolders';
+
+const WITH_PAUSE = 'Allow Pause';
+const WITHOUT_PAUSE = 'Protect without Pause';
 
 const hasDumps = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.dumps, {
   text: 'None of your clusters runs containers.',
 });
 
-/** *Turn On Database Dumps…*: sets `databases` in the configuration. */
+/** *Protect Databases…*: sets `databases`, and `pause` if the user allows it, in the configuration. */
 export async function dumpDatabases(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseCluster(services, argument, 'Select a cluster', hasDumps);
   if (chosen === undefined) return;
   const { ui, store } = services;
-  const { config } = currentEntry(services, chosen);
-  if (!areDumpsOn(config)) {
+  const { config, definition, backups } = currentEntry(services, chosen);
+  const pause = planPause(config, definition, backups);
+  if (pause.isNeeded) {
+    const isOn = areDumpsOn(config);
     const answer = await ui.decide({
-      ...fitDialog(
-        `Dump the databases of ${config.name}?`,
-        ['Each backup then runs the programs of your databases in their containers.'],
-        ['For SQLite, it may pause a container for a moment instead.'],
+      ...fitSummaryDialog(
+        isOn
+          ? `Allow a short pause for ${config.name}?`
+          : `Protect the databases of ${config.name}?`,
+        pause.affected,
+        [!isOn && 'Backups then run database programs. With the pause:', ...pause.effects],
+        ['A container with SQLite may be paused for a moment in any case.'],
       ),
-      buttons: ['Turn On'],
+      buttons: isOn || isPauseOn(config) ? [WITH_PAUSE] : [WITH_PAUSE, WITHOUT_PAUSE],
     });
     if (answer === undefined) return;
-    await changeConfigText(config.file, (text) => withDumpsOn(text, config));
+    await changeConfigText(config.file, (text) =>
+      answer === WITH_PAUSE ? pause.apply(text) : withDumpsOn(text, config),
+    );
     await store.reload();
   }
   const entry = currentEntry(services, chosen);
   const next = dumpsObstacle(entry.config, entry.definition);
-  if (next !== undefined) return void ui.warn({ text: `${config.name} has no dumps yet.`, next });
-  const text = `New backups of ${config.name} have dumps of its databases.`;
+  if (next !== undefined)
+    return void ui.warn({ text: `The databases of ${config.name} are not protected yet.`, next });
+  const text = `New backups of ${config.name} protect its databases.`;
   notify(ui.info, text, [BACK_UP.button, BACK_UP.command, { entry }]);
 }

@@ -33,7 +33,7 @@ export async function nameDatabases(
     more:
       problems.length > 0
         ? `${names}. ${problems.join(' ')}${rehearsal}`
-        : `Each backup dumps ${names}.${rehearsal}`,
+        : `Each backup contains ${names}.${rehearsal}`,
   };
   void (problems.length > 0 ? services.ui.warn(message) : services.ui.info(message));
   return currentEntry(services, entry);

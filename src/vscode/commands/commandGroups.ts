@@ -88,7 +88,7 @@ export const COMMAND_GROUPS = {
     [commands.pruneCluster, 'Prune Backups…', 'delete what the policy no longer keeps', CAN.prune],
     [commands.saveRecoverySheet, 'Save Recovery Sheet…', 'the steps after a disaster', CAN.cluster],
     [commands.chooseFolders, 'Choose Folders…', 'which mounted folders are backed up', CAN.mounts],
-    [commands.dumpDatabases, 'Turn On Database Dumps…', 'for consistent backups', CAN.dumps],
+    [commands.dumpDatabases, 'Protect Databases…', 'for consistent backups', CAN.dumps],
     [
       commands.setUpSchedules,
       'Run Schedules with systemd or cron…',

@@ -3,7 +3,7 @@ import { canAcknowledge } from '../../core/protection/protection';
 import { applicableEntries, type Action, type Notice, type Sheet } from '../../core/sheet';
 import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import type { VerdictReason } from '../../core/verdict/verdict';
-import { protectionSheet } from '../../sheets/protection';
+import { entryKey, protectionSheet } from '../../sheets/protection';
 import { verdictDisplay, type ClusterState } from '../../sheets/clusterState';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { BACK_UP, REVIEW } from '../ui/remedies';
@@ -66,7 +66,7 @@ function buttonsOf(context: FixContext, reason: VerdictReason): PageButton[] {
   );
   const places = (state.verdict?.protection ?? [])
     .filter((one) => canAcknowledge(one) && one.reason?.text === reason.text)
-    .map(({ id }) => id);
+    .map(entryKey);
   return places.length === 0 ? fixes : [...fixes, { title: 'Acknowledge as Intended…', places }];
 }
 

@@ -53,6 +53,11 @@ export function fixesOf(
     return [fix('Open Damaged Backup', commands.openBackup, { backup })];
   const { title, command } = remedyFor(code, state.verdict, entry, id) ?? REVIEW;
   const first = fix(title, command, { backup });
+  const needsPause = state.verdict?.reasons.some(
+    (reason) => reason.code === code && reason.needsPause,
+  );
+  if (needsPause && command !== commands.dumpDatabases)
+    return [fix('Allow Short Pause…', commands.dumpDatabases), first];
   // The backup confirms that this cluster replaces the other.
   return code === 'otherCluster' ? [first, fix(BACK_UP.title, BACK_UP.command)] : [first];
 }

@@ -42,6 +42,7 @@ export const UPDATE_SECRETS = {
   menu: 'problem',
 };
 const RESTORE = remedy(commands.restoreBackup, 'Restore…', 'restore');
+const REHEARSE = remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse');
 const RESOLVE = remedy(commands.resolveRestore, 'Resolve…', 'resolve');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
@@ -62,10 +63,10 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   gap: REVIEW,
   emptied: REVIEW,
   unmounted: REVIEW,
-  liveDatabase: remedy(commands.dumpDatabases, 'Turn On Dumps…', 'turn on'),
+  liveDatabase: remedy(commands.dumpDatabases, 'Protect Databases…', 'turn on'),
   databaseNotDumped: REVIEW,
   databaseCrashed: REVIEW,
-  dumpOnly: REVIEW,
+  dumpOnly: REHEARSE,
   rewritten: REVIEW,
   dumpInexact: REVIEW,
   notReached: REVIEW,
@@ -88,7 +89,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   undelivered: remedy(commands.testNotification, 'Send Test Notification', 'test'),
   failed: BACK_UP,
   checkOverdue: VERIFY,
-  rehearsalOverdue: remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse'),
+  rehearsalOverdue: REHEARSE,
   pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),
   noLeader: remedy(commands.recoverCluster, 'Recover Quorum or Unseal…', 'recover'),
   halfRestored: BACK_UP,

@@ -119,6 +119,7 @@ describe('init, on a machine without an outside connection', function () {
         system: 'docker',
         host: 'unix:///var/run/docker.sock',
         databases: true,
+        pause: true,
         policy: { at: '02:00', schedules: [{ interval: '1d', count: 14 }] },
         copies: [join(home.HOME ?? '', 'nas')],
       },
@@ -176,7 +177,7 @@ describe('init, on a machine without an outside connection', function () {
     assert.match(await readFile(file, 'utf8'), /^\/\/ Mine\./);
     assert.deepEqual(await clusters(), {
       old: { system: 'unknown' },
-      docker: { system: 'swarm', host: engine.host, databases: true },
+      docker: { system: 'swarm', host: engine.host, databases: true, pause: true },
       prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
     });
   });

@@ -112,6 +112,28 @@ describe('What is protected on a machine with Compose', () => {
     assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
   });
 
+  it('excuses a new volume only if a restore has written all of it', async () => {
+    const volume = 'volume/node1/shop_data';
+    const deleteVolume = () => machine.compose('shop', ['down', '--volumes']);
+    await backUp();
+    await deleteVolume();
+    await at.json(['restore', 'shop', '--yes']);
+    await inWeb('echo more > /data/more');
+    assert.equal((await backUp()).code, 0);
+    await deleteVolume();
+    await machine.compose('shop', ['up', '-d']);
+    await at.json(['restore', 'shop', '--only', `${volume}/table`, '--yes']);
+    await inWeb('echo different > /data/other');
+    assert.match(
+      (await backUp()).err,
+      /Created again, with other contents: volume\/node1\/shop_data/,
+    );
+    const accept = ['repair', 'shop', '--acknowledge', volume, '--yes', '--cause'];
+    assert.notEqual((await at.run([...accept, 'emptied'])).code, 0);
+    await at.json([...accept, 'replaced']);
+    assert.deepEqual(await codes(), []);
+  });
+
   it('compares the first backup of a new backup folder with the copies', async () => {
     await configure({ copies: [join(at.folder, 'copies')] });
     await backUp();

@@ -51,6 +51,17 @@ describe('A busy PostgreSQL without labels', () => {
     assert.equal(await at.machine.engine.docker('volume', 'ls', '--quiet'), 'shop_db\n');
   });
 
+  it('does not get single files back, which would lack their log', async () => {
+    const { out, err } = await at.tryRestore(
+      rounds[0].backup,
+      '--only',
+      'volume/node1/shop_db/global',
+      '--conflict',
+      'replace',
+    );
+    assert.match(out + err, /database\.needsLog/);
+  });
+
   it('gets one database back under another name, and keeps the others', async () => {
     const [{ backup, committed }] = rounds;
     await sql('shop', 'DROP TABLE moves');

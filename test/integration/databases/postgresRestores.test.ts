@@ -66,6 +66,18 @@ describe('Restores of PostgreSQL', () => {
     assert.match(await sql('shop', 'SHOW server_version'), /^18/);
     await at.restore(backup, '--only', DUMP);
     await assertTransfers(sql, committed);
+    await at.machine.lose();
+    await at.machine.up('shop', project('postgres:18', 'db:/var/lib/postgresql'));
+    await sql('shop', 'SELECT 1');
+    await at.restore(
+      backup,
+      '--only',
+      'volume:shop_db',
+      '--conflict',
+      'replace',
+      '--no-safety-backup',
+    );
+    await assertTransfers(sql, committed);
     assert.match(await sql('shop', 'SHOW server_version'), /^18/);
   });
 

@@ -30,7 +30,7 @@ describe('Setting up dumps', () => {
     const { out, err } = await at.cli.run(args);
     assert.match(out, /PostgreSQL +\S* ?dump +shop-db-1 +volume\/node1\/shop_db/, err);
     const text = (await readFile(at.cli.config, 'utf8')).replace(/\s/g, '');
-    assert.match(text, /"databases":true,"policy":\{"rehearse":\{"every":"1w"\}/);
+    assert.match(text, /"databases":true,"pause":true,"policy":\{"rehearse":\{"every":"1w"\}/);
   });
 
   it('ends the risk of an existing configuration, and keeps its comments', async () => {
@@ -44,6 +44,16 @@ describe('Setting up dumps', () => {
     assert.match(await readFile(at.cli.config, 'utf8'), /^\/\/ mine/);
     await at.backUp();
     assert.deepEqual(await codes(), []);
+  });
+
+  it('allows the pause only on request, and says what is paused', async () => {
+    await at.configure({ databases: undefined, pause: undefined });
+    await at.cli.json(['databases', 'shop', '--dump']);
+    assert.doesNotMatch(await readFile(at.cli.config, 'utf8'), /"pause"/);
+    const { code, err } = await at.cli.run(['manage', 'databases', 'shop', '--pause']);
+    assert.equal(code, 0, err);
+    assert.match(err, /briefly pause databases/);
+    assert.match(await readFile(at.cli.config, 'utf8'), /"pause": ?true/);
   });
 
   it('says why a server was not dumped, which is no risk if its files are safe', async () => {

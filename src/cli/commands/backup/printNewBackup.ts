@@ -7,6 +7,9 @@ import type { Cli } from '../../cli';
 import { EXIT } from '../../cliErrors';
 import { backupDocument } from '../../lookup/backupOutput';
 
+/** The backup has all that its configuration asks for, so these do not change the exit code. */
+const ADVISORY: readonly string[] = ['liveDatabase', 'dumpOnly', 'rewritten'];
+
 /**
  * Prints the facts and the path of a backup that was added to the backup folder. If it has a warning, such as missing
  * objects or folders, prints that even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
@@ -19,13 +22,12 @@ export function printNewBackup(
 ): void {
   const { out } = cli;
   const sheet = newBackupSheet(title, backup);
-  // A configuration that has asked for no dumps keeps its exit code.
-  const advisory = inventoryReasons(backup.manifest, '').find(
-    ({ code }) => code === 'liveDatabase',
+  const advisories = inventoryReasons(backup.manifest, '').filter(({ code }) =>
+    ADVISORY.includes(code),
   );
   for (const { tone, title: warning, next, advice } of applicableEntries(sheet.notices)) {
     if (tone !== 'warning') continue;
-    if (warning !== advisory?.text) cli.outcome.exit = EXIT.incomplete;
+    if (!advisories.some(({ text }) => text === warning)) cli.outcome.exit = EXIT.incomplete;
     out.alert(
       next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
     );

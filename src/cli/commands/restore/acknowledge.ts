@@ -17,6 +17,7 @@ export interface AcknowledgeOptions {
   yes?: boolean;
   always?: boolean;
   undo?: boolean;
+  cause?: string;
 }
 
 /** A backup whose file is gone, in the `--json` output. Fields may be added, never changed. */
@@ -51,9 +52,10 @@ export function withAcknowledgeOptions(command: Command): Command {
     .addOption(
       new Option(
         '--always',
-        'with --acknowledge: also accept that these are emptied again',
+        'with --acknowledge: such a loss is normal for these places',
       ).conflicts('undo'),
     )
+    .option('--cause <cause>', 'with --acknowledge: only this cause, if an ID has several')
     .option('--undo', 'with --acknowledge: report these again')
     .option('--yes', 'do not ask for confirmation');
 }
@@ -63,17 +65,17 @@ export async function acknowledge(
   cli: Cli,
   name: string,
   places: readonly string[],
-  { yes, always, undo }: AcknowledgeOptions,
+  { yes, always, undo, cause }: AcknowledgeOptions,
 ): Promise<void> {
   const { out } = cli;
   const config = requireCluster(await cli.configuration(), name);
   if (places.length > 0) {
     const how = undo ? 'undo' : always ? 'always' : 'once';
-    return acknowledgePlaces(cli, config, places, { how, yes });
+    return acknowledgePlaces(cli, config, places, { how, yes, cause });
   }
-  if (always ?? undo) {
+  if (always ?? undo ?? cause !== undefined) {
     const next = `To see the IDs, run "cluster-backup status ${name}".`;
-    throw cliErrors.usage({ message: '--always and --undo need at least one ID.', next });
+    throw cliErrors.usage({ message: '--cause, --always and --undo need at least one ID.', next });
   }
   const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
   const failure = folderErrorOf(list);

@@ -16,14 +16,20 @@ export async function acknowledgePlaces(
   cli: Cli,
   config: ClusterConfig,
   patterns: readonly string[],
-  { how, yes }: Pick<Acknowledgement, 'how'> & { yes: boolean | undefined },
+  {
+    how,
+    yes,
+    cause: only,
+  }: Pick<Acknowledgement, 'how'> & { yes: boolean | undefined; cause: string | undefined },
 ): Promise<void> {
   const { out } = cli;
   const { name, backupFolder } = config;
   const { list, verdict } = await judgeCluster(cli, config);
   const isOpen = (one: Protection) =>
     how === 'undo' ? one.isAcknowledged === true : canAcknowledge(one);
-  const open = (verdict.protection ?? []).filter(isOpen);
+  const open = (verdict.protection ?? [])
+    .filter(isOpen)
+    .filter(({ cause }) => only === undefined || cause === only);
   const matching = (pattern: string) => {
     const exact = open.filter(({ id }) => id === pattern);
     return exact.length > 0 ? exact : open.filter(({ id }) => matchesWildcard(pattern, id));
@@ -38,7 +44,7 @@ export async function acknowledgePlaces(
   }
   const chosen = [...new Set(patterns.flatMap(matching))];
   out.sheet({ tables: [{ ...protectionTable(chosen), title: '' }] });
-  const consequence = how === 'undo' ? 'These are reported again.' : acknowledgeConsequence(chosen);
+  const consequence = acknowledgeConsequence(chosen, how);
   if (how !== 'undo') {
     assertCanConfirm(cli, yes, 'Acknowledging');
     await confirmByTyping(cli, yes, `${consequence} Type the cluster's name to confirm: `, name);

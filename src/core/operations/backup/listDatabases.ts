@@ -37,8 +37,8 @@ export async function listDatabases(
     one.id === other.id && (one.path ?? '') === (other.path ?? '');
   const servers = running.map((server): ListedDatabase => {
     if (areDumpsOn || server.state === 'ownDump') return server;
-    const wasQuiet = databases.some((one) => isSame(one, server) && one.state === 'quiet');
-    return { ...server, state: wasQuiet ? 'quiet' : 'live' };
+    const { state } = databases.find((noticed) => isSame(noticed, server)) ?? {};
+    return { ...server, state: state === 'quiet' || state === 'paused' ? state : 'live' };
   });
   const others = databases
     .filter((one) => !running.some((server) => isSame(one, server) || isUndumped(one, server)))

@@ -12,7 +12,6 @@ import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
   ItemisedAdapter,
-  Place,
   RunContext,
   RestoreCheck,
   Replacement,
@@ -20,7 +19,6 @@ import type {
   ClusterDependencies,
 } from '../../ports';
 import { notableResults } from '../../restoreChoices';
-import { writeIfPossible } from '../optionalWrite';
 import { assertRestorable, assertSameClusterId } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
@@ -29,6 +27,7 @@ import { finishChoices } from '../replace/waysOut';
 import { openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
 import { overwrittenObjects } from './revert';
+import { recordWrittenPlaces } from './writtenPlaces';
 import type { ErrorInfo } from '../../errors';
 
 /** A backup's bytes. The stream ends only after they are verified. */
@@ -83,6 +82,7 @@ export async function prepareItemisedRestore(
       if (result === 'failed') context.log.error(line);
       else context.log.info(warning === undefined ? line : `${line}. ${warning}`);
     }
+    await recordWrittenPlaces(deps, now, results, context);
     assertRestoreComplete(plan, results, safetyHint);
     return { checks: [], changes: results };
   };
@@ -110,7 +110,6 @@ export async function prepareItemisedRestore(
     };
     const findCrashes = await adapter.site.watchStarts?.(now.data, context);
     const result = await replaceData(adapter.site, replacing, context);
-    await recordMovedPlaces(deps, places, result, context);
     return findCrashes ? withCrashes(result, await findCrashes()) : result;
   };
   return { safety: { scope: now.safety }, run };
@@ -122,27 +121,6 @@ function withCrashes(result: RestoreResult, crashes: ReadonlyMap<string, string>
   for (const [id, problem] of crashes)
     byId.set(id, withProblemAsWarning({ id, result: 'left', ...byId.get(id), problem }));
   return { ...result, changes: [...byId.values()] };
-}
-
-/** Without this record, the next backup misses these places under their old IDs. */
-async function recordMovedPlaces(
-  { backupFolder, name }: ClusterDependencies,
-  places: readonly Place[],
-  { changes = [] }: RestoreResult,
-  { clock, log }: RunContext,
-): Promise<void> {
-  const done = new Set(
-    changes.flatMap((one) => (one.result === 'done' && !one.problem ? one.id : [])),
-  );
-  const at = clock.now().toISOString();
-  const moves = places.flatMap(({ id: to, change: from = to }) =>
-    from !== to && done.has(from) ? { from, to, at } : [],
-  );
-  if (moves.length === 0 || backupFolder.addMovedPlaces === undefined) return;
-  const consequence = 'The next backup may report the restored data as gone.';
-  await writeIfPossible(backupFolder.addMovedPlaces(name, moves), consequence, log).catch(
-    (error: unknown) => log.warn(`${toErrorInfo(error).message} ${consequence}`),
-  );
 }
 
 /** For the activity log, which must not call such a restore done. */

@@ -19,9 +19,11 @@ export function containsPlace(plan: BackupPlan, place: string): boolean {
 
 /** Lists the contents of a backup that are a marked place, contain one, or lie in one. */
 export function halfRestoredIn(plan: BackupPlan): string[] {
-  return storedData(plan)
-    .filter((one) => plan.marked.some((place) => contains(one, place) || isWithin(one.id, place)))
-    .map(({ id }) => id);
+  const places = storedData(plan).filter((stored) =>
+    plan.marked.some((place) => contains(stored, place) || isWithin(stored.id, place)),
+  );
+  const dumps = plan.serviceParts.dumps.filter(({ id }) => plan.marked.includes(id));
+  return [...places, ...dumps].map(({ id }) => id);
 }
 
 function storedData({ groups, definitions, serviceParts }: BackupPlan): Definition[] {

@@ -1,10 +1,13 @@
 import type { PlanLine, PlannedChange } from '../../../core/plan';
+import { blocker } from '../../../core/planLines';
 import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
+import { isDataPath, isOtherMajorVersion, pathInPlace } from '../../shared/databases/dataFiles';
 import { loadLine } from '../../shared/databases/loadLine';
-import { isLog } from '../../shared/databases/record';
-import { type Definition, serversOf } from '../archive/layout';
+import { isLog, isLogOf } from '../../shared/databases/record';
+import { textAt } from '../../shared/jsonValues';
+import { type Definition, serversOf, type DatabaseDump, databaseDumpsOf } from '../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from './model';
 import type { Decision, PlanInput, Planning, RestoreSource } from './model';
 import { linkedPlaceLines, serverFileLines } from '../../shared/databases/linkedPlaces';
@@ -19,17 +22,62 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
     return cannotRestore(BLOCKER_CODES.inUse, reason);
   }
   const dumps = loads.flatMap(({ id, database }) => (isLog(database) ? [] : id));
-  const loaded =
-    dumps.length > 0
-      ? `Its database is loaded from ${listText(dumps)}.`
-      : 'Its database comes back from its files and its log.';
+  if (dumps.length === 0) return decision;
+  const loaded = `Its database is loaded from ${listText(dumps)}.`;
   return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
+/** Lists what is loaded into a place. A server of another major version gets its dump instead of its log. */
+export function loadsInto(
+  place: string,
+  changes: readonly PlannedChange[],
+  { source, target }: Pick<PlanInput, 'source' | 'target'>,
+): DatabaseDump[] {
+  const usual = source.contents.get(place)?.loads ?? [];
+  const upgrades = databaseDumpsOf(source.manifest).filter((dump) => {
+    const { id, service, database } = dump;
+    if (database.place !== place || usual.includes(dump) || source.dumps.get(id)?.refused)
+      return false;
+    const isOwner = ({ kind, name }: { kind: string; name: string }) =>
+      name === service && (kind === 'container' || kind === 'service');
+    const kept = changes.some((change) => isOwner(change) && isActiveChange(change))
+      ? undefined
+      : target.definitions.find(isOwner)?.value;
+    const image =
+      textAt(kept, 'Config', 'Image') ??
+      textAt(kept, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image');
+    return image !== undefined && isOtherMajorVersion(database, image);
+  });
+  return [...upgrades, ...usual.filter((load) => !upgrades.some(({ id }) => isLogOf(load.id, id)))];
+}
+
+/** Blocks a restore of single files that has those of a running server, which only work with its log. */
+export function loggedFileLines(
+  place: string,
+  paths: readonly string[],
+  { manifest, contents }: RestoreSource,
+): PlanLine[] {
+  const loads = contents.get(place)?.loads ?? [];
+  return serversOf(manifest).flatMap(({ id, service, database }) => {
+    if (database.place !== place || !loads.some((load) => isLogOf(load.id, id))) return [];
+    const folder = pathInPlace(database);
+    if (
+      !paths.some(
+        (path) =>
+          path === '' || `${folder}/`.startsWith(`${path}/`) || isDataPath(database, folder, path),
+      )
+    )
+      return [];
+    return blocker(
+      'database.needsLog',
+      `The files of the database in ${service} only work together with its log`,
+      `Restore all of ${place}, or its dump.`,
+    );
+  });
+}
+
 export function loadNotices(changes: readonly PlannedChange[], input: PlanInput): PlanLine[] {
-  const loads = changes
-    .filter(isActiveChange)
-    .flatMap(({ id }) => input.source.contents.get(id)?.loads ?? []);
+  const loads = changes.filter(isActiveChange).flatMap(({ id }) => loadsInto(id, changes, input));
   const names = loads.flatMap(({ service, database }) => (isLog(database) ? [] : service));
   const servers = serversOf(input.source.manifest).map((server) => ({
     ...server,

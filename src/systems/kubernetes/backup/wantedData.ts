@@ -110,7 +110,9 @@ export class WantedData {
       this.notes.push(
         `It is not known whether these are half restored, because this user may not list ConfigMaps: ${truncatedListText(unknown.map(volumeId))}.`,
       );
-    this.halfRestored = backup.data.volumes.map(volumeId).filter((id) => marked.includes(id));
+    this.halfRestored = [...backup.data.volumes.map(volumeId), ...annotated.map(dumpId)].filter(
+      (id) => marked.includes(id),
+    );
     const { data, gaps, failed } = backup;
     this.data = data.incremental.contents.length > 0 ? data : undefined;
     this.failed = failed;

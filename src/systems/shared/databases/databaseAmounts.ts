@@ -40,6 +40,7 @@ export function addDatabases(
         ...amount,
         files: amount.files + standIns.length,
         bytes: amount.bytes + (standIns.length > 0 ? copied : 0),
+        ...(server.copy && standIns.length > 0 && { isCopied: true }),
         ...(!type.findByFiles && { hasDatabase: true }),
       };
     }

@@ -1,4 +1,4 @@
-import { type Server, isLog } from './record';
+import { type Server, isLog, type StoredDatabase } from './record';
 import { scriptCommand } from './scripts';
 import loadByHand from './scripts/loadByHand.sh';
 import { settingVariables } from './temporaryServer';

@@ -26,7 +26,7 @@ const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   chooseFolders: ['Choose Folders…', commands.chooseFolders],
   copy: ['Copy Backups Now', commands.copyBackups],
   delete: ['Delete Backup…', commands.deleteBackup],
-  dumpDatabases: ['Turn On Database Dumps…', commands.dumpDatabases],
+  dumpDatabases: ['Protect Databases…', commands.dumpDatabases],
   encrypt: ['Encrypt Backups…', commands.encryptBackups],
   notify: ['Send Test Notification', commands.testNotification],
   open: ['Open Backup', commands.openBackup],

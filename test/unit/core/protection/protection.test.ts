@@ -112,18 +112,20 @@ describe('A place that loses its contents', () => {
 });
 
 describe('A place that was created again', () => {
-  const isLost = (files: number, instance: string, more = {}) => {
+  const isLost = (files: number, instance: string, written = 'volume/a/other') => {
     const inventory = { stored: { [ID]: { files: 30, bytes: 30_000, instance: 'first' } } };
     const stored = { [ID]: { files, bytes: files * 1000, instance } };
-    const { manifest } = made(1, { inventory, ...more });
-    return nextInventory({ stored, isExcluded: () => false }, [manifest]).lost !== undefined;
+    const { manifest } = made(1, { inventory, restored: NOW.toISOString() });
+    const moves = [{ from: written, to: written, at: NOW.toISOString() }];
+    return (
+      nextInventory({ stored, isExcluded: () => false }, [manifest], { moves }).lost !== undefined
+    );
   };
 
-  it('has lost its contents, unless they were put back', () => {
-    const restored = { restored: NOW.toISOString() };
-    assert.deepEqual([isLost(40, 'second'), isLost(20, 'second', restored)], [true, true]);
+  it('has lost its contents, unless a restore of this place has put them back', () => {
+    assert.deepEqual([isLost(40, 'second'), isLost(20, 'second', ID)], [true, true]);
     assert.deepEqual(
-      [isLost(40, 'second', restored), isLost(30, 'second'), isLost(20, 'first')],
+      [isLost(40, 'second', ID), isLost(30, 'second'), isLost(20, 'first')],
       [false, false, false],
     );
   });

@@ -1,6 +1,7 @@
 import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Amount, FoundInventory } from '../../../../src/core/inventory';
 import type { BackupFile } from '../../../../src/core/model';
+import type { MovedPlace } from '../../../../src/core/ports/backupFolder';
 import { withAcknowledgement } from '../../../../src/core/protection/acknowledge';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { canAcknowledge } from '../../../../src/core/protection/protection';
@@ -34,6 +35,7 @@ export class SimulatedCluster {
   backups: BackupFile[] = [];
   /** By the backup's ID. */
   readonly contents = new Map<string, Map<string, Files>>();
+  readonly #writes: MovedPlace[] = [];
   #hoursAgo = 400 * 24;
 
   get #rules() {
@@ -63,18 +65,44 @@ export class SimulatedCluster {
       selection: this.#rules,
       isExcluded: (id) => this.excluded.has(id),
     };
+    this.contents.set(this.store(found, incomplete), saved);
+    return saved;
+  }
+
+  /** Adds the next day's backup, as a cluster type reports it. @returns its ID */
+  store(found: Partial<FoundInventory>, incomplete: string[] = []): string {
     this.#hoursAgo -= 24;
     const backup = made(this.#hoursAgo, {
       origin: { kind: 'schedule', schedule: '1d' },
       inventory: nextInventory(
-        found,
+        { stored: {}, isExcluded: () => false, ...found },
         this.backups.map(({ manifest }) => manifest),
+        { incomplete, moves: this.#writes },
       ),
       ...(incomplete.length > 0 && { incomplete }),
     });
     this.backups.unshift(backup);
-    this.contents.set(backup.manifest.id, saved);
-    return saved;
+    return backup.manifest.id;
+  }
+
+  restore(from: string, to = from): void {
+    this.#writes.push({ from, to, at: new Date(this.#now.getTime() + 1000).toISOString() });
+  }
+
+  /** Rehearses the newest backup. */
+  rehearse(result: 'ok' | 'damaged', startsServer = result === 'ok'): void {
+    const { manifest } = this.backups[0] ?? {};
+    const databases = [{ name: 'db', seconds: 1, tables: 1, rows: 1 }];
+    const at = this.#now.toISOString();
+    if (manifest) manifest.drill = { at, by: '1', result, ...(startsServer && { databases }) };
+  }
+
+  /** Whether a backup is kept as the last one with some contents. */
+  keepsForLoss(backupId: string): boolean {
+    const { decisions } = decideRetention(retention, backupsOf(this.backups), this.#now);
+    return decisions.some(
+      ({ id, keep, why }) => id === backupId && keep && why.includes('the last with'),
+    );
   }
 
   /** @returns the reasons of the backups that are kept */

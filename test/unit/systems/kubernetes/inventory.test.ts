@@ -87,7 +87,7 @@ describe('The inventory of a Kubernetes backup', () => {
     };
     assert.equal(causesWith({ isStored: true }), undefined);
     // This only keeps the earlier backup, and is no reason of the verdict.
-    assert.deepEqual([causesWith({ isPartial: true }), causesWith({})], [['gone'], ['gone']]);
+    assert.deepEqual([causesWith({ isPartial: true }), causesWith({})], [['unread'], ['unread']]);
   });
 
   it('names a volume inside a claim, also while no pod runs', () => {

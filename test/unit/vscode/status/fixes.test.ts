@@ -49,7 +49,7 @@ const FIXES: Record<VerdictReason['code'], keyof typeof commands> = {
   unmounted: 'showProtection',
   databaseNotDumped: 'showProtection',
   databaseCrashed: 'showProtection',
-  dumpOnly: 'showProtection',
+  dumpOnly: 'rehearseRestore',
   rewritten: 'showProtection',
   dumpInexact: 'showProtection',
   notReached: 'showProtection',

@@ -9,6 +9,7 @@ import type {
 } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { blockedPlaces } from '../../../../core/restoreRecord';
+import { loadsInto } from '../../changes/loads';
 import type { NodeEngine } from '../../cluster/engines';
 import { RunHelpers } from '../../helperContainers/helperContainers';
 import type { Definition } from '../../archive/layout';
@@ -90,7 +91,9 @@ export class RunState {
 
   /** The dumps that a place still waits for. */
   unloadedIn(place: string): DatabaseDump[] {
-    return (this.source.contents.get(place)?.loads ?? []).filter(({ id }) => !this.loaded.has(id));
+    return loadsInto(place, this.active, { source: this.source, target: this.live.target }).filter(
+      ({ id }) => !this.loaded.has(id),
+    );
   }
 
   /** Reports to the core the places whose changes are done. */

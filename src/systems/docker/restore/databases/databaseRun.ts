@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import { pathInPlace } from '../../../shared/databases/dataFiles';
+import { isLog } from '../../../shared/databases/record';
 import type { DatabaseDump, SwarmManifest } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import { withEngineImage } from '../../changes/images/withEngineImage';
@@ -94,7 +95,9 @@ export class DatabaseRun {
       Env: found?.Env ?? [],
       // The user has not agreed to the mounts of a server that is neither restored nor exists.
       mounts: isRestored || live ? (found?.mounts ?? []) : [],
-      target: found?.mount?.target ?? dump.database.mount.target,
+      // A log belongs to the restored files, wherever the server looks for them now.
+      target:
+        (isLog(dump.database) ? undefined : found?.mount?.target) ?? dump.database.mount.target,
       container: isRestored && saved?.kind === 'container' ? saved : undefined,
     };
   }

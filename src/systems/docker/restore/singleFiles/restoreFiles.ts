@@ -8,6 +8,7 @@ import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { truncatedListText } from '../../../../text/figures';
+import { loggedFileLines } from '../../changes/loads';
 import { swarmErrors } from '../../errors';
 import { RunHelpers } from '../../helperContainers/helperContainers';
 import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
@@ -93,6 +94,7 @@ export async function planFiles(
         const exists = (path: string) =>
           files.exists(pathBytes(path).toString('latin1')).catch(() => false);
         if (own.place) {
+          items.push(...loggedFileLines(id, [...selection.paths.keys()], source));
           items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
           const folder = source.contents.get(id)?.folder ?? '';
           const chosen = { id, folder, on, store, saved, live };

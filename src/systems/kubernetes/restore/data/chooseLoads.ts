@@ -7,6 +7,7 @@ import {
   databaseDumpsOf,
   dumpId,
   loadsOf,
+  serversOf,
 } from '../../archive/storedData';
 import type { Cluster } from '../../cluster/cluster';
 import type { Step } from '../step';
@@ -32,6 +33,7 @@ export async function chooseLoads(
       dump,
       request: await serverOnTarget(cluster, steps, dump, false),
       content: contentOf(stored, saved),
+      server: serversOf(stored).find((server) => isLogOf(dumpId(saved), dumpId(server))),
     };
   };
   const portable = databaseDumpsOf(stored).filter(

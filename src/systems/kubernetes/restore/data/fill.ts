@@ -25,6 +25,8 @@ export interface DatabaseLoad extends Pick<DatabaseRestore, 'only'> {
   dump: DatabaseDump;
   content: DataContent;
   request: DatabaseRequest;
+  /** For a log: the server whose files it completes. */
+  server?: DatabaseDump | undefined;
 }
 
 /** Writes a volume, or files and folders in it. */

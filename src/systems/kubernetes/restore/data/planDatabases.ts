@@ -8,6 +8,7 @@ import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
 import { truncatedListText } from '../../../../text/figures';
 import { loadLine } from '../../../shared/databases/loadLine';
+import { isLog } from '../../../shared/databases/record';
 import { volumeId } from '../../archive/storedData';
 import type { DatabaseDump } from '../../archive/storedData';
 import { uidOf } from '../../cluster/cluster';
@@ -114,9 +115,9 @@ export function databaseLines(
   reloads: readonly Reload[],
   choices: RestoreChoices,
 ): PlanLine[] {
-  const names = [...fills.flatMap(({ databases }) => databases), ...reloads].map(
-    ({ dump }) => `${dump.namespace}/${dump.workload}`,
-  );
+  const names = [...fills.flatMap(({ databases }) => databases), ...reloads]
+    .filter(({ dump }) => !isLog(dump.database))
+    .map(({ dump }) => `${dump.namespace}/${dump.workload}`);
   const alone = reloads.flatMap(({ only, content, dump }) =>
     only ? [] : dump.contents.databases.map((name) => `${content.id}/${name}`),
   );

@@ -4,6 +4,7 @@ import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
 import { isDataPath, pathInPlace } from '../../../shared/databases/dataFiles';
+import { dumpId } from '../../archive/storedData';
 import { Refusal, uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound, isExclusive } from '../../data/chosenClaims';
@@ -100,9 +101,12 @@ async function checkChange(
   if (live && isHalfFilled(live) && !isWhole)
     throw new StepError('Its claim is half restored. Restore the whole volume.');
   const path = Buffer.from(pathIn(fill.content, change), 'latin1').toString();
-  for (const { dump, content } of fill.databases)
-    if (isDataPath(dump.database, pathInPlace(dump.database), path))
-      throw new StepError(`It is a file of a database. Restore ${content.id} instead.`);
+  for (const { dump, content, server } of fill.databases) {
+    const { database } = server?.database.place === dump.database.place ? server : dump;
+    const instead = server ? `all of ${fill.content.id}, or ${dumpId(server)},` : content.id;
+    if (isDataPath(database, pathInPlace(database), path))
+      throw new StepError(`It is a file of a database. Restore ${instead} instead.`);
+  }
   const bytes = await bytesOf(fill, change, planning);
   const isKept =
     live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';

@@ -43,7 +43,7 @@ describe('The databases in the files of a backup', () => {
     const noticed = await noticedIn(POSTGRES);
     const { lacking } = databaseInventory({ ...live, noticed, readingOf });
     assert.deepEqual(lacking, [{ id: PLACE, cause: 'liveDatabase', detail: 'PostgreSQL in pg' }]);
-    const { next } = lackReason('liveDatabase', lacking, 'shop');
+    const { next } = lackReason('liveDatabase', lacking, { name: 'shop' });
     assert.match(
       next,
       /databases shop --dump.*backup shop".*repair shop --acknowledge volume\/node1\/data/,
@@ -69,7 +69,9 @@ describe('The databases in the files of a backup', () => {
     const unasked = [{ places: [PLACE], problem: 'It accepts no login. Set "user".' }];
     for (const noticed of [await noticedIn(POSTGRES), []]) {
       const on = { ...live, areDumpsOn: true, unasked, noticed, readingOf };
-      const { text } = lackReason('databaseNotDumped', databaseInventory(on).lacking, 'shop');
+      const { text } = lackReason('databaseNotDumped', databaseInventory(on).lacking, {
+        name: 'shop',
+      });
       assert.match(text, /volume\/node1\/data \(.*\)\. It accepts no login\. Set "user"\.$/);
     }
   });

@@ -1,0 +1,45 @@
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { Inventory, Lack } from '../inventory';
+
+export interface RehearsedBackup {
+  inventory?: Inventory | undefined;
+  rehearsed?: PolicyBackup['rehearsed'];
+}
+
+/** Their dump is the server's own file, so no statements have to run again. */
+const DUMPED_AS_FILE = /Redis|Valkey|SQLite/;
+
+/** Returns what a backup lacks. Earlier releases stored only the dump of a server, and did not count that as a lack. */
+export function lacksOf({
+  stored = {},
+  databases = [],
+  lacking = [],
+}: Partial<Inventory> = {}): Lack[] {
+  const problem = 'An earlier release made this backup, and left out the files.';
+  const dumps = databases
+    .filter(({ id, state }) => state === 'dumped' && stored[id]?.isDumped === true)
+    .filter(({ title }) => !DUMPED_AS_FILE.test(title))
+    .map(({ id, title }) => ({ id, cause: 'dumpOnly', detail: title, problem }));
+  return [...lacking, ...dumps];
+}
+
+/** For `dumpOnly`, returns the last rehearsal of any backup that had only a dump of the same place. */
+export function lastRehearsalOf(
+  { id, cause }: Lack,
+  backups: readonly RehearsedBackup[],
+): Lack['rehearsed'] {
+  if (cause !== 'dumpOnly') return undefined;
+  const results = backups.flatMap(({ inventory, rehearsed }) => {
+    const same = lacksOf(inventory).find((lack) => lack.id === id && lack.cause === cause);
+    if (same === undefined) return [];
+    // A rehearsal that has started no server has loaded no dump.
+    if (!rehearsed || (rehearsed.isGood && !rehearsed.databases)) return same.rehearsed ?? [];
+    return { at: new Date(rehearsed.at).toISOString(), isGood: rehearsed.isGood };
+  });
+  return results.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0];
+}
+
+/** Leaves out the dumps that a rehearsal has proved. */
+export function unprovedLacks(lacks: readonly Lack[], backups: readonly RehearsedBackup[]): Lack[] {
+  return lacks.filter((lack) => lastRehearsalOf(lack, backups)?.isGood !== true);
+}

@@ -1,0 +1,125 @@
+import { shellWord } from '../../text/escape';
+import { bytesText, counted, truncatedListText } from '../../text/figures';
+import { advise, cliOnly, nextStep, type Advice } from '../advice';
+import { isDumpId, isInDump, pathInDump } from '../dumpId';
+import type { Alarm, Inventory, Loss } from '../inventory';
+import { canBeNormal } from './normalLosses';
+import { acknowledgeCause, backUpAgain } from './reasons';
+import type { AdvisedCluster, ProtectionReason, Words } from './reasons';
+
+const LOSS_WORDS = {
+  unmounted: {
+    label: 'disk not mounted',
+    text: 'No longer found on their disks',
+    fix: 'Stop its containers, mount the disk, start them',
+  },
+  emptied: {
+    label: 'data was emptied',
+    text: 'Emptied or replaced',
+    fix: 'If this is a loss, restore the contents',
+  },
+  replaced: {
+    label: 'data was replaced',
+    text: 'Created again, with other contents',
+    fix: 'Restore the contents',
+  },
+  dropped: {
+    label: 'database is gone',
+    text: 'These databases are no longer on their servers',
+    fix: 'Restore the database',
+  },
+  tablesLost: {
+    label: 'tables are gone',
+    text: 'These databases have lost most of their tables',
+    fix: 'Restore the database',
+  },
+  allGone: {
+    label: 'all data is gone',
+    text: 'The cluster no longer has any of its data',
+    fix: 'Restore it',
+  },
+  moved: {
+    label: 'read on another node',
+    text: 'Read on another node, which has other files',
+    fix: 'Run its pods on the earlier node',
+  },
+  unlabelled: {
+    label: 'no longer selected',
+    text: 'No longer backed up, because their labels have changed',
+    fix: 'Set the labels again',
+  },
+} satisfies Record<Alarm, Words>;
+
+/** A place that has lost its contents, and the ID of the last backup that has them. */
+export interface KeptLoss {
+  loss: Loss;
+  keptIn: string | undefined;
+  /** What that backup has stored, if that is known. */
+  stored?: Inventory['stored'] | undefined;
+  /** There may be backups that could not be listed. */
+  hasUnlisted?: boolean | undefined;
+}
+
+/** @param losses all have this cause */
+export function lossReason(
+  cause: Alarm,
+  losses: readonly KeptLoss[],
+  cluster: AdvisedCluster,
+): ProtectionReason {
+  const { name, mode } = cluster;
+  const { label, text, fix } = LOSS_WORDS[cause];
+  const names = losses.map(({ loss }) => lossText(loss));
+  const ids = [...new Set(losses.map(({ loss }) => loss.id))];
+  const normal = canBeNormal(cause)
+    ? advise` If it is normal for this place, ${cliOnly('add --always', 'select "Normal for This Place"')}.`
+    : '';
+  return {
+    code: cause === 'unmounted' ? cause : 'emptied',
+    label,
+    text: `${text}: ${truncatedListText(names)}. ${keptText(losses)}`,
+    ...nextStep(
+      advise`${fix}${databaseRestore(losses, name)}, and ${backUpAgain(name, mode)}. If this was intended, run ${acknowledgeCause(cluster, ids, cause)}.${normal}`,
+    ),
+  };
+}
+
+function lossText({
+  id,
+  cause,
+  mount = '/',
+  inner = [],
+  node,
+  files,
+  tables,
+  bytes,
+}: Loss): string {
+  if (cause === 'moved') return `${id} (was on ${node ?? 'another node'})`;
+  if (cause === 'unmounted')
+    return `${id} (had disks at ${[mount, ...inner].filter((point) => point !== '/').join(', ')})`;
+  const count = tables === undefined ? counted(files, 'file') : counted(tables, 'table');
+  return bytes > 0 ? `${id} (had ${count}, ${bytesText(bytes)})` : id;
+}
+
+function keptText(losses: readonly KeptLoss[]): string {
+  const backups = [...new Set(losses.flatMap(({ keptIn }) => keptIn ?? []))];
+  if (backups.length > 0)
+    return `The earlier contents are kept in backup ${truncatedListText(backups, 3)}.`;
+  return losses.some(({ hasUnlisted }) => hasUnlisted)
+    ? 'It is not known whether a backup with the earlier contents is left.'
+    : 'No backup with the earlier contents is left.';
+}
+
+/** A database's ID is no path in a backup, so the advice names the paths that restore it. */
+function databaseRestore(losses: readonly KeptLoss[], cluster: string): Advice {
+  const { keptIn, stored } = losses[0] ?? {};
+  if (keptIn === undefined || stored === undefined) return [];
+  if (losses.some((kept) => kept.keptIn !== keptIn || kept.loss.place === undefined)) return [];
+  const dumps = Object.keys(stored).filter(isDumpId);
+  const pathOf = ({ loss: { id, place = id } }: KeptLoss) =>
+    dumps.some((dump) => isInDump(id, dump)) ? pathInDump(id) : place;
+  const paths = [...new Set(losses.map(pathOf))];
+  const only = paths.map((path) => `--only ${shellWord(path)}`).join(' ');
+  const command = `cluster-backup restore ${keptIn} --to ${shellWord(cluster)} ${only} --conflict replace`;
+  const others = paths.every(isDumpId) ? '' : ", which also replaces the server's other databases";
+  return advise`${cliOnly(` with "${command}"`, ` from ${truncatedListText(paths)}`)}${others}`;
+}
