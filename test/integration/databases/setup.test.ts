@@ -28,7 +28,7 @@ describe('Setting up dumps', () => {
     const host = `host=${at.machine.engine.host}`;
     const args = ['init', 'shop', '--no-encrypt', '--system', 'docker', '--set', host];
     const { out, err } = await at.cli.run(args);
-    assert.match(out, /PostgreSQL +\S* ?dump +shop-db-1 +volume\/node1\/shop_db/, err);
+    assert.match(out, /PostgreSQL +\S* ?files and log +shop-db-1 +volume\/node1\/shop_db/, err);
     const text = (await readFile(at.cli.config, 'utf8')).replace(/\s/g, '');
     assert.match(text, /"databases":true,"pause":true,"policy":\{"rehearse":\{"every":"1w"\}/);
   });

@@ -23,7 +23,7 @@ describe('Busy SQLite databases', () => {
     assert.equal(reason?.code, 'liveDatabase');
     const [, command = ''] = /"cluster-backup (manage databases [^"]*)"/.exec(reason.next) ?? [];
     assert.match((await at.cli.run(command.split(' '))).out, /SQLite.*app\.db/);
-    assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned dumps on/);
+    assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned database backups on/);
 
     await at.exec(APP, 'chown 1234:1235 /data/app.db');
     const rounds = await backUpWhileBusy(at, () => committedIn(at));

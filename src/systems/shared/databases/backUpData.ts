@@ -1,5 +1,5 @@
 import type { RunContext } from '../../../core/ports';
-import { type DatabaseStream, ServerBackup } from './serverBackup';
+import type { DatabaseStream, ServerBackup } from './serverBackup';
 
 /**
  * The places of a backup are read in these stages. A program writes a file before the row that names it, so each

@@ -134,7 +134,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
       passphrase: PASSPHRASE,
       from,
       answers: ['bank', 'yes'],
-      programs: [await ensureKubectl(), await ensureRestic(), 'cp', 'gzip', 'rm'],
+      programs: [await ensureKubectl(), await ensureRestic(), 'gzip', 'rm'],
       ports: [Number(new URL(cluster.address).port)],
       mounts: Object.fromEntries(files.map((file) => [file, file])),
     });

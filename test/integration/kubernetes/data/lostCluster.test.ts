@@ -104,8 +104,8 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
     const committed = await countRows();
 
     await cli('create', 'prod');
-    const dumped =
-      (await cli('cat', 'prod', 'dump/shop/db-0/postgres')).match(/^\d+\t\w{32}$/gm) ?? [];
+    const dump = await cli('cat', 'prod', 'dump/shop/db-0/postgres');
+    const dumped = dump.match(/^\d+\t\w{32}$/gm) ?? [];
     assert.ok(committed <= dumped.length && dumped.length < (await countRows()));
     assert.match(await minio.mc('ls', '-r', `minio/${minio.bucket}/data`), /snapshots\//);
     await deleteCluster();
@@ -118,9 +118,12 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
     for (const name of ['sts/db', 'deploy/uploads']) await untilReady(cluster, 'shop', name);
     assert.equal(await filesIn(newDisk), files);
     assert.match(await cluster.kubectl(['logs', '-n', 'shop', 'deploy/uploads']), /sparse/);
-    assert.deepEqual((await sql('copy orders to stdout')).split('\n').sort(), dumped.sort());
+    // The files are newer than the dump.
+    const restored = new Set((await sql('copy orders to stdout')).split('\n'));
+    assert.ok(dumped.every((row) => restored.has(row)));
     // PostgreSQL empties an unlogged table when it starts on the files of a running server.
-    assert.equal(await sql('table carts'), 'only in the dump');
+    assert.equal(await sql('table carts'), '');
+    assert.match(dump, /^only in the dump$/m);
     assert.equal(await cluster.kubectl(['get', 'jobs,secrets', '-n', 'shop', '-o', 'name']), '');
   });
 });
