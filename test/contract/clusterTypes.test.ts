@@ -38,6 +38,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/contents/contents.ts': ['consul'],
   'cli/commands/contents/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack', 'consul', 'etcd', 'nomad', 'docker'],
+  // A volume with such a name has data, and not a log that is rotated.
+  'core/protection/normalLosses.ts': ['raft'],
   // The manifest's `index` and `term`, which any type that uses Raft can set.
   'core/operations/undo/order.ts': ['raft'],
   'sheets/backup.ts': ['raft'],

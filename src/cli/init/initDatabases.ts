@@ -1,6 +1,6 @@
 import { dumpsObstacle, withWeeklyRehearsal } from '../../core/config/databases';
 import type { ClusterConfig } from '../../core/config/parse';
-import { isPauseOn, newPauseText } from '../../core/config/pause';
+import { isPauseOn, newPauseText } from '../../core/protection/allowPause';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { ListedDatabase, SystemDefinition } from '../../core/ports';
 import { changeConfigFile } from '../../runtime/setup/configFiles';

@@ -13,7 +13,8 @@ import { knownRenames } from './renamedClusters';
 import { hasAllData, hasIntactFile, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
 import { isDatedBy } from './policyBackup';
-import { isAlarm, type Loss } from '../inventory';
+import type { Loss } from '../inventory';
+import { isAlarm } from '../lossCauses';
 
 /** All backups of one cluster, computed from what is stored. */
 export interface BackupList<B extends PolicyBackup = Backup> {

@@ -1,4 +1,4 @@
-import { ALARMS, QUIET_LOSSES } from '../inventory';
+import { ALARMS, QUIET_LOSSES } from '../lossCauses';
 import type { Inventory, Lack, LackCause, Loss } from '../inventory';
 import { defined } from '../util/defined';
 import { canBeNormal, withNormalLossesCleared } from './normalLosses';

@@ -1,7 +1,8 @@
 import { newerFirst } from '../backups/backup';
 import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup';
 import { isProtection } from '../backups/restorable';
-import { hasContents, type Inventory, type Loss } from '../inventory';
+import type { Inventory, Loss } from '../inventory';
+import { hasContents } from '../lossCauses';
 
 type Inventoried<B> = B & { inventory: Inventory };
 

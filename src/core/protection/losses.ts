@@ -1,5 +1,6 @@
 import { isDumpId, isInDump } from '../dumpId';
-import { isAlarm, type Inventory, type Loss, type LossCause } from '../inventory';
+import type { Inventory, Loss } from '../inventory';
+import { isAlarm, type LossCause } from '../lossCauses';
 import type { MovedPlace } from '../ports/backupFolder';
 import { lossIn, sizeOf, type State } from './lossRules';
 

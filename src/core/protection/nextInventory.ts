@@ -1,5 +1,5 @@
 import { isPartialScope, rehearsalOf } from '../backups/policyBackup';
-import { hasContents } from '../inventory';
+import { hasContents } from '../lossCauses';
 import type { Amount, FoundInventory, Inventory, Loss } from '../inventory';
 import type { Manifest } from '../model';
 import type { MovedPlace } from '../ports/backupFolder';

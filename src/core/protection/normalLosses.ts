@@ -1,4 +1,5 @@
-import type { Alarm, Inventory, Loss } from '../inventory';
+import type { Inventory, Loss } from '../inventory';
+import type { Alarm } from '../lossCauses';
 
 const RECURRING: readonly unknown[] = [
   'emptied',

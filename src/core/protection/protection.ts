@@ -3,7 +3,8 @@ import { advise, commandPart, nextStep, pickNextStep, type Advice } from '../adv
 import { missingObjectsOf } from '../backups/halfRestored';
 import { backupName, type PolicyBackup } from '../backups/policyBackup';
 import { lacksParts } from '../backups/restorable';
-import { ALARMS, isAlarm, type Amount, type Inventory, type Lack } from '../inventory';
+import type { Amount, Inventory, Lack } from '../inventory';
+import { ALARMS, isAlarm } from '../lossCauses';
 import { missingObjectsText } from '../model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';

@@ -5,7 +5,7 @@ import { readKeyFile, resolveCluster } from '../../runtime/cluster/resolvedClust
 import { newDatabaseFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';
-import { newPauseText } from '../../core/config/pause';
+import { newPauseText } from '../../core/protection/allowPause';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { configErrors } from '../../core/config/configErrors';
 import { isCancellation, toErrorInfo, unlessCancelled } from '../../core/errors';

@@ -1,5 +1,5 @@
 import { areDumpsOn, dumpsObstacle, withDumpsOn } from '../../core/config/databases';
-import { isPauseOn, planPause } from '../../core/config/pause';
+import { isPauseOn, planPause } from '../../core/protection/allowPause';
 import type { ClusterArgument } from '../commands/choose';
 import { chooseCluster } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';

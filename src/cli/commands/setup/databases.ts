@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { adviceText } from '../../../core/advice';
 import { areDumpsOn, dumpsObstacle, withDumpsOn } from '../../../core/config/databases';
-import { isPauseOn, planPause } from '../../../core/config/pause';
+import { isPauseOn, planPause } from '../../../core/protection/allowPause';
 import { databasesOf } from '../../../core/operations/backup/listDatabases';
 import { dumpsPart, pausePart } from '../../../core/protection/reasons';
 import { changeConfigFile } from '../../../runtime/setup/configFiles';

@@ -2,12 +2,12 @@ import * as z from 'zod';
 import { listText, truncatedListText } from '../../text/figures';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { SystemDefinition } from '../ports';
-import { newestInventoried } from '../protection/lastGood';
-import { matchesWildcard } from '../protection/selection';
-import { areDumpsOn, withDumpsOn } from './databases';
-import { editConfig } from './edit';
-import type { ClusterConfig } from './parse';
-import { clusterSchema } from './schema';
+import { newestInventoried } from './lastGood';
+import { matchesWildcard } from './selection';
+import { areDumpsOn, withDumpsOn } from '../config/databases';
+import { editConfig } from '../config/edit';
+import type { ClusterConfig } from '../config/parse';
+import { clusterSchema } from '../config/schema';
 
 type Cluster = Pick<ClusterConfig, 'name' | 'connection'>;
 

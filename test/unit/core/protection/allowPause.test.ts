@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupsOf } from '../../../../src/core/backups/backup';
-import { planPause } from '../../../../src/core/config/pause';
+import { planPause } from '../../../../src/core/protection/allowPause';
 import { systemById } from '../../../../src/systems/registry';
 import { made } from '../backups/files';
 
