@@ -60,6 +60,8 @@ export interface ParsedConfig {
   problems: ConfigProblem[];
   /** Settings that are used, but are probably mistakes. */
   warnings?: ConfigProblem[];
+  /** The file has no value at all, as for a moment while it is saved. */
+  isBlank?: true;
 }
 
 export interface ParseOptions {
@@ -92,7 +94,7 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   const { tree, problems } = parseJsonc(text);
   const report = reporterFor(result.problems);
   for (const { offset, message } of problems) report(offset, message);
-  if (tree === undefined) return result;
+  if (tree === undefined) return { ...result, isBlank: true };
   if (tree.type !== 'object') {
     report(tree.offset, 'The file must contain an object: {…}.');
     return result;

@@ -40,11 +40,11 @@ const digestOf = (text: string) => createHash('sha256').update(text).digest('hex
  * @returns whether a move is left to do
  */
 export async function followRenames(
-  { file, clusters, problems }: Pick<ParsedConfig, 'file' | 'clusters' | 'problems'>,
+  { file, clusters, problems, isBlank }: ParsedConfig,
   folders: UserFolders,
   log: Log,
 ): Promise<boolean> {
-  if (problems.some(({ cluster }) => cluster === undefined)) return false;
+  if (isBlank || problems.some(({ cluster }) => cluster === undefined)) return false;
   const records = join(folders.state, 'configurations');
   const path = join(records, `${digestOf(file)}.json`);
   let saved = (await readRecord(path)) ?? { file, entries: [], pending: [] };

@@ -91,6 +91,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       vscode.workspace.onDidChangeWorkspaceFolders(reload),
       secrets.onDidChange(() => void this.refreshHealth()),
     );
+    this.everyMinute(() => this.#config.isRenaming && void this.reload());
   }
 
   get state(): StoreState {

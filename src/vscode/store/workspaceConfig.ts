@@ -53,6 +53,8 @@ export interface WorkspaceConfig {
   problems: FileProblem[];
   /** Some clusters are as they were before a mistake was made in their file or entry. */
   usesLastValid: boolean;
+  /** The backups of a renamed cluster could not be moved yet. Reading again tries that again. */
+  isRenaming?: true;
 }
 
 export const NO_CONFIG: WorkspaceConfig = { clusters: [], problems: [], usesLastValid: false };
@@ -79,7 +81,8 @@ export async function readClusters(
       }),
     );
     const { clusters = [], problems = [] } = parsed ?? {};
-    if (parsed !== undefined) await followRenamesIn({ file, clusters, problems });
+    if (parsed !== undefined && (await followRenamesIn({ ...parsed, file })))
+      result.isRenaming = true;
     const known = before.clusters.filter((one) => one.file === file);
     // After a syntax error the parser guesses, and may drop settings such as the encryption.
     const isFileInvalid = problems.some(({ cluster }) => cluster === undefined);
@@ -99,14 +102,19 @@ export async function readClusters(
   return result;
 }
 
+/** Each further attempt would repeat it. */
+let lastShown: string | undefined;
+
 /** Moves the backups of renamed clusters before they are listed, and shows what was moved. */
-async function followRenamesIn(parsed: ParsedConfig): Promise<void> {
+async function followRenamesIn(parsed: ParsedConfig): Promise<boolean> {
   const [{ followRenames }, { editorUi }, { messageFrom }] = await Promise.all([
     import('../../runtime/setup/followRenames'),
     import('../ui/ui'),
     import('../ui/messages/message'),
   ]);
-  const show = (text: string) => void editorUi.warn(messageFrom(text));
+  const show = (text: string) => {
+    if (text !== lastShown) void editorUi.warn(messageFrom((lastShown = text)));
+  };
   const log = { debug: () => undefined, info: () => undefined, warn: show, error: show };
-  await followRenames(parsed, userFolders(process.env), log);
+  return followRenames(parsed, userFolders(process.env), log);
 }

@@ -21,8 +21,8 @@ describe('A cluster that is renamed in the configuration', () => {
   const owners = async () => (await folder().list()).map(({ manifest }) => manifest.cluster).sort();
 
   /** Reads a configuration with these clusters, and returns the warnings. */
-  async function read(clusters: object, name = 'a.jsonc'): Promise<string> {
-    const [file, text] = [join(home.path, name), JSON.stringify({ clusters })];
+  async function read(clusters: object | undefined, name = 'a.jsonc'): Promise<string> {
+    const [file, text] = [join(home.path, name), clusters ? JSON.stringify({ clusters }) : ''];
     await writeFile(file, text);
     const warnings: string[] = [];
     const warn = (one: string) => void warnings.push(one);
@@ -51,6 +51,11 @@ describe('A cluster that is renamed in the configuration', () => {
     assert.equal(await readFile(join(root, 'live', 'restic', 'pack'), 'utf8'), 'data');
     assert.deepEqual(await readdir(join(root, '.ids')), ['live']);
     assert.equal(await read({ live: ONE }), '');
+  });
+
+  it('keeps its backups if the file is read while it is being saved', async () => {
+    await read(undefined);
+    assert.match(await read({ live: ONE }), /were moved/);
   });
 
   for (const [title, clusters] of Object.entries({
