@@ -16,7 +16,7 @@ const eventSchema = z.looseObject({
 /** An event after which a volume may be written to. */
 export type EngineEvent =
   | { kind: 'mounted'; volume: string; container: string }
-  | { kind: 'started' | 'resumed'; container: string; name: string }
+  | { kind: 'started' | 'resumed' | 'copiedInto'; container: string; name: string }
   | { kind: 'broken'; reason: string };
 
 /** How long an engine may take to start the event stream, and to complete an event. */
@@ -39,7 +39,10 @@ export class EngineEvents {
   static async follow(engine: DockerEngine, signal: AbortSignal): Promise<EngineEvents> {
     const events = new EngineEvents();
     // `mount` names the volume, and comes before the first process of the container starts (moby daemon/volumes_unix.go).
-    const filters = { type: ['container', 'volume'], event: ['mount', 'start', 'unpause'] };
+    const filters = {
+      type: ['container', 'volume'],
+      event: ['mount', 'start', 'unpause', 'extract-to-dir'],
+    };
     const { body } = await engine.stream('/events', {
       query: { filters },
       purpose: 'follow its events',
@@ -121,5 +124,6 @@ function toEngineEvent({
   }
   const name = Attributes?.['name'] ?? ID.slice(0, 12);
   if (Action === 'start') return { kind: 'started', container: ID, name };
+  if (Action === 'extract-to-dir') return { kind: 'copiedInto', container: ID, name };
   return Action === 'unpause' ? { kind: 'resumed', container: ID, name } : undefined;
 }

@@ -5,7 +5,11 @@ import { isLeftOutOf } from '../../objects/folders/pathRules';
 import type { EngineEvents } from './engineEvents';
 import type { RunningContainer, Writes } from './containers';
 
-const RESUMED = 'was resumed by another program';
+const DISTURBANCES = {
+  started: 'started',
+  resumed: 'was resumed by another program',
+  copiedInto: 'had files copied into it',
+};
 
 /** Detects whether something may have written to volumes or mounted folders of an engine while they were read. */
 export class VolumeWatch {
@@ -29,16 +33,17 @@ export class VolumeWatch {
     this.#stop = events.listen((event) => {
       if (event.kind === 'broken') this.#broken ??= event.reason;
       else if (event.kind === 'mounted') {
-        if (volumes.has(event.volume)) this.#note(event.container, 'started');
+        // The engine also mounts the volumes of a paused container whenever someone looks at its files.
+        if (volumes.has(event.volume) && !this.#pausedIds.has(event.container))
+          this.#note(event.container, 'started');
       } else {
         this.#names.set(event.container, event.name);
         if (event.kind === 'started' && contents.some(isPlannedFolder)) {
           this.#checks.push(this.#checkStarted(event.container));
         }
-        if (event.kind === 'resumed') {
-          this.#resumedIds.add(event.container);
-          if (this.#pausedIds.has(event.container)) this.#note(event.container, RESUMED);
-        }
+        if (event.kind === 'resumed') this.#resumedIds.add(event.container);
+        if (this.#pausedIds.has(event.container))
+          this.#note(event.container, DISTURBANCES[event.kind]);
       }
     });
   }
@@ -57,7 +62,7 @@ export class VolumeWatch {
     this.#pausedIds = new Set(before.map(({ id }) => id));
     // A container that was listed as paused gets no pause from this backup, so it may be running now.
     const resumed = before.find(({ id, isRunning }) => !isRunning && this.wasResumed(id));
-    if (resumed !== undefined) this.#note(resumed.id, RESUMED);
+    if (resumed !== undefined) this.#note(resumed.id, DISTURBANCES.resumed);
   }
 
   /** Checks which containers use the volumes now, and stops listening. */

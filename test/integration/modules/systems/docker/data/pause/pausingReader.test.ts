@@ -64,8 +64,11 @@ class TwoWriters {
 
   resume(ID: string): void {
     if (!this.paused.delete(ID) || !this.sendsEvents) return;
-    const event = JSON.stringify({ Type: 'container', Action: 'unpause', Actor: { ID } });
-    for (const one of this.#subscribers) one.write(`${event}\n`);
+    this.report({ Type: 'container', Action: 'unpause', Actor: { ID } });
+  }
+
+  report(event: object): void {
+    for (const subscriber of this.#subscribers) subscriber.write(`${JSON.stringify(event)}\n`);
   }
 
   addRecord(run: string, labels: object): string {
@@ -212,6 +215,19 @@ describe('Docker: a read in a pause, while others pause the same containers', fu
     const backup = await startBackup(undefined, slowSizes);
     const reason = await backup.read(GROUP, () => Promise.resolve(void engine.paused.add('a1')));
     assert.match(reason ?? 'consistent', /a1 was resumed by another program/);
+  });
+
+  it('is not disturbed by a look into a paused container, but by a copy into it', async () => {
+    const backup = await startBackup();
+    const readDuring = (event: object) =>
+      backup.read(GROUP, () => {
+        engine.report(event);
+        return nextTurn();
+      });
+    const Actor = { ID: 'data', Attributes: { container: 'a1' } };
+    assert.equal(await readDuring({ Type: 'volume', Action: 'mount', Actor }), undefined);
+    const copy = { Type: 'container', Action: 'extract-to-dir', Actor: { ID: 'a1' } };
+    assert.match((await readDuring(copy)) ?? '', /copied into it/);
   });
 
   it('does not count as abandoned within its limit, after a slow start', async () => {
