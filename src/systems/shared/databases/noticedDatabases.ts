@@ -128,15 +128,14 @@ export class NoticedDatabases {
       folders.some((folder) => isInFolder(path, folder));
     const watched = this.#rewritten.get(place);
     this.#rewritten.delete(place);
-    try {
-      const files = (await watched?.find(look, isKnown)) ?? [];
-      if (files.length > 0) this.#add({ place, title: STORE, path: '', bytes: 0, files });
-    } catch (error) {
+    const files = await watched?.find(look, isKnown).catch((error: unknown) => {
       throwIfCancelled(signal);
       log.warn(
         `It is not known whether files in ${place} were rewritten while they were read: ${messageOf(error)}`,
       );
-    }
+      return watched.suspects();
+    });
+    if (files?.length) this.#add({ place, title: STORE, path: '', bytes: 0, files });
   }
 
   #addFile(place: string, path: string, size: number, seconds: number): void {

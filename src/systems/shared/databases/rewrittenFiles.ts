@@ -34,6 +34,7 @@ export function hasPages(size: number): boolean {
 /** Finds out whether a program rewrites the files of one place, by looking again at those that it wrote last. */
 export class RewrittenFiles {
   #watched: (FileLook & { path: string })[] = [];
+  readonly #began = Date.now() / 1000;
 
   /** Call it for each file that is read. */
   add(path: string, size: number, seconds: number): void {
@@ -57,6 +58,13 @@ export class RewrittenFiles {
     if (first.rewritten.length > 0 || first.busy.length === 0) return first.rewritten;
     await wait();
     return (await compare(first.busy, look)).rewritten;
+  }
+
+  /** Returns the files that look like those of a busy store, for when `find` has failed. */
+  suspects(): string[] {
+    return this.#watched.flatMap(({ path, size, time }) =>
+      hasPages(size) && time > this.#began - BUSY_AGE_SECONDS ? path : [],
+    );
   }
 
   /** Stores write whole pages. They must not be displaced by new uploads and logs, so half of the list is theirs. */

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { NoticedDatabases } from '../../../../../src/systems/shared/databases/noticedDatabases';
 import {
   type FileLook,
   type LookAtFiles,
   RewrittenFiles,
 } from '../../../../../src/systems/shared/databases/rewrittenFiles';
+import type { TarEntry } from '../../../../../src/systems/shared/tar/tarHeaders';
+import { SILENT_RUN } from '../../../../support/databases/serverBackup';
 
 const time = Math.floor(Date.now() / 1000) + 3600;
 const later = time + 1;
@@ -37,6 +40,19 @@ describe('A file counts as rewritten', () => {
     assert.ok(!(await isFound(9000, {}, { size: 5000, time: later, head: 'other' })));
     assert.ok(!(await isFound(9000, {}, { time: later, folderTime: later, head: 'other' })));
     assert.ok(!(await isFound(100, { time: later })));
+  });
+
+  it('if it looks like a busy store, and the second look fails', async () => {
+    const noticed = new NoticedDatabases();
+    for (const [path, size] of Object.entries({ store: 8192, log: 9000 }))
+      noticed
+        .tarListener('data')
+        .entry({ path, size, type: 'file', mtime: Date.now() / 1000 } as TarEntry);
+    await noticed.lookAgain('data', () => Promise.reject(new Error('cut off')), SILENT_RUN);
+    assert.deepEqual(
+      noticed.all().map(({ files }) => files),
+      [['store']],
+    );
   });
 
   it('also among thousands of newer uploads', async () => {
