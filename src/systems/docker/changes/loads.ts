@@ -3,8 +3,9 @@ import { blocker } from '../../../core/planLines';
 import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
-import { isDataPath, isOtherMajorVersion, pathInPlace } from '../../shared/databases/dataFiles';
+import { isDataPath, pathInPlace } from '../../shared/databases/dataFiles';
 import { loadLine } from '../../shared/databases/loadLine';
+import { chooseStreams } from '../../shared/databases/loadPlan';
 import { isLog, isLogOf } from '../../shared/databases/record';
 import { textAt } from '../../shared/jsonValues';
 import { type Definition, serversOf, type DatabaseDump, databaseDumpsOf } from '../archive/layout';
@@ -27,28 +28,27 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
   return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
-/** Lists what is loaded into a place. A server of another major version gets its dump instead of its log. */
+/** Lists what is loaded into a place. */
 export function loadsInto(
   place: string,
   changes: readonly PlannedChange[],
   { source, target }: Pick<PlanInput, 'source' | 'target'>,
 ): DatabaseDump[] {
   const usual = source.contents.get(place)?.loads ?? [];
-  const upgrades = databaseDumpsOf(source.manifest).filter((dump) => {
-    const { id, service, database } = dump;
-    if (database.place !== place || usual.includes(dump) || source.dumps.get(id)?.refused)
-      return false;
+  const dumps = databaseDumpsOf(source.manifest).filter(
+    ({ id, database }) => database.place === place && !source.dumps.get(id)?.refused,
+  );
+  return chooseStreams(usual, dumps, ({ service }) => {
     const isOwner = ({ kind, name }: { kind: string; name: string }) =>
       name === service && (kind === 'container' || kind === 'service');
     const kept = changes.some((change) => isOwner(change) && isActiveChange(change))
       ? undefined
       : target.definitions.find(isOwner)?.value;
-    const image =
+    return (
       textAt(kept, 'Config', 'Image') ??
-      textAt(kept, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image');
-    return image !== undefined && isOtherMajorVersion(database, image);
+      textAt(kept, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image')
+    );
   });
-  return [...upgrades, ...usual.filter((load) => !upgrades.some(({ id }) => isLogOf(load.id, id)))];
 }
 
 /** Blocks a restore of single files that has those of a running server, which only work with its log. */

@@ -1,11 +1,9 @@
-import { posix } from 'node:path';
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
-import { applicableLines, info, warning } from '../../../../core/planLines';
+import { applicableLines, warning } from '../../../../core/planLines';
 import type {
   ItemisedPlan,
   ItemisedRequest,
-  Place,
   PlannedData,
   RunContext,
 } from '../../../../core/ports';
@@ -13,6 +11,7 @@ import { isActiveChange, isChosen, selectorOfId } from '../../../../core/restore
 import { defined } from '../../../../core/util/defined';
 import { listText, truncatedListText } from '../../../../text/figures';
 import { loadLine } from '../../../shared/databases/loadLine';
+import { loadReason, singleDatabaseLine, placeOfLoad } from '../../../shared/databases/loadPlan';
 import { databaseDumpsOf, definitionId } from '../../archive/layout';
 import type { DatabaseDump, Definition, StoredDump } from '../../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
@@ -106,12 +105,7 @@ export async function planDatabases(
           choices,
         ),
       ...linkedPlaceLines(databaseDumpsOf(source.manifest), changes),
-      alone.length > 1 &&
-        info(
-          'database.single',
-          'A single database can be restored instead',
-          `Select one of ${truncatedListText(alone, 10)}.`,
-        ),
+      singleDatabaseLine(alone),
     ),
     data: { places, users: active.flatMap((one) => one.users), records: live.target.records ?? [] },
     safety:
@@ -202,25 +196,15 @@ function planDump(
   const [stopping = whole] = withStops([whole], own);
   const stops = defined({ stops: stopping.stops, stopsContainers: stopping.stopsContainers });
   const changes = planned.map((change) => {
-    const single = singleDatabaseOf(change, dump);
-    const reason = single
-      ? `It becomes the database ${single.target} in ${place.id}, and replaces one of that name. The others stay.`
-      : `It replaces all databases in ${place.id}, also those that were added later.`;
+    const reason = loadReason(place.id, singleDatabaseOf(change, dump)?.target);
     const idle =
       Object.keys(stops).length === 0 && ` ${dump.service} does not run, so start it afterwards.`;
     return { ...change, ...stops, reason: reason + (idle || '') };
   });
-  const places = changes.filter(isActiveChange).map((change): Place => {
-    const single = singleDatabaseOf(change, dump);
-    const paths = [posix.join('/', dump.name, single?.target ?? '')];
-    return {
-      id: place.id,
-      paths,
-      change: change.id,
-      isReplaced: true,
-      savedAs: place.id,
-      letsUsersRun: single && true,
-    };
-  });
+  const places = changes
+    .filter(isActiveChange)
+    .map((change) =>
+      placeOfLoad(place.id, change.id, dump.name, singleDatabaseOf(change, dump)?.target),
+    );
   return { changes, places, users: places.length > 0 ? usersToHold([stopping], own, live) : [] };
 }

@@ -1,4 +1,4 @@
-import { isOtherMajorVersion } from '../../../shared/databases/dataFiles';
+import { chooseStreams } from '../../../shared/databases/loadPlan';
 import { isLogOf } from '../../../shared/databases/record';
 import {
   type DatabaseDump,
@@ -21,15 +21,17 @@ interface Target {
   targetOf: (namespace: string) => string;
 }
 
-/** Lists what is loaded into a claim after its files. A server of another major version gets its dump instead of its log. */
+/** Lists what is loaded into a claim after its files. */
 export async function chooseLoads(
   stored: StoredData,
   place: string,
   { cluster, steps, targetOf }: Target,
 ): Promise<DatabaseLoad[]> {
-  const loadOf = async (saved: DatabaseDump): Promise<DatabaseLoad> => {
+  const loadOf = async (saved: DatabaseDump) => {
     const dump = { ...saved, namespace: targetOf(saved.namespace) };
     return {
+      id: dumpId(saved),
+      database: saved.database,
       dump,
       request: await serverOnTarget(cluster, steps, dump, false),
       content: contentOf(stored, saved),
@@ -39,11 +41,9 @@ export async function chooseLoads(
   const portable = databaseDumpsOf(stored).filter(
     ({ database }) => database.place === place && database.hasFiles,
   );
-  const upgrades = (await Promise.all(portable.map(loadOf))).filter(({ dump, request }) =>
-    isOtherMajorVersion(dump.database, request.database.image),
+  return chooseStreams(
+    await Promise.all(loadsOf(stored, place).map(loadOf)),
+    await Promise.all(portable.map(loadOf)),
+    ({ request }) => request.database.image,
   );
-  const usual = loadsOf(stored, place).filter(
-    (load) => !upgrades.some(({ content }) => isLogOf(dumpId(load), content.id)),
-  );
-  return [...upgrades, ...(await Promise.all(usual.map(loadOf)))];
 }

@@ -1,13 +1,12 @@
-import { posix } from 'node:path';
 import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlanLine, PlannedChange } from '../../../../core/plan';
-import { applicableLines, info } from '../../../../core/planLines';
+import { applicableLines } from '../../../../core/planLines';
 import type { Place } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
-import { truncatedListText } from '../../../../text/figures';
 import { loadLine } from '../../../shared/databases/loadLine';
+import { loadReason, placeOfLoad, singleDatabaseLine } from '../../../shared/databases/loadPlan';
 import { isLog } from '../../../shared/databases/record';
 import { volumeId } from '../../archive/storedData';
 import type { DatabaseDump } from '../../archive/storedData';
@@ -88,11 +87,7 @@ async function decide(
   await afterOtherHelpers(run, namespace, () => admittedPod(run, request));
   reload.users = users;
   for (const [at, change] of changes.entries()) {
-    const target = only?.[at]?.target;
-    const reason =
-      target === undefined
-        ? `It replaces all databases in ${place}, also those that were added later.`
-        : `It becomes the database ${target} in ${place}, and replaces one of that name. The others stay.`;
+    const reason = loadReason(place, only?.[at]?.target);
     const decision = { action: 'update', destructive: true, version: uidOf(live), reason };
     Object.assign(change, decision, stops, only === undefined && { bytes: content.bytes });
   }
@@ -100,14 +95,9 @@ async function decide(
 
 export function reloadedPlaces({ changes, request, dump, only }: Reload): Place[] {
   const id = volumeId(request);
-  return changes.filter(isActiveChange).map((change, at) => ({
-    id,
-    paths: [posix.join('/', dump.name, only?.[at]?.target ?? '')],
-    change: change.id,
-    isReplaced: true,
-    savedAs: id,
-    letsUsersRun: only && true,
-  }));
+  return changes
+    .filter(isActiveChange)
+    .map((change, at) => placeOfLoad(id, change.id, dump.name, only?.[at]?.target));
 }
 
 export function databaseLines(
@@ -121,13 +111,5 @@ export function databaseLines(
   const alone = reloads.flatMap(({ only, content, dump }) =>
     only ? [] : dump.contents.databases.map((name) => `${content.id}/${name}`),
   );
-  return applicableLines(
-    names.length > 0 && loadLine(names, choices),
-    alone.length > 1 &&
-      info(
-        'database.single',
-        'A single database can be restored instead',
-        `Select one of ${truncatedListText(alone, 10)}.`,
-      ),
-  );
+  return applicableLines(names.length > 0 && loadLine(names, choices), singleDatabaseLine(alone));
 }
