@@ -109,7 +109,7 @@ describe('A person who has lost a table @repeatable', function () {
   });
 
   it('protects the databases of a cluster that is at risk', async () => {
-    await at.configure({ databases: undefined });
+    await at.configure({ databases: undefined, pause: undefined });
     await at.backUp();
     const clusters = { shop: { system: 'docker', host: at.machine.engine.host } };
     const { backupFolder } = at.cli;

@@ -123,7 +123,7 @@ describe('What is protected on a machine with Compose', () => {
     await deleteVolume();
     await machine.compose('shop', ['up', '-d']);
     await at.json(['restore', 'shop', '--only', `${volume}/table`, '--yes']);
-    await inWeb('echo different > /data/other');
+    await inWeb('echo different > /data/other; echo x > /cache/x');
     assert.match(
       (await backUp()).err,
       /Created again, with other contents: volume\/node1\/shop_data/,

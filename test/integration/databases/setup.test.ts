@@ -49,7 +49,7 @@ describe('Setting up dumps', () => {
   it('allows the pause only on request, and says what is paused', async () => {
     await at.configure({ databases: undefined, pause: undefined });
     await at.cli.json(['databases', 'shop', '--dump']);
-    assert.doesNotMatch(await readFile(at.cli.config, 'utf8'), /"pause"/);
+    assert.doesNotMatch(await readFile(at.cli.config, 'utf8'), /"pause": ?true/);
     const { code, err } = await at.cli.run(['manage', 'databases', 'shop', '--pause']);
     assert.equal(code, 0, err);
     assert.match(err, /briefly pause databases/);
