@@ -22,6 +22,9 @@ const rows = (from: number, to: number) => `INSERT INTO orders SELECT n, n * 791
   'Leave the parcel with a neighbour if nobody is at home, and call ' || n * 31 || ' beforehand. Reference ' || n
   FROM generate_series(${from}::bigint, ${to}) n`;
 const INDEXES = 'ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX ON orders (customer)';
+/** Commits ten times a second. */
+const WRITER = `while sleep 0.1; do echo 'INSERT INTO beats VALUES (now());'; done | psql -qU postgres -v ON_ERROR_STOP=1`;
+const LONGEST_GAP = `SELECT round(extract(epoch FROM max(gap)) * 1000) FROM (SELECT at - lag(at) OVER (ORDER BY at) AS gap FROM beats) gaps`;
 
 const createdSchema = z.object({
   backup: z.object({ added: z.number(), manifest: z.object({ id: z.string() }) }),
@@ -51,7 +54,7 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
   const byHand = (script: string) =>
     measure('sh', '-c', `"$0" --host "$1" exec ${script}`, engine.cli, engine.host, file);
   const cli = (...args: string[]) => measure(process.execPath, CLI, '--quiet', ...args);
-  const sql = (text: string) => engine.docker('exec', DB, 'psql', '-U', 'postgres', '-c', text);
+  const sql = (text: string) => engine.docker('exec', DB, 'psql', '-U', 'postgres', '-Atc', text);
   const start = async () => {
     await at.machine.up('shop', SHOP);
     await at.until(DB, 'pg_isready -h 127.0.0.1');
@@ -70,7 +73,11 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
   await at.configure({ encryption: { passphrase: { env: 'PASSPHRASE' } } });
   const inFile = await backUp();
   await at.configureIncremental();
+  await sql('CREATE TABLE beats (at timestamptz)');
+  await engine.docker('exec', '-d', DB, 'sh', '-c', WRITER);
   await backUp();
+  const longestGap = Number(await sql(LONGEST_GAP));
+  await sql('DROP TABLE beats');
   await sql(rows(ROWS + 1, ROWS * 1.01));
   const later = await backUp();
 
@@ -118,6 +125,7 @@ async function measureAll(at: DatabaseMachine): Promise<BenchRow[]> {
       unit: 'ms',
       atMost: 0.5,
     },
+    { what: 'Longest time between two commits during a backup', ours: longestGap, unit: 'ms' },
     { what: 'Memory to back it up', ours: Math.max(inFile.rss, later.rss), unit: 'MB' },
     { what: 'Memory to restore it', ours: Math.max(fromFile.rss, fromRepository.rss), unit: 'MB' },
   ];

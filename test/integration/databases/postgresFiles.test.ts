@@ -31,6 +31,12 @@ const STEPS = {
 const HOLD_BACKUP = `printf '%s\\n' '#!/bin/sh' 'case $1 in */pg_wal/*) while [ -e "$0" ]; do sleep 0.1; done ;; esac' \\
   'exec /usr/bin/cat "$@"' >/usr/local/bin/cat && chmod 755 /usr/local/bin/cat`;
 
+/** As a careful program does: first the file, then its row. */
+function startUploads(at: DatabaseMachine) {
+  const upload = `n=0; while sleep 0.05; do n=$((n + 1)); : >/uploads/$n; echo "INSERT INTO uploads VALUES ($n);"; done`;
+  return at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', `${upload} | psql -U boss shop`);
+}
+
 describe('The files of a busy PostgreSQL', () => {
   useQuickResticKeys();
   let at: DatabaseMachine;
@@ -77,8 +83,7 @@ describe('The files of a busy PostgreSQL', () => {
       gosu postgres pg_basebackup -h /primary -U boss -c fast -R -D $PGDATA --waldir /log/wal && touch /log/ready`,
     );
     await sql('shop', 'CREATE TABLE uploads (n int); CREATE UNLOGGED TABLE cache ()');
-    const upload = `n=0; while sleep 0.05; do n=$((n + 1)); : >/uploads/$n; echo "INSERT INTO uploads VALUES ($n);"; done`;
-    await at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', `${upload} | psql -U boss shop`);
+    await startUploads(at);
     const inReplica = sqlIn(at, REPLICA);
     const committed = await inReplica('shop', 'SELECT n FROM total');
     await at.configureIncremental({
@@ -97,6 +102,37 @@ describe('The files of a busy PostgreSQL', () => {
     await assertTransfers(sql, committed);
     await assertTransfers(inReplica, committed);
     assert.equal(await at.exec(REPLICA, 'readlink $PGDATA/pg_wal'), '/log/wal\n');
+    await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
+  });
+});
+
+describe('A PostgreSQL in the volume of its uploads', () => {
+  let at: DatabaseMachine;
+  after(() => at.remove());
+
+  it('comes back without a pause, and each row has its upload', async () => {
+    at = await DatabaseMachine.make('postgres:17');
+    await at.machine.up(
+      'shop',
+      `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret, PGDATA: /uploads/db }
+    volumes: ['all:/uploads']
+volumes: { all: {} }
+`,
+    );
+    const sql = sqlIn(at, DB);
+    await sql('shop', 'CREATE TABLE uploads (n int)');
+    await startUploads(at);
+    await at.until(DB, '[ -f /uploads/2 ]');
+    await at.configure({ pause: false });
+    const backup = await at.backUp();
+    assert.deepEqual(await reasonsOf(at), []);
+    assert.equal(await sql('shop', OURS), '0');
+    assert.match((await at.cli.run(['rehearse', backup])).out, /shop-db-1: started from/);
+    await at.machine.lose();
+    assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
   });
 });

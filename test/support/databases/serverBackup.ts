@@ -52,6 +52,7 @@ export function serverBackupOf(
     },
     places: [SERVER_PLACE],
     hasAllFiles: true,
+    sharesPlace: false,
     subfolders: [],
     log: undefined,
     dumpProblem: undefined,

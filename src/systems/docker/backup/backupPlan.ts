@@ -39,13 +39,7 @@ import type { ContentSizes } from '../data/pause/pauseLimit';
 import type { PauseRules } from '../data/pause/pauseRules';
 import { parseServices, type EngineOf } from '../inventory/volumes';
 import { resolveBackupScope, requestedParts, type BackupPart } from '../inventory/scope';
-import {
-  type StagedGroups,
-  contentOrder,
-  placesToPause,
-  stageGroups,
-  withShortPauses,
-} from './planStages';
+import { type StagedGroups, contentOrder, stageGroups, withShortPauses } from './planStages';
 import { planServiceParts, type ServiceParts } from './serviceParts';
 import { nodeSchema } from '../engine/apiSchemas';
 import type { DockerConnections } from '../cluster/connections';
@@ -150,12 +144,7 @@ export async function planBackup(
   );
   const mayPause = connections.connection.pause === true && !request.purpose;
   const { groups, rules, sizes } = mayPause
-    ? await withShortPauses(
-        contents,
-        () => placesToPause(serviceParts, request.knownDatabases ?? []),
-        from,
-        context,
-      )
+    ? await withShortPauses(contents, serviceParts, request.knownDatabases ?? [], from, context)
     : contents;
   const staged = stageGroups(groups, serviceParts);
   out.push(serviceParts.misnamed);

@@ -1,9 +1,9 @@
-import { LOG_TYPES } from '../../shared/databases/record';
 import type { DatabaseEntry } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
 import { SQLITE } from '../../../core/protection/databaseFiles';
 import { type Stage, stageOf } from '../../shared/databases/backUpData';
 import { belongsTo } from '../../shared/databases/databaseInventory';
+import { LOG_ENDINGS } from '../../shared/databases/record';
 import type { SwarmManifest } from '../archive/layout';
 import { contentFolderOf } from '../data/contents';
 import type { FolderCluster } from '../data/folders/backup/machines';
@@ -19,11 +19,13 @@ export type StagedGroups = Record<Stage, VolumeGroup[]>;
 /** In a live backup, gives a pause to the places that only a pause makes safe. Other containers of their projects go on. */
 export async function withShortPauses(
   contents: ContentsPlan,
-  placesNow: () => ReadonlySet<string>,
+  parts: ServiceParts,
+  known: readonly DatabaseEntry[],
   from: FolderCluster,
   context: RunContext,
 ): Promise<ContentsPlan> {
   const all = contents.groups.flatMap(({ volumes }) => volumes);
+  const placesNow = () => placesToPause(parts, known);
   const places = placesNow();
   const wanted = all.filter(({ id }) => places.has(id));
   if (contents.rules !== undefined || wanted.length === 0) return contents;
@@ -33,6 +35,9 @@ export async function withShortPauses(
     .flatMap((group) => group.projects?.parts ?? group)
     .map((group) => ({
       ...group,
+      lockable: parts.servers.find(({ backup }) =>
+        group.volumes.every(({ id }) => backup.isStillUnderLock(id)),
+      ),
       isSpared: () => !group.volumes.some(({ id }) => placesNow().has(id)),
     }));
   // restic measures what it reads.
@@ -47,12 +52,12 @@ export async function withShortPauses(
     ...contents,
     rules,
     groups: [...paused, ...unpausedGroups(all.filter((place) => !wanted.includes(place)))],
-    sizes: contents.sizes.then((known) => new Map<string, ContentSize>([...known, ...folderSizes])),
+    sizes: contents.sizes.then((sizes) => new Map<string, ContentSize>([...sizes, ...folderSizes])),
   };
 }
 
 /** Returns the IDs of the places that need a pause. @param known the databases of an earlier backup */
-export function placesToPause(
+function placesToPause(
   { servers, unasked }: ServiceParts,
   known: readonly DatabaseEntry[],
 ): Set<string> {
@@ -94,16 +99,15 @@ export function contentOrder(
 ): string[] {
   const placesIn = (stage: Stage) =>
     staged[stage].flatMap(({ volumes }) => volumes.map(contentFolderOf));
-  const logsOf = (type: string) =>
-    logs.flatMap(({ folder, database }) => (database.type === type ? folder : []));
+  const copies = logs.filter(({ id }) => id.endsWith(LOG_ENDINGS.withFiles));
   const dumpsWith = (hasFiles: boolean | undefined) =>
     dumps.flatMap(({ folder, database }) => (database?.hasFiles === hasFiles ? folder : []));
   return [
     ...dumpsWith(undefined),
     ...placesIn('logged'),
-    ...logsOf(LOG_TYPES.postgres),
+    ...logs.flatMap((log) => (copies.includes(log) ? [] : log.folder)),
     ...placesIn('paused'),
-    ...logsOf(LOG_TYPES.mariadb),
+    ...copies.map(({ folder }) => folder),
     ...dumpsWith(true),
     ...placesIn('other'),
     ...dumpsWith(false),

@@ -58,8 +58,15 @@ export async function findDatabases(
     if (!(listed instanceof Refusal)) pods.push(...listed);
   }
   const containers = pods.flatMap((pod) => containersOf(pod).map((one) => [pod, one] as const));
+  const isShared: SearchedContainer['isShared'] = ({ place, mount }) =>
+    containers.some(([pod, container]) => {
+      const { namespace = '', name } = pod.metadata;
+      return mountsOf(pod, container, name).some(
+        ({ claim = '', path }) => volumeId({ namespace, claim }) === place && path !== mount.path,
+      );
+    });
   const all = await pLimit(run.parallel).map(containers, ([pod, container]) =>
-    lookInto(run, pod, container, places).catch((error: unknown) => {
+    lookInto(run, pod, container, places, isShared).catch((error: unknown) => {
       throwIfCancelled(context.signal);
       // The container may have no shell, or may have ended. The files of a database are noticed anyway.
       context.log.debug(`No database was found in ${pod.metadata.name}: ${messageOf(error)}`);
@@ -101,6 +108,7 @@ async function lookInto(
   pod: KubernetesObject,
   spec: JsonObject,
   backedUp: ReadonlySet<string>,
+  isShared: SearchedContainer['isShared'],
 ): Promise<(Candidate | UnaskedServer)[]> {
   const { namespace = '', name: podName } = pod.metadata;
   const owner = { namespace, workload: lastingNameOf(pod), container: textAt(spec, 'name') ?? '' };
@@ -126,6 +134,7 @@ async function lookInto(
       (word) => typeof word === 'string',
     ),
     mounts: places,
+    isShared,
     locate(folder, mountPoint = '') {
       const { place, path, target = '' } = mountWith(mounts, folder) ?? {};
       if (place === undefined) return undefined;

@@ -41,13 +41,15 @@ export interface DatabaseType {
   /**
    * Defines further functions for the server's own container, which follow `login`:
    * - `catalog` says `database`, `table` with the fields of a `Table`, and `warning`. It scans no table.
-   * - `describe_backup`, if defined, says `logFolder` if the server has PostgreSQL's protocol, or `canCopy` if `copy_files`
-   *   prints the stream of mariadb-backup.
+   * - `describe_backup`, if defined, says `logFolder` if the server has PostgreSQL's protocol, and `canCopy` if `copy_files`
+   *   prints the stream of the vendor's backup program.
    * - `session` talks to us on its input and output. With `hasLock`, it says `locked`, and keeps writers waiting until a
    *   line arrives, the input ends, or `$seconds` have passed. In the first case, it then says `unlocked`.
    */
   backupScript?: string;
   hasLock?: true;
+  /** Its vendor promises that the files can be copied under that lock. InnoDB goes on writing under its own. */
+  hasExactLock?: true;
   /** Its dump is a copy of its own files, so it is exact, and the files need not be read. */
   dumpsOwnFiles?: true;
   /** Its databases are drained as a matter of course. */

@@ -32,6 +32,8 @@ export interface SearchedContainer extends Pick<ServerAccess, 'shell' | 'dialogu
   command: string[];
   /** The places that it mounts. */
   mounts: readonly { place: string; target: string }[];
+  /** Whether programs may use other parts of a place than the one that this container mounts. */
+  isShared(location: Location): boolean;
   /**
    * Finds the place with one of its folders. Returns undefined if the backup lacks that folder.
    *
@@ -51,6 +53,8 @@ export interface FoundServer {
   places: string[];
   /** False if it has files that the backup leaves out. */
   hasAllFiles: boolean;
+  /** Its place has other files than those in its data folder, such as uploads. */
+  sharesPlace: boolean;
   /** The folders in its data folder. */
   subfolders: string[];
   /** Set if it can be backed up with its log. */
@@ -206,11 +210,12 @@ function locateFiles(server: Server & Location, said: Said, container: SearchedC
     database: { ...server, ...linked, image: container.image, hasFiles: true },
     places: [...new Set([server.place, ...(linked.linkedPlaces ?? []), ...suspected])],
     hasAllFiles: lacking.length === 0,
+    sharesPlace: said.keys().includes('hasNeighbours') || container.isShared(server),
     subfolders: said.all('subfolder'),
     log: hasLog
       ? { folder: logFolder, apart: outside.includes(logFolder) ? locate(logFolder) : undefined }
       : undefined,
-    canCopy: said.keys().includes('canCopy') && dumpProblem === undefined,
+    canCopy: said.keys().includes('canCopy') && outside.length === 0 && dumpProblem === undefined,
     dumpProblem,
   };
 }

@@ -15,7 +15,7 @@ function scanner(): DumpScanner {
   };
 }
 
-/** The tar that completes the files of PostgreSQL. It can only be loaded. `postgresBackup.ts` makes it. */
+/** The tar that completes the files of PostgreSQL. It can only be loaded. `postgresBackup.ts` or pg_basebackup makes it. */
 export const postgresLog: DatabaseType = {
   id: LOG_TYPES.postgres,
   title: 'PostgreSQL',

@@ -28,5 +28,6 @@ export const mongo: DatabaseType = {
   script,
   backupScript: shellScript([backup], { catalog_js: withoutComments(catalog, '//') }),
   hasLock: true,
+  hasExactLock: true,
   scanner: mongoScanner,
 };

@@ -65,7 +65,7 @@ export type Table = z.infer<typeof tableSchema>;
 export type DumpContents = z.infer<typeof dumpContentsSchema>;
 
 /**
- * The `type` of a stored log, which for MariaDB includes the files. Its record is like that of a dump, because it is loaded
+ * The `type` of a stored log, which may include the files. Its record is like that of a dump, because it is loaded
  * into a place in the same way.
  */
 export const LOG_TYPES = { postgres: 'postgres-log', mariadb: 'mariadb-copy' };

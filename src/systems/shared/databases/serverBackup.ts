@@ -94,13 +94,13 @@ export class ServerBackup {
     if (wantsDump && dumpProblem === undefined)
       this.dump = new DatabaseStream(this, '', this.database, outputOf('dump'));
     if (!this.database.hasFiles) this.copy = this.dump;
-    else if (found.canCopy && mayPause && !isPausedAnyway) {
+    // With the protocol, the server's moment would come after the other files of its place. MariaDB's copy delays commits.
+    else if (found.canCopy && !isPausedAnyway && (log ? found.sharesPlace : mayPause)) {
       // The image looks at this file before it starts the server, and not every copy has it.
       const files = this.database.files.filter((name) => !name.endsWith('_upgrade_info'));
-      const record = logRecord(LOG_TYPES.mariadb, this.database, files);
+      const record = logRecord(log ? LOG_TYPES.postgres : LOG_TYPES.mariadb, this.database, files);
       this.copy = new DatabaseStream(this, LOG_ENDINGS.withFiles, record, outputOf('copy_files'));
-    }
-    if (log && !isPausedAnyway)
+    } else if (log && !isPausedAnyway)
       this.#protocol = new PostgresBackup(access, this.database, log, context);
     this.logs = (this.#protocol?.parts ?? []).map(
       ({ ending, database, read }) => new DatabaseStream(this, ending, database, read),
@@ -124,6 +124,13 @@ export class ServerBackup {
       this.logs.length + this.#standIns.length === 0 &&
       !this.type.dumpsOwnFiles &&
       this.found.hasAllFiles
+    );
+  }
+
+  /** Whether its lock makes all of a place safe to read. */
+  isStillUnderLock(place: string): boolean {
+    return (
+      this.type.hasExactLock === true && place === this.database.place && !this.found.sharesPlace
     );
   }
 

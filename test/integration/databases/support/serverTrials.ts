@@ -6,11 +6,13 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { BackupFile } from '../../../../src/core/model';
 import { swarmManifestSchema } from '../../../../src/systems/docker/archive/layout';
 import { runCommand, type Shell } from '../../../../src/systems/shared/databases/scripts';
 import { TemporaryServer } from '../../../../src/systems/shared/databases/temporaryServer';
 import { databaseTypeOf } from '../../../../src/systems/shared/databases/types';
 import type { DatabaseImage } from '../../../programs/databases/images';
+import { waitFor } from '../../../programs/wait';
 import { backUpWhileBusy, restoreEach, type BusyBackup } from './busyBackups';
 import { DatabaseMachine } from './databaseMachine';
 import { followSheetOn } from './sheet';
@@ -125,6 +127,31 @@ export function lossTrial(server: ServerUnderTest, busy: () => BusyServer): void
   });
 }
 
+/** Kills a backup while each of these programs of ours runs in the server's container. */
+export function killTrials(programs: readonly string[], busy: () => BusyServer): void {
+  for (const program of programs) {
+    it(`is written to again after a backup is killed during ${program}`, async () => {
+      const { at, moves } = busy();
+      const find = `for p in /proc/[0-9]*; do read -r name <$p/comm && [ "$name" = ${program} ] && break 2; done`;
+      // A stopped program keeps the backup at this step.
+      const caught = at.exec(
+        DB,
+        `while :; do ${find}; done 2>&-; kill -STOP \${p#/proc/}; echo \${p#/proc/}`,
+      );
+      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
+      const pid = (await caught).trim();
+      child.kill('SIGKILL');
+      await result;
+      await at.exec(DB, `kill -CONT ${pid}`);
+      await at.until(DB, `! grep -s '^State:.[^Z]' /proc/${pid}/status`);
+      const before = await moves();
+      await waitFor('a further move', async () => (await moves()) > before || undefined, {
+        timeoutMs: 60_000,
+      });
+    });
+  }
+}
+
 export function sheetTrial(busy: () => BusyServer): void {
   it('comes back with the commands of the recovery sheet', async () => {
     const { at, assertBack } = busy();
@@ -140,9 +167,10 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
   const [name, otherName] = server.names;
 
   it('loads into a temporary server, which counts, answers and finds damage', async () => {
-    const { at, committed } = busy();
+    const { at, backup, committed } = busy();
     const { engine } = at.machine;
-    const archive = `"$(ls ${at.cli.backupFolder}/shop/*.tar | tail -n 1)"`;
+    const { backups } = (await at.cli.json(['list'])) as { backups: BackupFile[] };
+    const archive = backups.find(({ manifest }) => manifest.id === backup)?.path ?? '';
     const manifest = await at.machine.sh(`tar -xOf ${archive} manifest.json`);
     const [{ database, folder } = {}] = swarmManifestSchema.parse(JSON.parse(manifest)).dumps ?? [];
     assert.ok(database);

@@ -26,7 +26,16 @@ const SERVERS = [
     writer: mongo('for (;;) { db.moves.insertOne({}); sleep(100); }'),
     count: mongo('db.moves.countDocuments()'),
   },
+  {
+    name: 'etcd',
+    image: 'etcd:3',
+    folder: '/data',
+    setUp: 'etcdctl put moves/0 0',
+    writer: 'n=0; while sleep 0.2; do n=$((n + 1)); etcdctl put moves/$n $n; done',
+    count: 'etcdctl get moves/ --prefix --keys-only | grep -c .',
+  },
 ] as const;
+const STATES = { mariadb: 'logged', mysql: 'paused', mongo: 'paused', etcd: undefined };
 
 describe('A busy database in a Kubernetes pod @repeatable', function () {
   this.timeout(900_000);
@@ -68,11 +77,20 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
         await inPod(setUp);
         await inPod(`(${writer}) >/dev/null 2>&1 &`);
         const committed = Number(await inPod(`${count} | grep -v '^[01]$'`));
+        if (name === 'etcd') {
+          const { out } = await site.cli.run(['create', 'prod', '--json'], {
+            PATH: process.env['PATH'] ?? '',
+          });
+          assert.match(out, /"cause": "rewritten"/);
+          await site.cli.json(['manage', 'databases', 'prod', '--pause']);
+        }
         const { id, inventory } = (await site.backUp()).manifest;
         assert.deepEqual(
           [inventory?.lacking, inventory?.databases?.[0]?.state],
-          [undefined, name === 'mariadb' ? 'logged' : 'paused'],
+          [undefined, STATES[name]],
         );
+        // Its stop has ended the writer.
+        if (name === 'etcd') await inPod('etcdctl put moves/later 1');
         const afterwards = Number(await inPod(count));
         const args = ['restore', id, '--conflict', 'replace', '--yes', '--no-safety-backup'];
         const { code, err } = await site.cli.run(args, { PATH: process.env['PATH'] ?? '' });

@@ -49,6 +49,8 @@ export interface DockerServer {
   service: string;
   name: string;
   node: string;
+  /** Its ID. */
+  container: string;
   backup: ServerBackup;
 }
 
@@ -147,6 +149,7 @@ async function lookInto(
     },
     command: listAt(inspected, 'Args').filter((word) => typeof word === 'string'),
     mounts: backedUp,
+    isShared: ({ mount }) => mount.path !== '',
     locate(folder) {
       const mount = mountWith(mounts, folder);
       const place = mount && placeOf(mount, onNode, folder);
@@ -167,7 +170,7 @@ async function lookInto(
       context,
     );
     for (const content of onNode) if (found.places.includes(content.id)) addServer(content, backup);
-    return [{ service, name, node, backup }];
+    return [{ service, name, node, container, backup }];
   });
 }
 

@@ -8,6 +8,7 @@ import type { DockerConnections } from '../../cluster/connections';
 import { ContainerPause } from './containerPause';
 import { listRunningContainers, readWrites, type RunningContainer } from './containers';
 import { EngineEvents } from './engineEvents';
+import { ServerLock } from './serverLock';
 import type { VolumeGroup } from './volumeGroups';
 import { PauseGuard } from './pauseGuard';
 import { HealthWatch } from './healthWatch';
@@ -35,7 +36,9 @@ export interface PausingReaderOptions {
 interface WriteGuard {
   engine: DockerEngine;
   watch: VolumeWatch;
-  pause: ContainerPause | undefined;
+  pause: ContainerPause | ServerLock | undefined;
+  /** The ID of the container that goes on running under a `ServerLock`. */
+  locked?: string;
 }
 
 /** Reads volumes while nothing writes to them, by pausing the containers that do. */
@@ -164,6 +167,12 @@ export class PausingReader {
       running.map((one) => findPauseExclusion(one, rules)).find((one) => one) ??
       checkPauseLimit(group.volumes, running, await sizes, limitSeconds);
     if (why !== undefined) return why;
+    const { lockable } = group;
+    if (lockable && running.every(({ id }) => id === lockable.container)) {
+      watch.start(users);
+      const lock = await ServerLock.begin(lockable.backup, limitSeconds, this.context);
+      if (lock) return { engine, watch, pause: lock, locked: lockable.container };
+    }
     progress({ phase: `Pausing ${listText(running.map(({ name }) => name))}` });
     const node = group.volumes[0]?.node ?? engine.where;
     const pause = await this.#pause(engine, node, running, () => watch.start(users));
@@ -206,11 +215,13 @@ export class PausingReader {
   }
 
   /** @returns why something may have written to the volumes */
-  async #end({ engine, watch, pause }: WriteGuard): Promise<string | undefined> {
+  async #end({ engine, watch, pause, locked }: WriteGuard): Promise<string | undefined> {
     const { signal } = this.context;
     try {
       if (pause?.earlyEndReason === undefined)
-        await watch.finish(await listRunningContainers(engine, signal));
+        await watch.finish(
+          (await listRunningContainers(engine, signal)).filter(({ id }) => id !== locked),
+        );
     } catch (error) {
       if (!signal.aborted) return `It is not known whether something wrote to it. ${String(error)}`;
     } finally {

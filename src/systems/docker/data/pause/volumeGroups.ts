@@ -1,4 +1,5 @@
 import { isCancellation, messageOf } from '../../../../core/errors';
+import type { ServerBackup } from '../../../shared/databases/serverBackup';
 import type { NodeEngine, ReachedEngines } from '../../cluster/engines';
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
@@ -18,6 +19,8 @@ export interface VolumeGroup {
   live?: string;
   /** Whether the pause has become needless since the backup was planned. */
   isSpared?: () => boolean;
+  /** A server whose own lock is enough, if its container is the only writer. */
+  lockable?: { container: string; backup: ServerBackup } | undefined;
   /** If whole Compose projects are paused: their names, and the smaller groups to use if that takes too long. */
   projects?: { names: string[]; parts: VolumeGroup[] };
 }

@@ -1,4 +1,5 @@
 import type { ServerBackup } from '../../../shared/databases/serverBackup';
+import { ServerLocks } from '../../../shared/databases/serverLocks';
 import { matches } from '../../archive/selection';
 import { type StoredVolume, volumeId } from '../../archive/storedData';
 import { orRefusal, Refusal } from '../../cluster/cluster';
@@ -12,7 +13,6 @@ import type { KubernetesObject } from '../../objects/object';
 import { claimsOf, PODS } from '../../objects/pods';
 import type { Settings } from '../../settings';
 import { hasCommands, PodCommands } from './podCommands';
-import { ServerLocks } from './serverLocks';
 import { WorkloadStop } from './workloadStop';
 
 /** Keeps programs from writing to some claims while their last changes are read. */

@@ -15,4 +15,11 @@ describe || exit
 ! have describe_backup || describe_backup
 # shellcheck disable=SC2016 # The inner shell expands them.
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\t%s\n" "$f"; done' "$data"
-while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo
+top=
+while read -r _ _ _ _ point _; do
+  [ ! -d "$point" ] || say mounted "$point"
+  case $data/ in "$point"/*) [ ${#point} -le ${#top} ] || top=$point ;; esac
+done </proc/self/mountinfo
+# Hidden files are those of a home folder.
+[ -z "$top" ] || ! find "$top" -xdev \( -path "$data" -o -name '.*' \) -prune -o -type f -print 2>/dev/null | grep -q . ||
+  say hasNeighbours ''

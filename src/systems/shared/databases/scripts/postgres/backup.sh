@@ -8,8 +8,19 @@ catalog() { each_database list_tables; }
 # The log is unpacked with the image's tar. Version 10 is the first whose slots end with their connection.
 describe_backup() {
   have tar || return 0
-  [ "$(sql -c "SELECT current_setting('server_version_num')::int >= 100000 AND current_setting('wal_level') <> 'minimal'")" != t ] ||
-    say logFolder "$($as readlink -f "$data/pg_wal")"
+  [ "$(sql -c "SELECT current_setting('server_version_num')::int >= 100000 AND current_setting('wal_level') <> 'minimal'")" = t ] ||
+    return 0
+  say logFolder "$($as readlink -f "$data/pg_wal")"
+  ! { have pg_basebackup && sql -d replication=true -c IDENTIFY_SYSTEM; } >/dev/null 2>&1 || say canCopy ''
+}
+
+# pg_basebackup has no slot when it prints a tar, so psql keeps the log for as long as its input is open.
+copy_files() {
+  set -- pg_basebackup -w -D - -F tar -X fetch -c fast
+  ! pg_basebackup --help | grep -q -e --no-manifest || set -- "$@" --no-manifest
+  slot="SELECT pg_create_physical_replication_slot('cluster_backup_' || pg_backend_pid(), true, true);"
+  { code=$({ { echo "$slot"; $as "$@" >&4; echo $? >&3; } | session >/dev/null; } 3>&1); } 4>&1
+  [ "$code" = 0 ]
 }
 
 # Nobody can create a database while template1 is in use.

@@ -1,11 +1,11 @@
-import type { RunContext } from '../../../../core/ports';
-import type { ServerBackup } from '../../../shared/databases/serverBackup';
-import { ServerSession } from '../../../shared/databases/serverCommands';
+import type { RunContext } from '../../../core/ports';
+import type { ServerBackup } from './serverBackup';
+import { ServerSession } from './serverCommands';
 
 /** After this time, a server unlocks itself. */
 const LOCK_SECONDS = 30;
 
-/** A `Pause` by the servers' own locks, because Kubernetes can't pause a container. Reads go on. */
+/** Keeps writers waiting by the servers' own locks. Reads go on. */
 export class ServerLocks {
   readonly by = 'lock';
   readonly #sessions: ServerSession[] = [];
@@ -14,12 +14,13 @@ export class ServerLocks {
   constructor(
     private readonly servers: readonly ServerBackup[],
     private readonly context: RunContext,
+    private readonly seconds = LOCK_SECONDS,
   ) {}
 
   async begin(): Promise<void> {
     for (const { access } of this.servers.map(({ found }) => found)) {
       this.context.progress({ phase: `Pausing the writes of ${access.name}` });
-      const session = new ServerSession(access, this.context, { seconds: LOCK_SECONDS });
+      const session = new ServerSession(access, this.context, { seconds: Math.ceil(this.seconds) });
       this.#sessions.push(session);
       await session.readUntil('locked');
     }
