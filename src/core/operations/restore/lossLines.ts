@@ -1,4 +1,5 @@
 import { truncatedListText } from '../../../text/figures';
+import { isAlarm } from '../../lossCauses';
 import type { Manifest } from '../../model';
 import type { PlanLine } from '../../plan';
 import { applicableLines, warning } from '../../planLines';
@@ -11,7 +12,7 @@ export async function lossLines(
   { backupFolder, name, definition }: ClusterDependencies,
   restored: Manifest | undefined,
 ): Promise<PlanLine[]> {
-  const lacking = (restored?.inventory?.lost ?? []).filter(({ cause }) => cause !== 'gone');
+  const lacking = (restored?.inventory?.lost ?? []).filter(({ cause }) => isAlarm(cause));
   // The plan reports a backup folder that can't be read.
   const files = definition.capabilities.folders
     ? await backupFolder.list(name).catch(() => [])
