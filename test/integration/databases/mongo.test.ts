@@ -14,6 +14,6 @@ describe('A busy MongoDB with a login', () => {
   });
 
   // `timeout` runs while the server is locked.
-  killTrials(['mongodump', 'timeout'], busy);
+  killTrials(['timeout'], busy);
   lossTrial(server, busy);
 });

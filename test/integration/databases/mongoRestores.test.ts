@@ -1,9 +1,16 @@
 import { mongoReplicaSet, mongoWithLogin } from './support/mongo';
-import { dumpTrials, lossTrial, sheetTrial, useBusyServer } from './support/serverTrials';
+import {
+  dumpTrials,
+  killTrials,
+  lossTrial,
+  sheetTrial,
+  useBusyServer,
+} from './support/serverTrials';
 
 describe('Dumps and restores of a MongoDB with a login', () => {
   const server = mongoWithLogin();
   const busy = useBusyServer(server);
+  killTrials(['mongodump'], busy);
   sheetTrial(busy);
   dumpTrials(server, busy);
 });

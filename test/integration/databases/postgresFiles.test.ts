@@ -136,3 +136,34 @@ volumes: { all: {} }
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
   });
 });
+
+describe('A PostgreSQL with a tablespace in another volume, and a limit for idle sessions', () => {
+  let at: DatabaseMachine;
+  after(() => at.remove());
+
+  it('is rehearsed from its files and its dump, and comes back', async () => {
+    at = await DatabaseMachine.make('postgres:17');
+    await at.machine.up(
+      'shop',
+      `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    volumes: ['db:/var/lib/postgresql/data', 'old:/old']
+volumes: { db: {}, old: {} }
+`,
+    );
+    const sql = sqlIn(at, DB);
+    await at.exec(DB, 'chown postgres /old');
+    await sql('shop', `CREATE TABLESPACE old LOCATION '/old'`);
+    await sql('shop', 'CREATE TABLE orders TABLESPACE old AS SELECT generate_series(1, 700)');
+    await sql('shop', 'ALTER DATABASE template1 SET idle_session_timeout = 1');
+    const backup = await at.backUp();
+    const { out, err } = await at.cli.run(['rehearse', backup]);
+    assert.match(out, /shop-db-1: started from .* 700 rows/, err);
+    assert.doesNotMatch(out + err, /not started from its files|from its dump/);
+    await at.machine.lose();
+    await at.restore(backup);
+    assert.equal(await sql('shop', 'SELECT count(*) FROM orders'), '700');
+  });
+});

@@ -29,7 +29,7 @@ import { TarRequest, type SendTar } from '../restore/volumes/tarRequest';
 import { FLUSH_TIMEOUT_SECONDS } from '../restore/volumes/tarUpload';
 import { sshVariablesOf } from './configuredEngine';
 
-type Saved = SavedDatabase & { readFiles(): AsyncIterable<Buffer> };
+type Saved = SavedDatabase & { readFiles(place: string): AsyncIterable<Buffer> };
 
 /** Starts databases on the engine in `drill.host`, or else on the cluster's own engines. */
 export const dockerDatabases = temporaryDatabases(openSite);
@@ -59,8 +59,8 @@ async function openSite(from: DatabaseSource, context: RunContext): Promise<Data
           ...container,
           volume: TARGET,
           terminal: (request) => runInTerminal(engine, container.id, request),
-          restoreFiles: (until) =>
-            sendFiles(saved, (body, failed) =>
+          restoreFiles: (place, until) =>
+            sendFiles(saved, place, (body, failed) =>
               host.helpers.write(container.id, body, {
                 timeout: FLUSH_TIMEOUT_SECONDS,
                 signal: AbortSignal.any([until, failed]),
@@ -110,7 +110,7 @@ function savedDatabase(
         read: () => readContent(backup, log.id, source.dumps.get(log.id)),
       })),
     readDump: () => readContent(backup, id, dump),
-    readFiles: () => readContent(backup, database.place, place),
+    readFiles: (placeId) => readContent(backup, placeId, source.contents.get(placeId)),
   };
 }
 
@@ -135,10 +135,10 @@ async function* readContent(backup: SavedBackup, id: string, content: SourceCont
   yield* bytes as AsyncIterable<Buffer>;
 }
 
-async function sendFiles(saved: Saved, send: SendTar): Promise<void> {
-  const request = new TarRequest(`The content of ${saved.server.place}`, send);
+async function sendFiles(saved: Saved, place: string, send: SendTar): Promise<void> {
+  const request = new TarRequest(`The content of ${place}`, send);
   try {
-    for await (const chunk of saved.readFiles()) await request.write(chunk);
+    for await (const chunk of saved.readFiles(place)) await request.write(chunk);
   } catch (error) {
     throw await request.abort(asError(error));
   }

@@ -99,8 +99,10 @@ function siteOf(
     async withContainer({ dump }, bytes, work) {
       const run = await DataRun.open(connections, context);
       const { name, digests: [exact = name] = [] } = dump.database.image;
-      const claim = contentWith(dump.database.place);
-      const readFiles = (signal: AbortSignal) => (claim ? data.dump(claim, signal) : []);
+      const readFiles = (place: string, signal: AbortSignal) => {
+        const claim = contentWith(place);
+        return claim ? data.dump(claim, signal) : [];
+      };
       const withImage = (image: string) =>
         withScratchPod(run, { dump, image, bytes, readFiles }, work);
       return withImage(exact).catch((error: unknown) => {
@@ -117,8 +119,8 @@ interface ScratchRequest {
   dump: DatabaseDump;
   image: string;
   bytes: number;
-  /** Returns restic's tar of the server's claim. */
-  readFiles: (signal: AbortSignal) => AsyncIterable<Buffer> | Iterable<Buffer>;
+  /** Returns restic's tar of a claim. */
+  readFiles: (place: string, signal: AbortSignal) => AsyncIterable<Buffer> | Iterable<Buffer>;
 }
 
 function withScratchPod<T>(
@@ -137,10 +139,10 @@ function withScratchPod<T>(
     return work({
       ...container,
       volume,
-      restoreFiles: (signal) =>
+      restoreFiles: (place, signal) =>
         sendFiles(
           helper.confirmedShell,
-          readFiles(signal),
+          readFiles(place, signal),
           { server: dump.database, volume },
           signal,
         ),

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { shellScript } from '../../../text/script';
-import { isDataPath, mountWith } from './dataFiles';
+import { isDataPath, mountWith, pathInPlace } from './dataFiles';
 import type { DatabaseType } from './databaseType';
 import { withLargestTables } from './dumpContents';
 import type { ServerSettings } from './field';
@@ -192,10 +192,19 @@ function locateFiles(server: Server & Location, said: Said, container: SearchedC
   const inner = said.all('mounted').filter((point) => isDataPath(server, server.folder, point));
   const outside = [...said.all('linked'), ...inner];
   const lacking = outside.filter((folder) => locate(folder) === undefined);
-  const linked = linkedPlacesOf(
-    server.place,
-    outside.map((folder) => locate(folder)?.place),
-  );
+  const links = outside.flatMap((folder) => {
+    const location = locate(folder);
+    return location
+      ? { folder, place: location.place, path: pathInPlace({ ...location, folder }) }
+      : [];
+  });
+  const linked = {
+    ...linkedPlacesOf(
+      server.place,
+      links.map(({ place }) => place),
+    ),
+    ...(links.length > 0 && { links }),
+  };
   const logFolder = said.first('logFolder');
   // The log is read through the server's container, and can take the place of a link.
   const hasLog =

@@ -6,12 +6,12 @@ import type { StoredDatabase } from './record';
 
 /* A server can have its log or its tablespaces in other places. It does not start on a mix of old and new files. */
 
-/** @param places of its linked folders; undefined for one that is not backed up */
+/** @param places of its linked folders */
 export function linkedPlacesOf(
   own: string,
-  places: readonly (string | undefined)[],
+  places: readonly string[],
 ): Pick<StoredDatabase, 'linkedPlaces'> {
-  const others = new Set(places.flatMap((place) => (place === own ? [] : (place ?? []))));
+  const others = new Set(places.filter((place) => place !== own));
   return others.size === 0 ? {} : { linkedPlaces: [...others] };
 }
 

@@ -49,6 +49,10 @@ export const storedDatabaseSchema = serverSchema.extend({
   place: text,
   /** The other places with some of its files, such as its log. */
   linkedPlaces: z.array(text).optional(),
+  /** The folders that its data folder links to or mounts, and their paths in their places. */
+  links: z
+    .array(z.object({ folder: absolutePath, place: text, path: text.refine(isInside) }))
+    .optional(),
   /** The container has the folder `path` of the place at `target`. The top of the place is the empty path. */
   mount: z.object({ path: text.regex(/^(?!\/)/).refine(isInside), target: absolutePath }),
   /** False if a restore of the place loads this stream. Docker's manifest comes first, so its summary's `loads` override this. */

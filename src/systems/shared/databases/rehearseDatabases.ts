@@ -110,7 +110,7 @@ async function rehearseOne(trial: Trial, context: RunContext) {
   const begun = performance.now();
   if (from === 'files') {
     context.progress({ phase: `Restoring the files of ${name}` });
-    if (!(await step('its log could not be unpacked', restoreServerFiles(saved, scratch)))) {
+    if (!(await step('they could not be unpacked', restoreServerFiles(saved, scratch)))) {
       notes.push(`${name} was not started from its files, because they link to other folders.`);
       return undefined;
     }

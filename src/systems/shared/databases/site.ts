@@ -53,8 +53,8 @@ export interface RunningTerminal {
 export interface ScratchContainer extends TemporaryContainer {
   /** Where it has that volume. */
   volume: string;
-  /** Writes the database's place to the top of the volume. Owners are kept where possible. */
-  restoreFiles(signal: AbortSignal): Promise<void>;
+  /** Writes one of the database's places to the top of the volume. Owners are kept where possible. */
+  restoreFiles(place: string, signal: AbortSignal): Promise<void>;
   terminal(request: TerminalRequest): Promise<RunningTerminal>;
 }
 

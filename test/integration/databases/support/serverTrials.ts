@@ -136,12 +136,16 @@ export function killTrials(programs: readonly string[], busy: () => BusyServer):
       // A stopped program keeps the backup at this step.
       const caught = at.exec(
         DB,
-        `while :; do ${find}; done 2>&-; kill -STOP \${p#/proc/}; echo \${p#/proc/}`,
+        `while sleep 0.03; do ${find}; done 2>&-; kill -STOP \${p#/proc/}; echo \${p#/proc/}`,
       );
-      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
-      const pid = (await caught).trim();
-      child.kill('SIGKILL');
-      await result;
+      let pid = '';
+      // A quick program can end between two looks.
+      while (pid === '') {
+        const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
+        pid = (await Promise.race([caught, result.then(() => '')])).trim();
+        child.kill('SIGKILL');
+        await result;
+      }
       await at.exec(DB, `kill -CONT ${pid}`);
       await at.until(DB, `! grep -s '^State:.[^Z]' /proc/${pid}/status`);
       const before = await moves();

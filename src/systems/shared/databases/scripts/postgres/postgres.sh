@@ -32,6 +32,10 @@ reset_client() {
   unset PGHOSTADDR PGSERVICE PGSSLMODE PGCLIENTENCODING
   # shellcheck disable=SC2031 # This is not the value of each_database.
   export PGDATABASE=template1 PGCLIENTENCODING=UTF8 PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0'
+  # A server refuses a setting that its version lacks.
+  for limit in $(postgres --describe-config 2>/dev/null | cut -f 1 | grep -E '^(idle_.*session|transaction)_timeout$'); do
+    PGOPTIONS="$PGOPTIONS -c $limit=0"
+  done
 }
 
 connects() {
