@@ -105,8 +105,8 @@ describe('A live incremental backup', () => {
     dockerNow('rm', '-f', 'db');
     dockerNow('volume', 'rm', 'deep');
 
-    assert.deepEqual(made.manifest.incomplete, ['volume/node1/deep', 'dump/db/dump']);
-    assert.match(String(made.manifest.notes), /file name too long[^]*exit code 7/);
+    assert.deepEqual(made.manifest.incomplete, ['dump/db/dump', 'volume/node1/deep']);
+    assert.match(String(made.manifest.notes), /exit code 7[^]*file name too long/);
     const contentOf = (id: string) => made.data.contents.find((one) => one.id === id);
     assert.deepEqual([contentOf(`folder/node1${folder}`)?.bytes, contentOf(DATA)?.files], [4, 2]);
     assert.equal((await snapshotsAround(site, made)).length, 3);

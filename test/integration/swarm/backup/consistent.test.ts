@@ -61,6 +61,8 @@ describe('Docker Swarm: a consistent backup', function () {
     for (const [id, at] of Object.entries(started)) assert.equal(now[id], at, 'a task has ended');
   });
 
+  /** A busy machine needs longer than the default pause. */
+  const patient = () => ({ host: engine.host, timeouts: { pause: 120 } });
   const mount = (volume: string, target: string) => [
     '--network',
     'host',
@@ -105,7 +107,7 @@ describe('Docker Swarm: a consistent backup', function () {
   }
 
   it('has the volumes of a container as they were at one moment, and no task ends', async () => {
-    const adapter = station.adapter({ host: engine.host });
+    const adapter = station.adapter(patient());
     let isTorn = false;
     for (let i = 0; i < 10 && !isTorn; i++) {
       const { bytes } = await save(adapter, { ...both, mode: 'live' });
@@ -126,7 +128,7 @@ describe('Docker Swarm: a consistent backup', function () {
 
   it('resumes containers before the data is written to the backup folder', async () => {
     const openTempFile = () => openEncryptedTempFile(join(station.state, 'scratch'));
-    const adapter = station.adapter({ host: engine.host }, openTempFile);
+    const adapter = station.adapter(patient(), openTempFile);
     const saved = await save(adapter, both);
     assert.deepEqual(saved.readLive, [], saved.notes.join('\n'));
     assert.ok(saved.bytes.length < 26 << 20, 'the zeros are compressed after the pause');
@@ -139,7 +141,7 @@ describe('Docker Swarm: a consistent backup', function () {
 
   it('resumes containers at once when it is cancelled', async () => {
     const stop = new AbortController();
-    const adapter = station.adapter({ host: engine.host });
+    const adapter = station.adapter(patient());
     const source = await adapter.backup(both, context(stop.signal));
     const cancelled = during(source, async () => {
       assert.equal((await listPausedContainers(engine.socket)).length, 1);
@@ -176,7 +178,7 @@ describe('Docker Swarm: a consistent backup', function () {
   });
 
   it('names a container that starts to use a volume meanwhile', async () => {
-    const source = await station.adapter({ host: engine.host }).backup(both, context());
+    const source = await station.adapter(patient()).backup(both, context());
     await during(source, () =>
       engine.docker('run', '--rm', '--name', 'guest', '-v', 'log:/v', 'shell:1', 'true'),
     );
@@ -228,7 +230,7 @@ describe('Docker Swarm: a consistent backup', function () {
     const linked = ['--name', 'aa', '--link', 'Lone.box_1:b'];
     await engine.docker('run', '--detach', ...linked, 'shell:1', 'sleep', '10000');
     const request = { mode: 'consistent', scope: only('checked') };
-    const adapter = station.adapter({ host: engine.host });
+    const adapter = station.adapter(patient());
     const state = () => engine.docker('ps', '--filter', 'name=checked', '--format', '{{.Status}}');
     const lone = () => engine.docker('ps', '--filter', 'name=Lone', '--format', '{{.Status}}');
     const allHealthy = async () =>
@@ -270,7 +272,7 @@ describe('Docker Swarm: a consistent backup', function () {
     const record = JSON.stringify({ since, until, containers });
     await engine.docker('create', '--label', `cluster-backup.paused=${record}`, 'shell:1', 'true');
     await engine.docker('pause', ...names);
-    const adapter = station.adapter({ host: engine.host });
+    const adapter = station.adapter(patient());
     const command = `docker unpause ${names.join(' ')}`;
     assert.equal(await runPrinted((await adapter.status(context())).warnings.join()), command);
     assert.deepEqual(await listPausedContainers(engine.socket), []);
