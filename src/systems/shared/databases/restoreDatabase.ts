@@ -1,11 +1,13 @@
 import { hasCode, rewordError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { LENIENT_HINT } from './loadLine';
-import type { Server } from './record';
+import { type Server, isLog } from './record';
 import { TemporaryServer, type DumpStream, type TemporaryContainer } from './temporaryServer';
 
 /** Where a container needs a temporary volume to restore single databases. */
 export const SCRATCH_MOUNT = '/cluster-backup-scratch';
+const DUMP_HINT =
+  'If this fails again, keep the files as they are, and then restore only its dump.';
 
 export interface DatabaseRestore {
   server: Server;
@@ -37,8 +39,10 @@ export async function restoreDatabase(
   const loaded = only ? await TemporaryServer.in(container, owned, scratch, signal) : real;
   if (only === undefined) await beforeWriting?.();
   const ignored = await loaded.load(dump, isLenient).catch((error: unknown) => {
-    if (isLenient || !hasCode(error, 'database.loadFailed')) throw error;
-    throw rewordError(error, ({ message }) => ({ message: `${message} ${LENIENT_HINT}` }));
+    const isOfDump = !isLenient && hasCode(error, 'database.loadFailed');
+    if (!isOfDump && !(isLog(server) && hasCode(error, 'database.failed'))) throw error;
+    const hint = isOfDump ? LENIENT_HINT : DUMP_HINT;
+    throw rewordError(error, ({ message }) => ({ message: `${message} ${hint}` }));
   });
   if (only !== undefined) {
     await beforeWriting?.();

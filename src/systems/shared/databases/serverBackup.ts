@@ -12,6 +12,8 @@ import type { DumpContents, StoredDatabase } from './record';
 import { callCommand, commandOutput } from './serverCommands';
 import { databaseTypeOf } from './types';
 
+const NO_BINARY_LOGS = 'Its binary logs do not come back. If it has replicas, clone them again.';
+
 /** A dump or a log, which a backup stores as one file. */
 export class DatabaseStream {
   /** Set when all of it was read. */
@@ -100,6 +102,7 @@ export class ServerBackup {
       const files = this.database.files.filter((name) => !name.endsWith('_upgrade_info'));
       const record = logRecord(log ? LOG_TYPES.postgres : LOG_TYPES.mariadb, this.database, files);
       this.copy = new DatabaseStream(this, LOG_ENDINGS.withFiles, record, outputOf('copy_files'));
+      if (this.database.settings['binlog']) this.database.warnings = [NO_BINARY_LOGS];
     } else if (log && !isPausedAnyway)
       this.#protocol = new PostgresBackup(access, this.database, log, context);
     this.logs = (this.#protocol?.parts ?? []).map(

@@ -4,7 +4,7 @@ import { maskSharePasswords } from '../../../core/util/redact';
 import type { DatabaseType } from './databaseType';
 import { scannedDump } from './dumpContents';
 import { databaseErrors } from './errors';
-import type { Server, Table } from './record';
+import { type Server, type Table, isLog } from './record';
 import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
 import prepareFolder from './scripts/prepareFolder.sh';
 import { databaseTypeOf } from './types';
@@ -23,6 +23,7 @@ export interface DumpStream {
 }
 
 const NOT_LOADED = 'did not load the dump';
+const NOT_UNPACKED = 'did not unpack its stored files';
 
 export function settingVariables({ settings }: Server): Record<string, string> {
   const entries = Object.entries(settings);
@@ -104,11 +105,14 @@ export class TemporaryServer {
     const variables = { lenient: isLenient ? 'yes' : '' };
     const input = Readable.from(checked(), { objectMode: false });
     const calls = `first_bytes ${bytes} | load`;
-    const { errors } = await this.#run(NOT_LOADED, calls, variables, input).catch(
-      (error: unknown) => {
-        throw read.failure ?? error;
-      },
-    );
+    const { errors } = await this.#run(
+      isLog(this.server) ? NOT_UNPACKED : NOT_LOADED,
+      calls,
+      variables,
+      input,
+    ).catch((error: unknown) => {
+      throw read.failure ?? error;
+    });
     if (!read.isComplete)
       throw read.failure ?? this.#failure('did not read all of the dump', errors);
     return isLenient ? errors : '';

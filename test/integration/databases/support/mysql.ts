@@ -76,7 +76,8 @@ export const mysqlServer = () =>
 export const mariadbServer = () =>
   serverOf(
     'mariadb',
-    'environment: { MARIADB_ROOT_PASSWORD: s3cret, MARIADB_DATABASE: shop }, command: [--log-bin=own]',
+    `environment: { MARIADB_ROOT_PASSWORD: s3cret, MARIADB_DATABASE: shop },
+    command: [--log-bin=own, --innodb-page-size=8k, '--innodb-data-file-path=ibdata1:12M;ibdata2:12M:autoextend']`,
     {
       setUp: `CREATE TABLE prices (n INT) WITH SYSTEM VERSIONING; INSERT INTO prices VALUES (1); UPDATE prices SET n = 2;
         CREATE SEQUENCE tickets; CREATE TABLE seats (n INT DEFAULT NEXTVAL(tickets)); INSERT INTO seats VALUES ();

@@ -5,7 +5,9 @@
 load() {
   new=$data/cluster-backup.new
   mkdir "$new" && mbstream -x -C "$new" || return
-  mariadb-backup --no-defaults --prepare --target-dir="$new" >"$run/log" 2>&1 || fail "$(tail -n 8 "$run/log")"
+  # That file has the server's layout, such as its page size.
+  mariadb-backup --defaults-file="$new/backup-my.cnf" --prepare --target-dir="$new" --innodb-undo-directory=. >"$run/log" 2>&1 ||
+    fail "$(tail -n 8 "$run/log")"
   rm -f "$new/backup-my.cnf" "$new"/xtrabackup_* "$new"/mariadb_backup_*
   for file in "$new"/*; do
     # A database that was created during the backup was also read as files. Anything else that exists is the user's.

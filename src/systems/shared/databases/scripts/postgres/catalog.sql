@@ -10,6 +10,9 @@ SELECT 'warning', format('Unlogged tables of %s, such as %s, come back empty, as
 FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u' HAVING count(*) > 0;
 SELECT 'warning', 'It archives its log, and will write segments that its archive may have already. Give it an empty archive, or archiving fails.'
 WHERE current_setting('archive_mode') <> 'off';
+-- Patroni creates the slots again, and chooses the primary.
+SELECT (pg_stat_file('patroni.dynamic.json', true)).size IS NULL AS is_unmanaged \gset
 SELECT 'warning', 'Its replication slots do not come back. Create them again, and clone its replicas again.'
-FROM pg_replication_slots WHERE NOT temporary LIMIT 1;
-SELECT 'warning', 'It comes back as a replica. If its primary is lost, run "SELECT pg_promote()" in it.' WHERE pg_is_in_recovery();
+FROM pg_replication_slots WHERE NOT temporary AND :'is_unmanaged' LIMIT 1;
+SELECT 'warning', 'It comes back as a replica. If its primary is lost, run "SELECT pg_promote()" in it.'
+WHERE pg_is_in_recovery() AND :'is_unmanaged';
