@@ -50,6 +50,11 @@ describe('The load of a dump', () => {
     assert.equal(await sql('shop', 'TABLE picky'), 'known');
 
     await at.machine.write({ 'shop/words': 'other' });
+    // As after an upgrade from version 15.
+    await at.exec(
+      DB,
+      'echo vacuum_defer_cleanup_age = 5 | tee -a $PGDATA/postgresql.auto.conf $PGDATA/postgresql.conf',
+    );
     const lenient = ['--only', `dump/${DB}/postgres`, '--answer', 'ignoreLoadErrors=yes'];
     const { code, out, err } = await at.tryRestore(backup, ...lenient);
     assert.equal(code, 4, err + out);

@@ -73,13 +73,15 @@ function judgeServer({ server, state }: ServerOutcome, from: Databases) {
     ...server.streams.map(({ failure }) => failure?.message),
     found.hasAllFiles ? reading.problem : 'The backup leaves out a folder with some of its files.',
   ];
-  lacks.push({
-    id,
-    cause: state === 'dumped' ? 'dumpOnly' : 'databaseNotDumped',
-    detail: databaseText(files),
-    problem: [...new Set(reasons)].filter(Boolean).join(' '),
-    needsPause: server.needsPause && reading.needsPause,
-  });
+  // A dump also has what is in the server's other places.
+  for (const place of state === 'dumped' ? [id] : found.places)
+    lacks.push({
+      id: place,
+      cause: state === 'dumped' ? 'dumpOnly' : 'databaseNotDumped',
+      detail: databaseText(files),
+      problem: [...new Set(reasons)].filter(Boolean).join(' '),
+      needsPause: server.needsPause && reading.needsPause,
+    });
   if (state === 'dumped' && caveat !== undefined)
     lacks.push({ id, cause: 'dumpInexact', detail: caveat });
   return { entry, lacks };

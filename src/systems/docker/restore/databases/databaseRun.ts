@@ -59,7 +59,7 @@ export class DatabaseRun {
         throwIfCancelled(context.signal);
         if (typeof outcome === 'string') {
           loaded.add(dump.id);
-          results.appendMessage(place, `Loaded ${dump.id}.`);
+          if (!isLog(dump.database)) results.appendMessage(place, `Loaded ${dump.id}.`);
           results.addProblem(place, ignoredErrorsProblem(outcome));
         } else this.run.fail(place, outcome);
       },

@@ -2,6 +2,7 @@ import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { ChangeResult } from '../../../../core/model';
 import type { DataReader, RunContext } from '../../../../core/ports';
 import { ignoredErrorsProblem, isLenient } from '../../../shared/databases/loadLine';
+import { isLog } from '../../../shared/databases/record';
 import { restoreDatabase } from '../../../shared/databases/restoreDatabase';
 import { volumeId } from '../../archive/storedData';
 import { withDatabasePod } from '../../data/helper/databasePod';
@@ -44,8 +45,11 @@ export async function runLoads(
     const problem = ignoredErrorsProblem(errors);
     if (problem !== undefined) problems.push(problem);
   }
+  const loaded = loads.flatMap(({ dump, content }) =>
+    isLog(dump.database) ? [] : `Loaded ${content.id}.`,
+  );
   return {
-    ...(loads.length > 0 && { message: loads.map((one) => `Loaded ${one.content.id}.`).join(' ') }),
+    ...(loaded.length > 0 && { message: loaded.join(' ') }),
     ...(problems.length > 0 && { problem: problems.join(' ') }),
   };
 }

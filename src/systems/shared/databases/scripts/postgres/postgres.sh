@@ -146,6 +146,14 @@ run_server() {
   echo $! >"$run/pid"
   wait_for $! pg_isready
 }
+# The user's own files with settings are kept, but no server starts with a setting that its version has removed.
+disable_unknown_settings() {
+  LC_ALL=C postgres -C port -D "$data" 2>&1 </dev/null |
+    sed -n 's/.*unrecognized configuration parameter ".*" in file "\(.*\)" line \([0-9]*\)$/\2 \1/p' |
+    while read -r number file; do
+      case $file in "$data"/*) sed -i "${number}s/^/# Unknown to this version: /" "$file" ;; esac
+    done
+}
 create() {
   enter
   new=$data/cluster-backup.new
@@ -156,6 +164,7 @@ create() {
   echo 'host all all all md5' >>"$new/pg_hba.conf"
   for file in "$new"/*; do [ -e "$data/${file##*/}" ] || mv "$file" "$data/" || return; done
   rm -rf "$new"
+  disable_unknown_settings
   : >"$run/unsynced"
   run_server -c fsync=off -c full_page_writes=off -c archive_mode=off -c maintenance_work_mem=128MB
 }
