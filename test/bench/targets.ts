@@ -21,7 +21,6 @@ const KNOWN_MISSES: readonly string[] = [
   'Back up a PostgreSQL of 1 GB',
   'A later incremental backup of a PostgreSQL of 1 GB',
   'Restore a PostgreSQL of 1 GB',
-  'Restore it from an incremental backup',
   "A later backup of a claim of 1 GB, less a pod's start",
   'Restore 1 GB into an empty claim',
   'Restore a claim after 1% of change',

@@ -7,7 +7,7 @@ import { TemporaryServer, type DumpStream, type TemporaryContainer } from './tem
 /** Where a container needs a temporary volume to restore single databases. */
 export const SCRATCH_MOUNT = '/cluster-backup-scratch';
 const DUMP_HINT =
-  'If this fails again, keep the files as they are, and then restore only its dump.';
+  'If this fails again, keep the files (repair --keep), which starts the server without its data. Then restore only its dump (--only dump/…).';
 
 export interface DatabaseRestore {
   server: Server;
@@ -42,7 +42,9 @@ export async function restoreDatabase(
     const isOfDump = !isLenient && hasCode(error, 'database.loadFailed');
     if (!isOfDump && !(isLog(server) && hasCode(error, 'database.failed'))) throw error;
     const hint = isOfDump ? LENIENT_HINT : DUMP_HINT;
-    throw rewordError(error, ({ message }) => ({ message: `${message} ${hint}` }));
+    throw rewordError(error, ({ message }) => ({
+      message: `${message.replace(/\.?$/, '.')} ${hint}`,
+    }));
   });
   if (only !== undefined) {
     await beforeWriting?.();

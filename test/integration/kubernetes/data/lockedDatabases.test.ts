@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { parse } from 'jsonc-parser';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
@@ -83,6 +85,10 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
           });
           assert.match(out, /"cause": "rewritten"/);
           await site.cli.json(['manage', 'databases', 'prod', '--pause']);
+          const { clusters } = parse(await readFile(site.cli.config, 'utf8')) as {
+            clusters: { prod: object };
+          };
+          await site.configure(clusters.prod);
         }
         const { id, inventory } = (await site.backUp()).manifest;
         assert.deepEqual(
