@@ -183,7 +183,6 @@ export const BLOCKER_CODES = {
   nameTaken: 'nameTaken',
   dependencyMissing: 'dependencyMissing',
   mountedElsewhere: 'mountedElsewhere',
-  runsAgain: 'runsAgain',
   modeDiffers: 'modeDiffers',
   noContent: 'noContent',
   unsafeContent: 'unsafeContent',

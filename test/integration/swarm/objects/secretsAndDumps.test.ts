@@ -112,9 +112,9 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     assert.equal(await inTask(empty, 'db', 'cat', '/run/secrets/db.txt'), VALUE);
     const services = () => empty.docker('service', 'ls', '--format', '{{.Name}}');
     const job = ['restore', id, '--to', 'next', '--only', 'service/migrate', '--yes'];
-    assert.match((await run(...job)).err, /--accept runsAgain/);
+    assert.match((await run(...job, '--accept', 'runsAgain', '--dry-run')).out, /Jobs run again/);
     assert.equal(await services(), 'db\nweb\n');
-    assert.equal((await run(...job, '--accept', 'runsAgain')).code, 0);
+    assert.equal((await run(...job)).code, 0);
     assert.equal(await services(), 'db\nmigrate\nweb\n');
     const load = ['restore', id, '--to', 'next', '--only', 'dump/db/dump'];
     assert.match((await run(...load, '--dry-run')).out, /cat > \/data\/loaded/);

@@ -1,3 +1,4 @@
+import { truncatedListText } from '../../../../text/figures';
 import { refusalText } from '../../archive/refusals';
 import { defined } from '../../../../core/util/defined';
 import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../../core/plan';
@@ -5,6 +6,7 @@ import { blocker, info, warning } from '../../../../core/planLines';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { listAt, objectAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition, SwarmManifest } from '../../archive/layout';
+import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { suggestDumps } from '../dumps/suggestDumps';
 import { raftNote } from '../../swarm/raftState';
 import { shortListText } from '../../changes/decideNetwork';
@@ -163,7 +165,21 @@ export function restorePlanNotices(
     ...projectFileNotices(input, changes),
     ...serviceNotices(input, services),
     ...lostDataNotices(changes, input.target),
+    ...jobNotices(input, services),
   ];
+}
+
+function* jobNotices(
+  { choices }: PlanInput,
+  services: readonly Definition[],
+): Iterable<RestorePlanItem> {
+  const jobs = services.filter(isJob).map(({ id }) => id);
+  if (jobs.length === 0 || answeredYes(choices, WITHOUT_CONTAINERS)) return;
+  yield warning(
+    'swarm.runsAgain',
+    `Jobs run again: ${truncatedListText(jobs, 3)}`,
+    'Docker runs a job when it is created or updated, even if it had finished. To prevent that, leave it out.',
+  );
 }
 
 function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {

@@ -5,7 +5,6 @@ import { missingServiceFolders } from '../../changes/decideFolder';
 import { shortListText } from '../../changes/decideNetwork';
 import { differencesFromLive, expectedService, serviceOptions } from '../../changes/expectedState';
 import {
-  answeredYes,
   cannotRestore,
   BLOCKER_CODES,
   createUnlessBlocked,
@@ -22,9 +21,8 @@ import {
   type UnnamedVolume,
 } from '../../changes/unnamed';
 import type { TargetNode } from '../../changes/model';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
-import { modeText, isJob } from '../../objects/serviceMode';
+import { modeText } from '../../objects/serviceMode';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
@@ -138,10 +136,6 @@ function serviceBlockers(
       acceptable: true,
       reason: `No node of the target meets ${gone.join(', ')}, so its tasks would not start.`,
     });
-  }
-  if (isJob(definition) && !answeredYes(planning.choices, WITHOUT_CONTAINERS)) {
-    const reason = 'It is a job, so it runs again when it is restored, even if it had finished.';
-    found.push({ code: BLOCKER_CODES.runsAgain, acceptable: true, reason });
   }
   return found;
 }

@@ -381,7 +381,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(accepted['service/web']?.action, 'create');
   });
 
-  it('asks before it runs a job again, except in a rehearsal, where nothing runs', () => {
+  it('restores a job, with or without the option that 0.5.0 needed', () => {
     const job = service('migrate');
     Object.assign(objectAt(job, 'Spec'), { Mode: { ReplicatedJob: {} } });
     const decided = (choices: RestoreChoices) => {
@@ -389,7 +389,7 @@ describe('the plan of a swarm restore', () => {
       const { action, code, acceptable } = change['service/migrate'] ?? {};
       return action === 'cannot' ? [code, acceptable] : action;
     };
-    assert.deepEqual(decided({}), ['runsAgain', true]);
+    assert.equal(decided({}), 'create');
     assert.equal(decided({ accept: ['runsAgain'] }), 'create');
     assert.equal(decided({ answers: { withoutContainers: 'yes' } }), 'create');
   });

@@ -148,13 +148,13 @@ describe('swarm undo: a service', () => {
     const facts = { images: new Map([['app:1', 'missing' as const]]), contents: new Map() };
     const accept: string[] = [];
     const attempt = () => decide(['service/job'], from, state(), { facts, choices: { accept } });
-    for (const code of ['volumeMissing', 'imageMissing', 'nodeLabelGone', 'runsAgain']) {
+    for (const code of ['volumeMissing', 'imageMissing', 'nodeLabelGone']) {
       const { cannot, blocker, acceptable } = attempt().notes.get('service/job') ?? {};
       assert.deepEqual([cannot, blocker, acceptable], [true, code, true]);
       accept.push(code);
     }
     const { notes, names } = attempt();
-    assert.match(notes.get('service/job')?.reason ?? '', /volume data.*app:1.*ssd.*runs again/);
+    assert.match(notes.get('service/job')?.reason ?? '', /volume data.*app:1.*ssd/);
     assert.deepEqual(names, { writeServices: ['job'] });
   });
 
