@@ -9,7 +9,7 @@ import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
 import { plainEnvironment, run } from '../../programs/processes';
 
-const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
+const PACKED_FILE = './cluster-backup-VERSION.tgz';
 
 /** Returns the commands below a heading of docs/server.md, verbatim. */
 async function commandsOf(title: string): Promise<string> {
@@ -57,7 +57,7 @@ describe('The program on a server, with the documented commands', function () {
   /** Runs a shell with the page's folders below `top`. */
   function sh(script: string, env: Record<string, string> = {}): Promise<string> {
     const own = script
-      .replaceAll(ADDRESS, `git+file://${clone}`)
+      .replaceAll(PACKED_FILE, `"${clone}/$(cd ${clone} && npm pack --silent | tail -n 1)"`)
       .replace(/(?<![\w/])\/(opt|srv|etc|usr\/local)\//g, `${top}/$1/`);
     const path = `${top}/usr/local/bin:${process.env['PATH'] ?? ''}`;
     return run('sh', ['-e', '-c', own], {
@@ -76,7 +76,7 @@ describe('The program on a server, with the documented commands', function () {
     });
   }
 
-  it('is installed from a git address, without other packages', async () => {
+  it('is installed from its packed file, without other packages', async () => {
     assert.match(await sh(await commandsOf('Install')), /^\d+\.\d+\.\d+$/m);
     const modules = join(top, 'opt/cluster-backup/node_modules');
     const installed = await readdir(modules);

@@ -27,7 +27,7 @@ const BUCKET = `s3://backups/clusters?region=us-east-1&endpoint=http://${NODE_AD
 const ASSIGNED_USER = 1000680000;
 const PLACEHOLDERS: Values = {
   'registry.example': REGISTRY,
-  'https://github.com/cluster-backup/cluster-backup.git': repositoryRoot,
+  PATH_OF_CLONE: repositoryRoot,
   's3://backups/clusters?region=eu-central-1': BUCKET,
   KEY_ID: ADMIN_KEYS.id,
   SECRET_KEY: ADMIN_KEYS.secret,
