@@ -6,6 +6,8 @@ export interface ChangeResult {
    * `conflict`: an undo kept it, because it was changed after the plan was made.
    */
   result: 'done' | 'left' | 'conflict' | 'failed' | 'notReached';
+  /** With `failed`: the request was sent, so the cluster may have carried it out. */
+  isUnknown?: true;
   /** What was done, or why not. */
   message?: string;
   /** What the check afterwards found: the object differs from the backup, or is not ready. */

@@ -32,6 +32,8 @@ export interface ErrorInfo extends NextStep {
   changes?: ChangeResult[];
   /** The ID of the safety backup of a restore that did not finish. */
   safetyBackup?: string;
+  /** A restore has changed nothing, because objects have changed since its plan. A new plan can follow. */
+  isPlanOutdated?: boolean;
   /** What a restore has left half restored or stopped, and the ways out. */
   unfinished?: UnfinishedRestore[];
 }
@@ -49,6 +51,7 @@ export class ClusterBackupError extends Error {
   readonly hasDefaultNext: boolean;
   readonly changes: ChangeResult[] | undefined;
   readonly safetyBackup: string | undefined;
+  readonly isPlanOutdated: boolean | undefined;
   readonly unfinished: UnfinishedRestore[] | undefined;
 
   constructor(
@@ -65,6 +68,7 @@ export class ClusterBackupError extends Error {
     this.hasDefaultNext = options?.hasDefaultNext ?? false;
     this.changes = info.changes;
     this.safetyBackup = info.safetyBackup;
+    this.isPlanOutdated = info.isPlanOutdated;
     this.unfinished = info.unfinished;
   }
 }
@@ -274,7 +278,9 @@ export function rewordError(
   cause: unknown,
   change: (
     info: ErrorInfo,
-  ) => Partial<Pick<ErrorInfo, 'message' | 'safetyBackup' | 'unfinished' | 'changes'>> &
+  ) => Partial<
+    Pick<ErrorInfo, 'message' | 'safetyBackup' | 'unfinished' | 'changes' | 'isPlanOutdated'>
+  > &
     Pick<ErrorOccurrence, 'next'>,
 ): ClusterBackupError {
   const info = toErrorInfo(cause);
@@ -299,7 +305,14 @@ export function toErrorInfo(error: unknown): ErrorInfo {
       message,
       next,
       detail: causeChainText(error),
-      ...defined({ brief, advice, changes, safetyBackup, unfinished }),
+      ...defined({
+        brief,
+        advice,
+        changes,
+        safetyBackup,
+        unfinished,
+        isPlanOutdated: error.isPlanOutdated,
+      }),
     };
   }
   return {

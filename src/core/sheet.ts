@@ -12,6 +12,8 @@ export interface Sheet {
   /** A terminal prints the verdict and the notices first. Otherwise they come last, because it shows the end of a long output. */
   startsWithVerdict?: boolean | undefined;
   notices?: List<Notice>;
+  /** Short answers that a page shows side by side, on its first screen. */
+  summary?: List<Section>;
   /** The main counts: `[12, 'services']`. */
   figures?: List<readonly [count: number, noun: string]>;
   facts?: List<Fact>;

@@ -8,6 +8,7 @@ import type { RestoreOptions, RestoreResult } from '../core/operations/restore/i
 import { planRestore } from '../core/operations/restore/planRestore';
 import type { PlanOptions } from '../core/operations/restore/planRestore';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
+import type { CompareWithSource } from '../core/operations/restore/replaced';
 import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
 import type { StoredSource } from '../core/operations/storedSource';
 import { reportDamageBehind } from '../core/operations/verify/recordDamage';
@@ -18,6 +19,7 @@ import type { AnyRestorePlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/backups/hostedPolicy';
 import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
+import { SourceComparison } from './calls/sourceComparison';
 import { openFolderOrCopies } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
 import { createContentsOperations } from './calls/contentsOperations';
@@ -269,11 +271,16 @@ export function createOperations(options: OperationsOptions) {
             source.kind === 'backup' && stored.inFolder !== undefined
               ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
               : deps.backupFolder;
+          const comparison = new SourceComparison(stored, deps, c);
+          const compare: CompareWithSource = async (safetyBackup) =>
+            comparison.differencesFrom(await comparison.openIndex(), safetyBackup);
           return withRestoreRecorded(stored.inFolder, backupFolder, c, () =>
-            restore(stored, deps, restoreOptions, c).catch(async (error: unknown) => {
-              await reportDamageBehind(error, stored, c);
-              throw error;
-            }),
+            restore(stored, deps, { ...restoreOptions, compare }, c).catch(
+              async (error: unknown) => {
+                await reportDamageBehind(error, stored, c);
+                throw error;
+              },
+            ),
           );
         });
       // Another file needs another plan, so a restore never starts again by itself.

@@ -1,9 +1,10 @@
+import { truncatedListText } from '../../text/figures';
 import type { Advice } from '../advice';
 import { isUndoPlan } from '../plan';
 import { manualLine } from '../planLines';
 import { isActiveChange } from '../restoreChoices';
 import { defined } from '../util/defined';
-import { coreErrors } from '../errors';
+import { coreErrors, rewordError } from '../errors';
 import type { AnyPlan, PlanLine } from '../plan';
 
 /**
@@ -27,6 +28,12 @@ export function assertPlanUnchanged(
   throw coreErrors.planChanged({
     message: `Cluster "${plan.cluster}" has changed since the plan was made: ${unconfirmed.title}. Nothing was changed.`,
   });
+}
+
+/** @param paths of the objects that a restore would now treat differently than its plan shows */
+export function outdatedPlanError({ cluster }: AnyPlan, paths: readonly string[]) {
+  const message = `Cluster "${cluster}" has changed since the plan was made, which affects ${truncatedListText(paths)}. Nothing was changed.`;
+  return rewordError(coreErrors.planChanged({ message }), () => ({ isPlanOutdated: true }));
 }
 
 /** @throws `core.planChanged` if the plan was made for another cluster */

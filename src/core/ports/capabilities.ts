@@ -95,6 +95,8 @@ export interface Capabilities {
    */
   inside?: {
     live?: string;
+    /** The kinds of objects that the cluster changes by itself. A confirmed restore does not ask again for them. */
+    volatileKinds?: readonly string[];
     /**
      * The smallest part of the cluster that contains an object; by default, all of it. Undefined if the object exists
      * only in backups. A slow part is read only on request.

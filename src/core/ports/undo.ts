@@ -116,6 +116,8 @@ export interface UndoOutcome {
   /** `conflict`: the object was changed after the plan was made, and was not written. */
   result: 'done' | 'conflict' | 'failed' | 'notReached';
   message?: string;
+  /** As in `ChangeResult`. */
+  isUnknown?: true;
   /** The paths that were written for this change. Default: `path` if it is done, or else none. */
   written?: string[];
 }

@@ -4,6 +4,7 @@ import { lazy } from '../shared/lazy';
 export const consulCapabilities: Capabilities = {
   inside: {
     live: 'consistent',
+    volatileKinds: ['check', 'session'],
     restores: (path) => /^(kv|config|intention|acl\/policy)\//.test(path),
   },
   undo: {

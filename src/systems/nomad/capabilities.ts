@@ -5,6 +5,7 @@ import { TREE_GROUPS } from './groups';
 export const nomadCapabilities: Capabilities = {
   inside: {
     live: 'consistent',
+    volatileKinds: ['node'],
     restores: (path) => /^(job|variable|policy|namespace)\//.test(path),
   },
   contents: {

@@ -49,6 +49,8 @@ interface RestoreRequest {
   checkToken?: string | undefined;
   /** Set for a step of `resume`, which prints one document for all steps. Its choices were stored, not typed. */
   step?: { report: (document: object) => void };
+  /** The user is asked again only once, or a busy cluster could never be restored. */
+  wasOutdated?: boolean;
 }
 
 /** Plans a restore, asks for confirmation, and runs it. Returns undefined if there was only a plan. */
@@ -58,7 +60,7 @@ export async function confirmAndRestore(
   options: RestoreOptions,
   typed = toRestoreChoices(options),
 ): Promise<RestoreResult | undefined> {
-  const { document, checkToken, step, ...target } = request;
+  const { document, checkToken, step, wasOutdated, ...target } = request;
   const { out, context, services } = cli;
   const { dryRun, yes, safetyBackup } = options;
   const operations = await cli.operations();
@@ -102,9 +104,17 @@ export async function confirmAndRestore(
   await confirmPlan(cli, plan, yes);
   let result: RestoreResult;
   try {
-    result = await operations.restore({ ...target, plan, checkSecrets }, context);
+    const keepsToPlan = !yes && !wasOutdated;
+    result = await operations.restore(
+      { ...target, plan, checkSecrets, ...(keepsToPlan && { keepsToPlan }) },
+      context,
+    );
   } catch (error) {
-    const { changes, code, message, unfinished } = toErrorInfo(error);
+    const { changes, code, message, unfinished, isPlanOutdated } = toErrorInfo(error);
+    if (isPlanOutdated && !wasOutdated) {
+      out.alert(`${message} A new plan follows.`);
+      return confirmAndRestore(cli, { ...request, wasOutdated: true }, options, typed);
+    }
     const second = secondPlanChoices(plan, code);
     // --yes confirms only the first plan.
     if (second !== undefined && !yes) {

@@ -19,13 +19,14 @@ import type {
   ClusterDependencies,
 } from '../../ports';
 import { notableResults } from '../../restoreChoices';
-import { assertRestorable, assertSameClusterId } from '../planGuards';
+import { assertRestorable, assertSameClusterId, outdatedPlanError } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
 import { replaceData, type ReplaceRequest } from '../replace/replaceData';
 import { finishChoices } from '../replace/waysOut';
 import { openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
+import type { Replaced } from './replaced';
 import { overwrittenObjects } from './revert';
 import { recordWrittenPlaces } from './writtenPlaces';
 import type { ErrorInfo } from '../../errors';
@@ -153,10 +154,7 @@ function assertChangesUnchanged(plan: RestorePlan, now: readonly PlannedChange[]
   const differing = [...new Set([...before.keys(), ...after.keys()])].filter(
     (id) => before.get(id) !== after.get(id),
   );
-  if (differing.length === 0) return;
-  throw coreErrors.planChanged({
-    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${truncatedListText(differing)}. Nothing was changed.`,
-  });
+  if (differing.length > 0) throw outdatedPlanError(plan, differing);
 }
 
 function assertRestoreComplete(
@@ -204,6 +202,8 @@ export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup
 export interface RestoreOptions<Plan = AnyRestorePlan> {
   /** The plan that the user confirmed. */
   plan: Plan;
+  /** For a whole cluster: refuses if more would be lost than the plan shows. Otherwise the result reports that. */
+  keepsToPlan?: boolean | undefined;
   /** The secrets for the check afterwards, if the restore brings back other tokens. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;
   /** The secret values that the plan was made with. */
@@ -216,6 +216,8 @@ export interface RestoreResult {
   checks: RestoreCheck[];
   /** The result for each object, in a restore of single objects. */
   changes?: ChangeResult[];
+  /** What the restore of a whole cluster has deleted, changed and created. Absent if that is not known. */
+  replaced?: Replaced;
   /** The backup as the platform reports it after a hosted restore. */
   hosted?: HostedBackup;
 }

@@ -29,15 +29,25 @@ import type {
   RestoreOptions,
   RestoreResult,
 } from './itemisedRestore';
-import { assertRestorable, assertSameCluster, assertPlanUnchanged } from '../planGuards';
+import {
+  assertRestorable,
+  assertSameCluster,
+  assertPlanUnchanged,
+  outdatedPlanError,
+} from '../planGuards';
 import { notRestorableFromBackupFolderError, planFingerprint } from './planRestore';
 import { withClusterLock } from '../interruptedRuns';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
 import { verifySource } from '../verifySource';
 import { isUnwritable, writeIfPossible } from '../optionalWrite';
+import { type CompareWithSource, summarize, unplannedLosses } from './replaced';
 import { withSafetyEncryption } from './safetyEncryption';
 import { isDumpId } from '../../dumpId';
+
+interface Comparing {
+  compare?: CompareWithSource;
+}
 
 /**
  * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
@@ -48,7 +58,7 @@ import { isDumpId } from '../../dumpId';
 export async function restore(
   source: StoredSource | HostedRef,
   deps: ClusterDependencies,
-  options: RestoreOptions,
+  options: RestoreOptions & Comparing,
   context: RunContext,
 ): Promise<RestoreResult> {
   const { plan } = options;
@@ -76,7 +86,7 @@ export async function restore(
 function prepareRestore(
   source: StoredSource | HostedRef,
   deps: ClusterDependencies,
-  { plan, ...given }: RestoreOptions,
+  { plan, ...given }: RestoreOptions & Comparing,
   context: RunContext,
 ): Promise<PreparedRestore> {
   if (isHostedPlan(plan)) return prepareHostedRestore(deps, plan, context);
@@ -101,7 +111,13 @@ function prepareRestore(
 async function prepareWholeRestore(
   source: StoredSource,
   deps: ClusterDependencies & { adapter: WholeAdapter },
-  { plan, payloads = {}, checkSecrets = {} }: RestoreOptions<RestorePlan>,
+  {
+    plan,
+    payloads = {},
+    checkSecrets = {},
+    keepsToPlan,
+    compare,
+  }: RestoreOptions<RestorePlan> & Comparing,
   context: RunContext,
 ): Promise<PreparedRestore> {
   const { adapter } = deps;
@@ -114,8 +130,18 @@ async function prepareWholeRestore(
   const { items, removesFirst } = await adapter.planRestore(request, context);
   assertRestorable(plan, items);
   assertPlanUnchanged(plan, items);
+  // This comes before the safety backup, because what is written after that is lost for good.
+  const current = keepsToPlan || !plan.safetyBackup ? await compare?.() : undefined;
+  if (keepsToPlan && current && plan.differences) {
+    const unplanned = unplannedLosses(
+      plan,
+      current,
+      deps.definition.capabilities.inside?.volatileKinds,
+    );
+    if (unplanned.length > 0) throw outdatedPlanError(plan, unplanned);
+  }
   const run: PreparedRestore['run'] = async (save) => {
-    const previous = (await save?.())?.previous;
+    const { id: safetyBackup, previous } = (await save?.()) ?? {};
     if (removesFirst === true) await assertSourceUnchanged(source, deps, plan, context);
     let opened = await openVerifiedStream(source, deps, plan, context);
     const reopen = async () => {
@@ -132,7 +158,10 @@ async function prepareWholeRestore(
     context.progress({ phase: 'Checking the cluster' });
     const checks = await adapter.checkRestored(request, checkSecrets, context);
     const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
-    if (wrong.length === 0) return { checks };
+    if (wrong.length === 0) {
+      const replaced = (safetyBackup ? await compare?.(safetyBackup) : undefined) ?? current;
+      return { checks, ...(replaced && { replaced: summarize(replaced) }) };
+    }
     const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
     throw coreErrors.checkAfterRestore({
       message: `Cluster "${deps.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,

@@ -24,10 +24,10 @@ export const NOW = 'now';
 export const DATA_BACKUP_LABEL = 'before-undo-data';
 
 export function changeResultsOf({ outcomes }: UndoResult): ChangeResult[] {
-  return outcomes.map(({ path, result, message }) => ({
+  return outcomes.map(({ path, result, message, isUnknown }) => ({
     id: path,
     result,
-    ...defined({ message }),
+    ...defined({ message, isUnknown }),
   }));
 }
 
@@ -41,7 +41,7 @@ export function revertOfUndo({
     const { from, to, only, except } = revert;
     return { by: 'undo', safetyBackup: from, to, paths: only, except, stays: [] };
   }
-  if (!outcomes.some(({ result }) => result === 'done')) return undefined;
+  if (!outcomes.some(({ result, isUnknown }) => result === 'done' || isUnknown)) return undefined;
   return safetyBackup === undefined
     ? "There is no safety backup, so this undo can't be reverted."
     : 'To revert this undo, restore the previous values from the safety backup.';

@@ -228,6 +228,7 @@ export const outputSchemas = {
     plan,
     restored: z.boolean(),
     safetyBackup: z.string().optional(),
+    replaced: plan.pick({ differences: true, differingPaths: true }).optional(),
     checks: z
       .array(
         z.strictObject({ name: z.string(), expected: z.number(), found: z.number().optional() }),

@@ -1,0 +1,95 @@
+import type { Difference } from '../../core/contents/compare';
+import { fromErrorInfo, toErrorInfo } from '../../core/errors';
+import { Lister } from '../../core/index/lister';
+import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
+import { IndexTable } from '../../core/index/table';
+import { readLiveListing } from '../../core/operations/liveContents';
+import type { StoredSource } from '../../core/operations/storedSource';
+import { verifySource } from '../../core/operations/verifySource';
+import type { ClusterDependencies, RunContext } from '../../core/ports';
+import { type ClusterIndex, openClusterIndex } from '../indexing/clusterIndex';
+
+/** Compares a backup that replaces a whole cluster with that cluster, or with one of its backups. */
+export class SourceComparison {
+  /** Set once the source was read in `whileListing`. */
+  #lister: Lister | undefined;
+
+  constructor(
+    private readonly source: StoredSource,
+    private readonly deps: ClusterDependencies,
+    private readonly context: RunContext,
+  ) {}
+
+  /** Returns undefined if the backup folder is lost. */
+  openIndex(): Promise<ClusterIndex | undefined> {
+    const { backupFolder, name: cluster, decryption } = this.deps;
+    return openClusterIndex(
+      { backupFolder: backupFolder.location, cluster, decryption },
+      this.context,
+    ).catch(() => undefined);
+  }
+
+  /** Runs work that verifies the source. Unless the index has the source, that also lists its objects. */
+  async whileListing<T>(
+    index: ClusterIndex | undefined,
+    verify: (deps: ClusterDependencies) => Promise<T>,
+  ): Promise<T> {
+    const { deps } = this;
+    if (this.#isIndexed(index)) return verify(deps);
+    const lister = (this.#lister = new Lister(deps.format, { limit: MAX_OBJECTS_ON_THE_WAY }));
+    return verify({ ...deps, format: { ...deps.format, checker: () => lister } }).finally(() =>
+      lister.destroy(),
+    );
+  }
+
+  /**
+   * Returns undefined after a failure, because a restore must also work for a cluster that has lost its leader.
+   *
+   * @param backupId default: the cluster itself
+   */
+  async differencesFrom(
+    index: ClusterIndex | undefined,
+    backupId?: string,
+  ): Promise<Difference[] | undefined> {
+    const { format, definition } = this.deps;
+    if (format.walker === undefined || !(backupId ?? definition.capabilities.inside?.live))
+      return undefined;
+    try {
+      return await this.#compare(index, backupId);
+    } catch (error) {
+      this.context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
+      return undefined;
+    }
+  }
+
+  async #compare(index: ClusterIndex | undefined, backupId: string | undefined) {
+    const { source, deps, context } = this;
+    const earlier = index?.find(backupId);
+    if (backupId !== undefined && earlier === undefined) return undefined;
+    context.progress({ phase: 'Comparing the cluster with the backup' });
+    const own = index?.find(source.backup?.manifest.id);
+    const listing = this.#isIndexed(index) ? undefined : await this.#listSource();
+    if (own && listing) await index?.add(own, listing);
+    const [failed] = (await index?.complete(earlier ? [earlier] : []))?.unread ?? [];
+    if (failed !== undefined) throw fromErrorInfo(failed.error);
+    let table = index?.table ?? new IndexTable();
+    if (!own && listing) table = table.withTemporary('source', listing);
+    if (!earlier) table = table.withTemporary('now', await readLiveListing(deps, context));
+    return (await table.compare(earlier?.id ?? 'now', own?.id ?? 'source', context.signal))
+      .differences;
+  }
+
+  async #listSource() {
+    if (this.#lister === undefined) {
+      const { error } = await this.whileListing(undefined, (deps) =>
+        verifySource(this.source, deps, this.context),
+      );
+      if (error !== undefined) throw fromErrorInfo(error);
+    }
+    return this.#lister?.listing();
+  }
+
+  #isIndexed(index: ClusterIndex | undefined): boolean {
+    return index?.table.has(index.find(this.source.backup?.manifest.id)?.id ?? '') === true;
+  }
+}
