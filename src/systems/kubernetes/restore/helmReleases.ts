@@ -23,6 +23,8 @@ interface History {
   live: KubernetesObject[] | undefined;
   /** The cluster's last revision, if it is later than all in the backup. */
   later: number | undefined;
+  /** The backup's last record, if Helm was still working on it. */
+  pending: SourceObject | undefined;
 }
 
 const revisionOf = ({ metadata }: KubernetesObject) =>
@@ -84,7 +86,16 @@ export class HelmReleases {
       const latest = Math.max(0, ...live.map(revisionOf));
       const later = latest > revisionOf(last.object) ? latest : undefined;
       const restored = all.find(({ object }) => isDeployed(object)) ?? last;
-      this.#histories.set(key, { ...release, restored, later, live: refusal ? undefined : live });
+      const pending = textAt(last.object.metadata, 'labels', 'status')?.startsWith('pending-')
+        ? last
+        : undefined;
+      this.#histories.set(key, {
+        ...release,
+        restored,
+        later,
+        pending,
+        live: refusal ? undefined : live,
+      });
       if (later !== undefined) for (const record of chosen) supersede(record, live);
     }
   }
@@ -115,7 +126,7 @@ export class HelmReleases {
     history: History,
     written: readonly Step[],
   ): [title: string, next: string] | undefined {
-    const { live, later, restored } = history;
+    const { live, later, restored, pending } = history;
     const revision = revisionOf(restored.object);
     if (live === undefined) {
       return [
@@ -135,7 +146,13 @@ export class HelmReleases {
       return [title(later), `An upgrade may bring its values back. ${next}`];
     }
     const kept = live.find((one) => isDeployed(one) && !names.has(one.metadata.name));
-    if (kept === undefined || findSame(restored, [kept]) !== undefined) return undefined;
+    if (kept === undefined || findSame(restored, [kept]) !== undefined) {
+      if (pending === undefined || !names.has(pending.ref.name)) return undefined;
+      return [
+        `The Helm release ${key} comes back locked`,
+        `Revision ${revisionOf(pending.object)} was in progress during the backup, so Helm refuses upgrades. After the restore, run \`${this.#command('rollback', history, String(revision))}\`.`,
+      ];
+    }
     for (const step of records) {
       if (isDeployed(step.wanted) || revisionOf(step.wanted) > revisionOf(kept))
         omit(step, `${title(revisionOf(kept))}. ${restoreAll}`);

@@ -47,6 +47,7 @@ function stageOf({ resource, notes }: Step): number {
 }
 
 export const CLAIMS_STAGE = STAGES.findIndex((stage) => stage.includes(CLAIMS));
+export const WORKLOADS_STAGE = STAGES.findIndex((stage) => stage.includes('deployments.apps'));
 
 /** The steps of a stage may be written at once. */
 export function inStages(steps: readonly Step[]): Step[][] {

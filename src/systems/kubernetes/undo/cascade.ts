@@ -20,7 +20,13 @@ export interface Cascade {
   objects: string[];
   /** The paths of the volumes whose data is deleted, or may be. */
   data: string[];
+  /** The paths, its own too, for which a controller cleans up. What that deletes is not known. */
+  finalized: string[];
 }
+
+/** These only delay a deletion, or do what the plan shows anyway. */
+const KNOWN_FINALIZER =
+  /^(orphan|foregroundDeletion)$|^(batch\.)?kubernetes\.io\/|^external-(provisioner|attacher)|^customresourcecleanup\./;
 
 export interface Cascades {
   byPath: Map<string, Cascade>;
@@ -32,6 +38,7 @@ interface Member {
   ref: ObjectRef;
   uid: string;
   isGenerated: boolean;
+  isFinalized: boolean;
   /** For a claim, its volume. For a volume, the volume itself. */
   volume: ObjectRef | undefined;
 }
@@ -41,6 +48,9 @@ function memberOf(ref: ObjectRef, object: KubernetesObject): Member {
   return {
     ref,
     uid: uidOf(object),
+    isFinalized: listAt(object.metadata, 'finalizers').some(
+      (name) => typeof name === 'string' && !KNOWN_FINALIZER.test(name),
+    ),
     isGenerated: !isClaim && isMadeByCluster({ ref, object }),
     volume: isClaim ? volumeOfClaim(object) : ref.resource === VOLUMES.id ? ref : undefined,
   };
@@ -81,7 +91,8 @@ export async function readCascades(
     }
     const listed = [...members].flatMap(([path, { isGenerated }]) => (isGenerated ? [] : path));
     const objects = [...new Set([...listed, ...volumes])].filter((path) => path !== id);
-    byPath.set(id, { objects: objects.sort(), data: [...data].sort() });
+    const finalized = [...members].flatMap(([path, { isFinalized }]) => (isFinalized ? path : []));
+    byPath.set(id, { objects: objects.sort(), data: [...data].sort(), finalized });
   }
   return { byPath, unread };
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
+import { messageOf } from '../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
 import { listAt, textAt } from '../../shared/jsonValues';
@@ -18,14 +19,24 @@ const WAIT_SECONDS = 90;
 
 /**
  * A webhook without its server refuses every request. An operator must still run to remove its finalizers. A claim
- * waits for its pods, and a volume for its claim. What goes with another object would be made again before that.
+ * waits for its pods, and a volume for its claim. What goes with another object would be made again before that. The undo
+ * itself needs its rights to the end.
  */
-const STAGES = ['webhooks', 'custom', 'other', 'containers', 'contents', 'volumes'] as const;
+const STAGES = [
+  'webhooks',
+  'custom',
+  'other',
+  'containers',
+  'contents',
+  'volumes',
+  'access',
+] as const;
 
 function stageOf(
-  { id, resource, object }: Deletion,
+  { id, resource, object, isOwnAccess }: Deletion,
   contained: ReadonlySet<string>,
 ): (typeof STAGES)[number] {
+  if (isOwnAccess) return 'access';
   if (/\.(admission|api)registration\.k8s\.io$/.test(resource.id)) return 'webhooks';
   if (resource.id === VOLUMES.id) return 'volumes';
   const isOwned = contained.has(id) && listAt(object.metadata, 'ownerReferences').length > 0;
@@ -40,6 +51,8 @@ export class DeletionRun {
   readonly #open: Set<Deletion>;
   /** The paths of those that are still meant to be deleted, or have been. */
   readonly #going: Set<string>;
+  /** Those that were sent, and are not reported yet. True if the server has accepted the request. */
+  readonly #sent = new Map<Deletion, boolean>();
 
   constructor(
     private readonly cluster: Cluster,
@@ -53,6 +66,26 @@ export class DeletionRun {
   }
 
   async run(): Promise<void> {
+    try {
+      await this.#deleteInStages();
+    } catch (error) {
+      for (const deletion of this.#sent.keys()) this.#reportUnseen(deletion, messageOf(error));
+      throw error;
+    }
+  }
+
+  /** Reports a deletion whose object can't be read any more. Only finalizers delay one that was accepted. */
+  #reportUnseen(deletion: Deletion, message: string): void {
+    const { id: path, resource, object, cascade } = deletion;
+    const isDelayed =
+      [NAMESPACES.id, CRDS].includes(resource.id) ||
+      listAt(object.metadata, 'finalizers').length > 0;
+    const written = [path, ...cascade.objects];
+    if (this.#sent.get(deletion) && !isDelayed) this.report({ path, written, result: 'done' });
+    else this.report({ path, written, result: 'failed', isUnknown: true, message });
+  }
+
+  async #deleteInStages(): Promise<void> {
     const contained = new Set(this.planned.deletions.flatMap(({ cascade }) => cascade.objects));
     let isFirst = true;
     for (const stage of STAGES) {
@@ -62,8 +95,8 @@ export class DeletionRun {
       await this.#keepChanged(isFirst);
       await this.#stopIfGrown();
       isFirst = false;
-      const started = await pLimit(PARALLEL_REQUESTS).map(due(), (one) => this.#start(one));
-      const [stuck] = await this.#waitUntilGone(started.flat());
+      await this.#startAll(due());
+      const [stuck] = await this.#waitUntilGone();
       if (stuck !== undefined && stage === 'custom') {
         this.#keep([...this.#open], 'notReached', `${stuck.id} may need it to finish its deletion`);
       }
@@ -73,6 +106,7 @@ export class DeletionRun {
   #keep(some: readonly Deletion[], result: UndoOutcome['result'], message?: string): void {
     for (const deletion of some) {
       this.#open.delete(deletion);
+      this.#sent.delete(deletion);
       this.#going.delete(deletion.id);
       this.report({ path: deletion.id, result, ...(message !== undefined && { message }) });
     }
@@ -105,35 +139,50 @@ export class DeletionRun {
     this.#keep(open, 'notReached', `the undo would now delete more than its plan shows: ${list}`);
   }
 
-  /** Returns the deletion if it has begun. */
-  async #start(deletion: Deletion): Promise<Deletion[]> {
-    if (this.stop.aborted) return [];
+  /** After a failure it sends no more, but waits for the answers to what it has sent. */
+  async #startAll(deletions: readonly Deletion[]): Promise<void> {
+    const errors: unknown[] = [];
+    await pLimit(PARALLEL_REQUESTS).map(deletions, async (deletion) => {
+      if (errors.length === 0 && !this.stop.aborted)
+        await this.#start(deletion).catch((error: unknown) => errors.push(error));
+    });
+    if (errors.length > 0) throw errors[0];
+  }
+
+  async #start(deletion: Deletion): Promise<void> {
     this.#open.delete(deletion);
+    this.#sent.set(deletion, false);
     const refusal = await deletePlanned(this.cluster, deletion);
     const found = refusal && (await this.cluster.get(deletion));
-    if (refusal === undefined || found === undefined || isBeingDeleted(found)) return [deletion];
-    if (refusal.status === 409) this.#keep([deletion], 'conflict');
+    if (refusal === undefined || found === undefined || isBeingDeleted(found))
+      this.#sent.set(deletion, true);
+    else if (refusal.status === 409) this.#keep([deletion], 'conflict');
     else this.#keep([deletion], 'failed', refusal.message);
-    return [];
   }
 
   /** Returns those that are still there. */
-  async #waitUntilGone(started: readonly Deletion[]): Promise<Deletion[]> {
+  async #waitUntilGone(): Promise<Deletion[]> {
     const { clock, progress } = this.context;
     const end = clock.now().getTime() + WAIT_SECONDS * 1000;
-    const left = new Set(started);
+    const left = this.#sent;
+    const stuck: Deletion[] = [];
     for (let pauseMs = 50; ; pauseMs = Math.min(1000, pauseMs * 2)) {
-      const all = await readAll(this.cluster, [...left]);
+      const all = await readAll(this.cluster, [...left.keys()]);
       const isOver = this.stop.aborted || clock.now().getTime() >= end;
-      for (const one of left) {
-        const found = all.get(one.id);
-        const outcome = { path: one.id, written: [one.id, ...one.cascade.objects] };
-        if (!(found instanceof Refusal) && (!found || uidOf(found) !== uidOf(one.object))) {
-          left.delete(one);
+      for (const deletion of left.keys()) {
+        const found = all.get(deletion.id);
+        const outcome = { path: deletion.id, written: [deletion.id, ...deletion.cascade.objects] };
+        if (found instanceof Refusal && deletion.isOwnAccess)
+          this.#reportUnseen(deletion, found.message);
+        else if (!(found instanceof Refusal) && (!found || uidOf(found) !== uidOf(deletion.object)))
           this.report({ ...outcome, result: 'done' });
-        } else if (isOver) this.report({ ...outcome, result: 'failed', message: stuckText(found) });
+        else if (isOver) {
+          stuck.push(deletion);
+          this.report({ ...outcome, result: 'failed', message: stuckText(found) });
+        } else continue;
+        left.delete(deletion);
       }
-      if (isOver || left.size === 0) return [...left];
+      if (left.size === 0) return stuck;
       progress({ phase: `Waiting for the cluster to delete ${counted(left.size, 'object')}` });
       await sleep(pauseMs);
     }

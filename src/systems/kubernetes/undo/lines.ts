@@ -2,6 +2,7 @@ import type { PlanLine } from '../../../core/plan';
 import { applicableLines, blocker, warning } from '../../../core/planLines';
 import type { UndoRequest } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
+import { ownAccessLines } from '../cluster/ownAccess';
 import { parsePath } from '../objects/paths';
 import { isSameCluster } from '../api/sameCluster';
 import { CLAIMS } from '../objects/known';
@@ -29,6 +30,7 @@ export function undoLines(
   const data = [...new Set(deletions.flatMap(({ cascade }) => cascade.data))].filter(
     (path) => !volumes.includes(parsePath(path)?.name ?? ''),
   );
+  const finalized = [...new Set(deletions.flatMap(({ cascade }) => cascade.finalized))].sort();
   return applicableLines(
     other &&
       (deletions.length > 0 ? toConfirm : warning)(
@@ -42,6 +44,16 @@ export function undoLines(
         `Deleted with everything that belongs to them: ${truncatedListText(guarded.map(({ id }) => id))}`,
         contentsText(guarded),
       ),
+    finalized.length > 0 &&
+      warning(
+        'kubernetes.controllerDeletes',
+        'A controller may delete more than this plan shows',
+        `It cleans up after ${truncatedListText(finalized)}, which can delete applications, databases or cloud resources. No safety backup has those. To keep them, leave these objects out.`,
+      ),
+    ...ownAccessLines(
+      'deletes',
+      deletions.filter(({ isOwnAccess }) => isOwnAccess),
+    ),
     users.length > 0 &&
       warning(
         'kubernetes.stops',

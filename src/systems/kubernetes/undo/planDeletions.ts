@@ -1,5 +1,6 @@
 import pLimit from 'p-limit';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
+import { findOwnAccess } from '../cluster/ownAccess';
 import { NAMESPACES } from '../cluster/survey';
 import { parsePath, pathOf } from '../objects/paths';
 import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster/cluster';
@@ -18,6 +19,8 @@ export interface Deletion extends SourceObject {
   /** As `lossesOf`. */
   losses: string[];
   needsConfirmation: boolean;
+  /** See `findOwnAccess`. */
+  isOwnAccess: boolean;
 }
 
 export interface PlannedDeletions {
@@ -55,7 +58,7 @@ export async function planDeletions(
     refused.set(source.id, `The server refuses to delete it: ${refusal.message}.`);
   });
   const { byPath, unread } = await readCascades(cluster, remaining(), steps);
-  const cascadeOf = (id: string) => byPath.get(id) ?? { objects: [], data: [] };
+  const cascadeOf = (id: string) => byPath.get(id) ?? { objects: [], data: [], finalized: [] };
   const free = remaining().filter((source) => keeperOf(source) === undefined);
   const going = new Set(free.flatMap(({ id }) => [id, ...cascadeOf(id).objects]));
   for (const source of remaining()) {
@@ -65,6 +68,7 @@ export async function planDeletions(
   }
 
   const deleted = new Set(remaining().map(({ id }) => id));
+  const access = await findOwnAccess(cluster, remaining());
   const deletions = remaining().map((source): Deletion => {
     const cascade = cascadeOf(source.id);
     const losses = lossesOf(cascade, deleted);
@@ -72,7 +76,7 @@ export async function planDeletions(
       WITH_CONTENTS.includes(parsePath(path)?.resource ?? ''),
     );
     const needsConfirmation = hasContents || losses.length > 0 || unread.includes(CLAIMS);
-    return { ...source, cascade, losses, needsConfirmation };
+    return { ...source, cascade, losses, needsConfirmation, isOwnAccess: access.includes(source) };
   });
   return { deletions, refused, unread };
 }

@@ -9,7 +9,7 @@ import { run } from '../../../programs/processes';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
 import type { SiteBackup } from '../support/kubernetesSite';
-import { actionsOf, only, planRestore, restore } from '../support/restoring';
+import { actionsOf, only, planRestore, restore, waitForObject } from '../support/restoring';
 
 describe('Restoring a Helm release that has changed since the backup', function () {
   this.timeout(300_000);
@@ -70,6 +70,39 @@ describe('Restoring a Helm release that has changed since the backup', function 
   it('leaves one deployed revision, and prints the rollback', async () => {
     await upgrade('bad');
     await restoreAndRollBack();
+  });
+
+  it('says that a release comes back locked, and prints the rollback that unlocks it', async () => {
+    const hook = join(chart, 'templates/hook.yaml');
+    const metadata = { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-upgrade' } };
+    const pod = { restartPolicy: 'Never', containers: [{ name: 'main', image: cluster.image }] };
+    await writeFile(
+      hook,
+      JSON.stringify({
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata,
+        spec: { suspend: true, template: { spec: pod } },
+      }),
+    );
+    const upgrading = upgrade('bad').catch(() => undefined);
+    const job = `/apis/batch/v1/namespaces/${namespace}/jobs/migrate`;
+    await waitForObject(cluster, job, () => true);
+    backup = await site.backUp();
+    await cluster.request('PATCH', job, { spec: { suspend: false, activeDeadlineSeconds: 1 } });
+    await upgrading;
+    await writeFile(hook, '');
+    await helm('uninstall', 'app');
+
+    const { plan } = await restore(site, backup, whole());
+    await assert.rejects(upgrade('good'), /in progress/);
+    const command =
+      /comes back locked.*?`(.*?)`/.exec(JSON.stringify(plan.items))?.[1] ??
+      assert.fail('no command');
+    await run('/bin/sh', ['-c', command], {
+      env: { PATH: dirname(await ensureHelm()), HOME: site.folder },
+    });
+    await assertUpgradeKeepsValue();
   });
 
   it('prints it for a single object too', async () => {

@@ -67,6 +67,37 @@ describe('A restore of a cluster with its operators @repeatable', () => {
       ],
     });
 
+  it('gives an object its owner before it creates the operator', async () => {
+    await cluster.create(crdOf('Ledger', 'owners.example.com'), namespaceOf('owners'));
+    const [ledger] = await cluster.create(objectOf('owners.example.com/v1/Ledger', 'owners/main'));
+    const ownerReferences = [
+      {
+        apiVersion: 'owners.example.com/v1',
+        kind: 'Ledger',
+        name: 'main',
+        uid: ledger?.metadata.uid,
+      },
+    ];
+    await cluster.create(
+      objectOf('ConfigMap', 'owners/rows', { metadata: { ownerReferences } }),
+      workloadOf('owners', 'operator'),
+    );
+    const relay = await startApiRelay(cluster);
+    cleanUps.push(() => relay.close());
+    const site = await siteOf(cluster, 'owners', { kubeconfig: relay.kubeconfig });
+    const backup = await site.backUp();
+    await deleteNamespaces('owners');
+    let owner: string | undefined;
+    relay.before = async ({ pathname, searchParams }, { req }) => {
+      if (req.method === 'POST' && pathname.endsWith('/deployments') && !searchParams.has('dryRun'))
+        owner = await k(
+          'get -n owners configmap/rows -o jsonpath={.metadata.ownerReferences[0].name}',
+        );
+    };
+    await restore(site, backup);
+    assert.equal(owner, 'main');
+  });
+
   it('brings back a dead webhook before what it guards, converts or injects', async () => {
     const { objects, clientConfig } = await webhookStandIn(cluster, 'hooks');
     const crd = crdOf('Widget', 'hooks.example.com', ['v1', 'v2']);

@@ -84,6 +84,60 @@ describe('An undo that deletes Kubernetes objects', () => {
     assert.equal(await stateOf(mapUrl('later')), 'kept');
   });
 
+  it('reports each object as it is after the connection is lost', async () => {
+    await begin();
+    await cluster.create(...Array.from({ length: 40 }, (_, at) => map(`added-${at}`)));
+    let deletions = 0;
+    const failLater = () => {
+      relay.before = (_url, response) => {
+        if (deletions >= 10) throw new Error('The connection is lost.');
+        if (response.req.method === 'DELETE') deletions++;
+      };
+      return Promise.resolve();
+    };
+    const { outcomes } = await undo(
+      site,
+      await planUndo(site, [from]),
+      beforeWriting(site, relay, failLater),
+    );
+    assert.equal(outcomes.filter(({ result }) => result === 'done').length, 10);
+    assert.ok(outcomes.some(({ isUnknown }) => isUnknown));
+    for (const { path, result } of outcomes)
+      assert.equal(
+        await stateOf(mapUrl(path.replace(/.*\//, ''))),
+        result === 'done' ? 'gone' : 'kept',
+      );
+  });
+
+  it('warns that a controller may delete more', async () => {
+    await begin();
+    await cluster.create(map('app', { finalizers: ['example.com/prune'] }));
+    assert.deepEqual(codesOf(await planUndo(site, [from]), 'warning'), [
+      'kubernetes.controllerDeletes',
+    ]);
+  });
+
+  it('warns before it deletes its own access, and deletes that last', async () => {
+    await begin('clusterrolebindings');
+    await cluster.kubectl([
+      'create',
+      'clusterrolebinding',
+      namespace,
+      '--clusterrole=cluster-admin',
+      `--user=${namespace}`,
+    ]);
+    await cluster.create(...Array.from({ length: 40 }, (_, at) => map(`added-${at}`)));
+    await site.configure({ kubeconfig: await cluster.kubeconfigFor(namespace) });
+    const only = [
+      `namespace/${namespace}/`,
+      `cluster/clusterrolebindings.rbac.authorization.k8s.io/${namespace}`,
+    ];
+    const plan = await planUndo(site, [from], { only, accept: ['kubernetes.otherCluster'] });
+    assert.ok(codesOf(plan, 'warning').includes('kubernetes.ownAccess'));
+    const { outcomes } = await undo(site, plan);
+    assert.equal(outcomes.filter(({ result }) => result === 'done').length, 41);
+  });
+
   it('deletes nothing if a CRD has more objects than the plan shows', async () => {
     await begin('crd');
     const group = 'undo.example.com';
@@ -198,7 +252,10 @@ describe('An undo that deletes Kubernetes objects', () => {
     };
 
     const plan = await planUndo(site, [from]);
-    assert.deepEqual(codesOf(plan, 'warning'), ['kubernetes.contentsUnknown']);
+    assert.deepEqual(codesOf(plan, 'warning'), [
+      'kubernetes.controllerDeletes',
+      'kubernetes.contentsUnknown',
+    ]);
     assert.equal((await undo(site, plan)).error, undefined);
     assert.deepEqual([operatorThen, await stateOf(mapUrl('operator'))], ['kept', 'gone']);
   });

@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { RestoreChoices } from '../../../../core/model';
 import type { PlanLine } from '../../../../core/plan';
 import type { RunContext } from '../../../../core/ports';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { isObject } from '../../../shared/jsonValues';
 import { discover } from '../../api/discovery';
+import { findOwnAccess, ownAccessLines } from '../../cluster/ownAccess';
 import { NAMESPACES } from '../../cluster/survey';
 import type { KubernetesClient } from '../../connection/client';
 import { Cluster, isBeingDeleted, Refusal, orRefusal } from '../../cluster/cluster';
@@ -114,9 +116,19 @@ export async function planSteps(
     noteGitOps(step);
     await noteMissingPriority(step, planning);
   }
+  // Only these fields grant anything.
+  const replaced = steps
+    .filter(isWritten)
+    .flatMap(({ ref, live, wanted }) =>
+      live &&
+      ['subjects', 'rules', 'data'].some((field) => !isDeepStrictEqual(live[field], wanted[field]))
+        ? { ref, object: live }
+        : [],
+    );
   return {
     steps,
     items: [
+      ...ownAccessLines('replaces', await findOwnAccess(cluster, replaced)),
       ...outsideLines(planning),
       ...webhookLines,
       ...planLines(planning),

@@ -20,18 +20,11 @@ export async function finishObject(
 ): Promise<void> {
   if (step.isSingleWrite === true) return;
   const uid = uidOf(written);
-  const uids = await readOwnerUids(cluster, step, written);
+  const uids = await linkOwners(cluster, step, written);
   const withNewUids = (field: string) => {
     const text = stringifyExact(listAt(step.wanted.metadata, field));
     return parseExact(text.replace(/[\da-f-]{36}/g, (old) => uids.get(old) ?? old)) as Json[];
   };
-  const ownerReferences = listAt(step.wanted.metadata, 'ownerReferences').map((owner) => ({
-    ...objectAt(owner),
-    uid: uids.get(textAt(owner, 'uid') ?? '') ?? '',
-  }));
-  if (uids.size > 0 && !isDeepStrictEqual(ownerReferences, written.metadata['ownerReferences'])) {
-    await cluster.patch(step, { metadata: { uid, ownerReferences } });
-  }
   const spec = pickKeys(objectAt(step.wanted, 'spec'), ...Object.keys(step.meanwhile ?? {}));
   if (Object.entries(spec).some(([field, value]) => valueAt(written, 'spec', field) !== value)) {
     await writeHeldFields(cluster, step, written, spec);
@@ -42,6 +35,24 @@ export async function finishObject(
   await cluster.patch(step, {
     metadata: { uid, managedFields, [markField(step)]: { [MARK]: null } },
   });
+}
+
+/** Gives a written object its owners. Returns their new UIDs by those in the backup. */
+export async function linkOwners(
+  cluster: Cluster,
+  step: Step,
+  written: KubernetesObject,
+): Promise<Map<string, string>> {
+  const uids = await readOwnerUids(cluster, step, written);
+  const ownerReferences = listAt(step.wanted.metadata, 'ownerReferences').map((owner) => ({
+    ...objectAt(owner),
+    uid: uids.get(textAt(owner, 'uid') ?? '') ?? '',
+  }));
+  if (uids.size > 0 && !isDeepStrictEqual(ownerReferences, written.metadata['ownerReferences'])) {
+    await cluster.patch(step, { metadata: { uid: uidOf(written), ownerReferences } });
+    written.metadata['ownerReferences'] = ownerReferences;
+  }
+  return uids;
 }
 
 /** Reads them at the last moment, because an object is deleted with an owner that is gone. */

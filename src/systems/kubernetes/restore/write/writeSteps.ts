@@ -2,12 +2,13 @@ import pLimit from 'p-limit';
 import { throwIfCancelled, toErrorInfo } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { KubernetesClient } from '../../connection/client';
+import { isCustom } from '../../objects/known';
 import type { KubernetesObject } from '../../objects/object';
 import { Cluster, PARALLEL_REQUESTS, Refusal } from '../../cluster/cluster';
-import { CLAIMS_STAGE, inRounds, inStages, interceptsWrites } from '../order';
+import { CLAIMS_STAGE, inRounds, inStages, interceptsWrites, WORKLOADS_STAGE } from '../order';
 import { isWritten } from '../step';
 import type { Step } from '../step';
-import { finishObject, wasRemade } from './finishObject';
+import { finishObject, wasRemade, linkOwners } from './finishObject';
 import { StepError } from '../../cluster/waitFor';
 import { settleObject, writeObject } from './writeObject';
 import { Providers } from './providers';
@@ -127,6 +128,23 @@ export async function writeSteps(
     }
   };
 
+  /** An operator that starts makes again what it does not find to be its own. */
+  const writeWorkloads = async (workloads: Step[]) => {
+    await forEach(workloads.filter(belongsToOperator), write);
+    await limit.map(
+      [...written].filter(([step]) => belongsToOperator(step)),
+      async ([step, { object }]) => {
+        // Its owner may come in a later round. Finishing tries again, and reports a failure.
+        if (!hasEnded() && !step.isSingleWrite)
+          await linkOwners(cluster, step, object).catch(() => undefined);
+      },
+    );
+    await forEach(
+      workloads.filter((step) => !belongsToOperator(step)),
+      write,
+    );
+  };
+
   const { rounds, dataRound } = inRounds(planned);
   const last: Step[] = [];
   for (const [round, all] of rounds.entries()) {
@@ -138,7 +156,9 @@ export async function writeSteps(
       const lacking = stage.filter((one) => providers.lackedBy(one));
       if (at === CLAIMS_STAGE)
         await data?.beforeClaims(new Set([...missing, ...lacking]), new Set(all));
-      await forEach(stage, write);
+      await (at === WORKLOADS_STAGE && stage.length > 0
+        ? writeWorkloads(stage)
+        : forEach(stage, write));
       if (at === CLAIMS_STAGE) await holdUnfilled(new Set(all));
       if (at === CLAIMS_STAGE && round === dataRound) await data?.afterClaims();
     }
@@ -152,6 +172,10 @@ export async function writeSteps(
   await forEach(quotas, finish);
   await forEach(last, write);
   await forEach(last, finish);
+}
+
+function belongsToOperator({ owners }: Step): boolean {
+  return [...owners.values()].some(({ resource }) => isCustom(resource));
 }
 
 function unfinishedText({ meanwhile = {}, owners, status }: Step): string {
