@@ -24,6 +24,7 @@ export const commands = {
   setUpSchedules: 'clusterBackup.schedules.setUp',
   startSchedules: 'clusterBackup.schedules.start',
   createBackup: 'clusterBackup.backup.create',
+  backUpWithOptions: 'clusterBackup.backup.createWithOptions',
   restoreItem: 'clusterBackup.item.restore',
   backUpItem: 'clusterBackup.item.backUp',
   backUpHere: 'clusterBackup.server.backUp',

@@ -10,7 +10,7 @@ import type { Advice } from '../core/advice';
 
 export function notMountedAdvice(cluster: string): Advice {
   const create = commandPart('backUp', `backup ${cluster} --new-backup-folder`);
-  return advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${create}${cliOnly(', or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'repair --refill')}.`;
+  return advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${create}${cliOnly(', or "Back Up Now" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'repair --refill')}.`;
 }
 
 /** Errors of the backup folder. See docs/backup-folder.md. */

@@ -148,6 +148,18 @@ function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
     .map(({ at }) => ({ tone: 'warning', title: `The copy at ${locationText(at)} is damaged.` }));
 }
 
+/** The names of the facts on a page's first screen: what a backup is, and whether it is good. */
+export const IDENTITY_FACTS = [
+  'Created',
+  'Snapshot',
+  'Size',
+  'Unpacked',
+  'Raft index',
+  'Raft term',
+  'Format version',
+];
+export const CONDITION_FACTS = ['Verified', 'File verified', 'Rehearsal', 'Copy', 'Encryption'];
+
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
 function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const { time = utcTimeText, policy = {}, changes } = context;

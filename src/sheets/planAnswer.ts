@@ -1,4 +1,5 @@
 // What a plan does to the cluster, in the few lines that the terminal and the page show first.
+import type { Replaced } from '../core/operations/restore/replaced';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type { AnyPlan, PlannedChange, RestorePlan } from '../core/plan';
 import { countActions, isActiveChange } from '../core/restoreChoices';
@@ -35,7 +36,7 @@ const EFFECTS = [
 const LABELS = { removed: 'Deletes', changed: 'Changes', added: 'Creates' };
 
 /** Returns what a restore deletes, changes and creates, each with a text such as `1 key, 2 policies`. */
-export function effectsOf({ differences = {} }: RestorePlan) {
+export function effectsOf({ differences = {} }: Partial<Replaced>) {
   return EFFECTS.flatMap((effect) => {
     const counts = Object.entries(differences).flatMap(([kind, { [effect.change]: count }]) =>
       count ? counted(count, kind, pluralOf(kind)) : [],
@@ -56,11 +57,7 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
   );
   // What a platform replaces is in the lines of its plan.
   if (isHopeless || isHostedPlan(plan)) return [];
-  const names = (all: readonly string[], total = all.length) => {
-    const shown = all.slice(0, MAX_NAMES).map(pathText);
-    const more = total - shown.length;
-    return shown.join(', ') + (more > 0 && shown.length > 0 ? ` and ${countText(more)} more` : '');
-  };
+  const names = namesWith(pathText);
   const active = (plan.changes ?? []).filter(isActiveChange);
   const stops = new Set([
     ...active.flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]),
@@ -83,6 +80,22 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
 }
 
 type Names = (all: readonly string[], total?: number) => string;
+
+function namesWith(pathText: (path: string) => string): Names {
+  return (all, total = all.length) => {
+    const shown = all.slice(0, MAX_NAMES).map(pathText);
+    const more = total - shown.length;
+    return shown.join(', ') + (more > 0 && shown.length > 0 ? ` and ${countText(more)} more` : '');
+  };
+}
+
+/** What the restore of a whole cluster has done. */
+export function replacedFacts(replaced: Replaced, pathText: (path: string) => string): Fact[] {
+  return effectsOf(replaced).map(({ change, word, total, text }) => [
+    word,
+    `${text}: ${namesWith(pathText)(replaced.differingPaths[change], total)}`,
+  ]);
+}
 
 function objectFacts(active: readonly PlannedChange[], names: Names): Fact[] {
   const idsOf = (isWanted: (change: PlannedChange) => boolean) =>

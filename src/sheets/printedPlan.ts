@@ -1,11 +1,13 @@
 // Plans and results for a terminal, which can't fold anything. Each comes in three lengths.
 import type { ChangeResult, RestoreChoices } from '../core/model';
+import type { Replaced } from '../core/operations/restore/replaced';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type { AnyPlan, PlanLine, UndoSide } from '../core/plan';
 import type { RestoreCheck } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet, SheetForms } from '../core/sheet';
 import { counted, truncatedListText } from '../text/figures';
+import { replacedFacts } from './planAnswer';
 import { wordsOf } from './planWords';
 import { planNotices } from './planLines';
 import {
@@ -177,14 +179,21 @@ const isPlain = (result: ChangeResult) => ['done', 'left'].includes(changeStatus
 /** @param verdict absent if an error follows */
 export function resultForms(
   plan: AnyPlan,
-  { changes, checks = [] }: { changes?: ChangeResult[] | undefined; checks?: RestoreCheck[] },
+  {
+    changes,
+    checks = [],
+    replaced,
+  }: { changes?: ChangeResult[] | undefined; checks?: RestoreCheck[]; replaced?: Replaced },
   verdict?: Notice,
 ): SheetForms {
   const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
   const results = changes?.map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
   const sheet = (section: Section | undefined): Partial<Sheet> => ({
     tables: [checksTable(checks)],
-    sections: [section],
+    sections: [
+      section,
+      replaced && { id: 'replaced', title: 'What changed', facts: replacedFacts(replaced, String) },
+    ],
     notices: followUpNotices(plan),
     verdict,
   });

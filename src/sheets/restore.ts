@@ -101,10 +101,14 @@ export function restoreVerdict(plan: AnyPlan, pathText?: (path: string) => strin
   return { ...verdictSentences(plan), facts: answerFacts(plan, pathText) };
 }
 
+/** Returns the titles of the warnings. Those about data that is lost come first. */
+export function dangersOf(items: readonly PlanLine[]): string[] {
+  const warnings = items.filter(({ severity }) => severity === 'warning');
+  return [...new Set([...destructiveLines(items), ...warnings].map(({ title }) => title))];
+}
+
 function verdictSentences(plan: AnyPlan): Notice {
   const { changes = [], items } = plan;
-  const count = (wantedSeverity: string) =>
-    items.filter(({ severity }) => severity === wantedSeverity).length;
   const { conflict, cannot } = countActions(changes);
   const { name, done } = wordsOf(plan);
   const seeList = 'The list shows the reason and your options for each object.';
@@ -115,11 +119,13 @@ function verdictSentences(plan: AnyPlan): Notice {
       'The backup is intact. Run the steps yourself.',
     );
   if (!plan.possible) {
-    const blockers = `The plan has ${counted(count('blocker'), 'blocker')}.`;
+    const blockers = items.flatMap(({ severity, title }) =>
+      severity === 'blocker' ? `${title}.` : [],
+    );
     // Not every conflict is a known difference: the files of a volume may not have been compared.
     const conflicts = `${counted(conflict, 'object has', 'objects have')} a conflict`;
-    if (count('blocker') || !plan.changes)
-      return notice('bad', `This ${name} is not possible`, blockers);
+    if (blockers.length > 0 || !plan.changes)
+      return notice('bad', `This ${name} is not possible`, blockers[0]);
     const { length } = notWorkingLines(plan);
     if (length > 0 && isAlreadyRestored(plan)) {
       const title = `${counted(length, 'object is', 'objects are')} not working`;
@@ -140,8 +146,8 @@ function verdictSentences(plan: AnyPlan): Notice {
       : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
   }
   const unresolvedCount = conflict + cannot;
-  if (count('warning') > 0)
-    return notice('warning', `Possible, with ${counted(count('warning'), 'warning')}`);
+  const [danger] = dangersOf(items);
+  if (danger !== undefined) return notice('warning', `Possible, but note: ${danger}`);
   if (unresolvedCount > 0)
     return notice('warning', `Possible, except for ${counted(unresolvedCount, 'object')}`);
   if (isUndoPlan(plan)) return notice('good', 'Ready to undo', 'There are no blockers.');
@@ -219,7 +225,7 @@ function countsTable(
 }
 
 /** Compares the counts in the cluster with those in the backup, largest change first. */
-export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined {
+export function contentsTable(plan: AnyPlan): Table | undefined {
   if (isHostedPlan(plan) || isUndoPlan(plan) || plan.comparison.length === 0) return undefined;
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
@@ -234,7 +240,7 @@ export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined 
       cells: [typeLabel, now ?? 'not known', after, now === undefined ? '' : { text, value }],
     };
   });
-  return countsTable('Contents', ['What', isDone ? 'Before' : 'Now', 'After', 'Change'], rows);
+  return countsTable('Contents', ['What', 'Now', 'After', 'Change'], rows);
 }
 
 /** Describes what the restore of a whole cluster replaces. */
@@ -378,9 +384,9 @@ export function restoreChecksText(
     );
   const names = (title: string, list: RestoreCheck[]) =>
     list.length > 0 && `${title}: ${list.map(({ name }) => name).join(', ')}.`;
-  const counts = select(true, true).map(({ name, expected }) => `${name} ${expected}`);
+  const isCounted = select(true, true).length > 0;
   const fullRestoreLines = [
-    `The cluster responds${counts.length ? ` and matches the snapshot: ${counts.join(', ')}` : ''}.`,
+    `The cluster responds${isCounted ? ' and matches the snapshot' : ''}.`,
     ...select(false, true).map(
       (c) => !!(c.expected || c.found) && `${c.name}: ${c.found} of ${c.expected}.`,
     ),

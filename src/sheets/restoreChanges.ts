@@ -22,6 +22,7 @@ export const CHANGE_STATUSES = {
   notWorking: { badge: 'Not working', tone: 'bad', icon: 'error' },
   left: { badge: 'Unchanged', tone: 'info', icon: 'check' },
   failed: { badge: 'Failed', tone: 'bad', icon: 'error' },
+  unknown: { badge: 'Not known', tone: 'warning', icon: 'question' },
   notReached: { badge: 'Not started', tone: 'warning', icon: 'debug-pause' },
   notChosen: { badge: 'Not chosen', tone: 'info', icon: 'dash' },
 } as const;
@@ -52,7 +53,9 @@ export function changeStatusOf({
   code,
   warning,
   problem,
+  isUnknown,
 }: Partial<Change>): ChangeStatus {
+  if (isUnknown) return 'unknown';
   if (problem !== undefined) return 'notWorking';
   if (warning !== undefined) return 'check';
   if (chosen && staysMissing({ action, code })) return 'missing';
@@ -267,7 +270,16 @@ export function resultsSection(
   results: readonly ChangeResult[],
   notable = notableResults(results),
 ): Section {
-  const notices = ['left', 'done', 'check', 'conflict', 'notWorking', 'notReached', 'failed']
+  const notices = [
+    'left',
+    'done',
+    'check',
+    'conflict',
+    'notWorking',
+    'notReached',
+    'unknown',
+    'failed',
+  ]
     .flatMap((status) => notable.filter((one) => changeStatusOf(one) === status))
     .map((one) => ({
       ...CHANGE_STATUSES[changeStatusOf(one)],

@@ -40,7 +40,9 @@ export function undoFacts(plan: UndoPlan): Fact[] {
 export function remainderTexts(plan: UndoPlan, results: readonly ChangeResult[] = []): string[] {
   const { conflict, cannot } = countActions(plan.changes);
   const kept = conflict + countResults(results, 'conflict');
+  const unknown = results.filter(({ isUnknown }) => isUnknown).length;
   return applicableEntries([
+    unknown > 0 && `${counted(unknown, 'more change')} may have been undone.`,
     kept > 0 &&
       `${counted(kept, 'object was', 'objects were')} changed again, and ${kept === 1 ? 'is' : 'are'} kept.`,
     cannot > 0 && `${counted(cannot, 'change')} can't be undone.`,
@@ -66,7 +68,8 @@ export function stoppedUndoText(
   results: readonly ChangeResult[],
   isCancelled: boolean,
 ): string {
-  const done = countText(countResults(results, 'done'));
+  const least = results.some(({ isUnknown }) => isUnknown) ? 'at least ' : '';
+  const done = least + countText(countResults(results, 'done'));
   return `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${done} of ${counted(results.length, 'change')}.`;
 }
 

@@ -12,7 +12,7 @@ export const editorErrors = errorTable('editor', {
    */
   notAllowed: {
     category: 'refused',
-    next: 'Run “Back Up Now…” for this cluster once, and choose “Allow”.',
+    next: 'Run “Back Up Now” for this cluster once, and choose “Allow”.',
   },
   /** The editor has stored different secrets that an agent would read from the same variable. */
   secretsDiffer: { category: 'usage', next: 'Give each secret its own name in the configuration.' },

@@ -123,7 +123,10 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./policy/editPolicy')).editPolicy(s, a),
   ),
   [commands.createBackup]: clusterCommand(async (s, a) =>
-    (await import('./backup/createBackup')).createBackup(s, a),
+    (await import('./backup/createBackup')).createBackup(s, a, { quick: true }),
+  ),
+  [commands.backUpWithOptions]: clusterCommand(async (s, a) =>
+    (await import('./backup/createBackup')).createBackup(s, a, { quick: false }),
   ),
   [commands.backUpItem]: clusterCommand(async (s, a) =>
     (await import('./backup/createBackup')).backUpSingleObject(s, a),
@@ -271,10 +274,19 @@ const ALLOWED_UNTRUSTED = new Set<CommandId>([
   commands.showActivityLog,
 ]);
 
+/** A backup or a restore from the palette does not ask for the cluster if there is only one. */
+function withOnlyCluster(id: CommandId): (typeof HANDLERS)[CommandId] {
+  if (id !== commands.createBackup && id !== commands.restoreBackup) return HANDLERS[id];
+  return (services, argument, selected) => {
+    const [entry, other] = services.store.entries;
+    return HANDLERS[id](services, argument ?? (entry && !other ? { entry } : undefined), selected);
+  };
+}
+
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);
   const aliasHandlers = Object.entries({ ...aliases, ...paletteAliases }).map(
-    ([alias, id]) => [alias, HANDLERS[id]] as const,
+    ([alias, id]) => [alias, alias in paletteAliases ? withOnlyCluster(id) : HANDLERS[id]] as const,
   );
   const registrations = [...Object.entries(HANDLERS), ...aliasHandlers].map(([id, handler]) =>
     vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>

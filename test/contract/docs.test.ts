@@ -58,7 +58,9 @@ function commandsIn(text: string): WrittenCommand[] {
   const calls = text.matchAll(
     /([`"]?)(?<![\w/.-]|kubectl (?:-n|\w+ namespace) )cluster-backup ((?:"[^"\n]*"|[^|>&;)`\n"])+)/g,
   );
-  return [...calls].flatMap(([, quote, call = '']) => {
+  return [...calls].flatMap(([, quote, text = '']) => {
+    // The sentence goes on after a command in quotes.
+    const call = quote === '"' ? text.replace(/".*/, '') : text;
     const words =
       call
         .replace(/ #.*/, '')

@@ -67,12 +67,13 @@ const damaged = sampleBackup({
 describe('The menus of the Clusters view', () => {
   it('offer for a cluster what its type can do', () => {
     const others: Record<string, string> = {
-      vault: 'create restore repair show edit manage',
-      openbao: 'create restore repair show edit manage',
-      upsun: 'create restore repair show edit edit manage',
+      vault: 'create createWithOptions restore repair show edit manage',
+      openbao: 'create createWithOptions restore repair show edit manage',
+      upsun: 'create createWithOptions restore repair show edit edit manage',
     };
     for (const { id } of systems) {
-      const expected = others[id] ?? 'create restore repair show history edit manage';
+      const expected =
+        others[id] ?? 'create createWithOptions restore repair show history edit manage';
       assert.equal(withoutHistory(menuOf(clusterMenu(withBackup(id)))), expected, id);
     }
     const offering = (group: 'manage' | 'repair', action: RegExp) =>
@@ -85,7 +86,7 @@ describe('The menus of the Clusters view', () => {
   it('offer no restore and no history before there is a backup', () => {
     const entry = sampleEntry('consul');
     assert.doesNotMatch(menuOf(clusterMenu(entry)), /restore|history/);
-    assert.equal(menuOf(backupsMenu(entry)), 'create refresh');
+    assert.equal(menuOf(backupsMenu(entry)), 'create createWithOptions refresh');
   });
 
   it('have the button to restore instead of to back up while a recovered cluster is empty', () => {

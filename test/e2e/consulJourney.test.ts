@@ -19,7 +19,12 @@ describe('A person who restores single keys of Consul @repeatable', function () 
   };
 
   async function backUp(label: string): Promise<void> {
-    await workbench.contextMenu(VIEW, 'prod', 'Back Up Now…', workbench.quickPickItem('Label'));
+    await workbench.contextMenu(
+      VIEW,
+      'prod',
+      'Back Up with Options…',
+      workbench.quickPickItem('Label'),
+    );
     await workbench.pick('Label');
     await workbench.answer(label, { expect: 'Label' });
     await workbench.pick('Back Up Now');
@@ -139,7 +144,9 @@ describe('A person who restores single keys of Consul @repeatable', function () 
     await workbench.page.getByRole('tab', { name: /Restore plan/ }).click();
     await frame.getByRole('button', { name: 'Choose Another Cluster…' }).click();
     await workbench.pick('alpha');
-    await frame.getByRole('heading', { name: /backup of another cluster, "prod"/ }).waitFor();
+    await frame
+      .getByRole('heading', { level: 2, name: /backup of another cluster, "prod"/ })
+      .waitFor();
     assert.equal(await workbench.page.getByRole('tab', { name: /Restore plan/ }).count(), 1);
   });
 

@@ -61,7 +61,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
 
   it('makes a backup, with a validated label and a warning that Marathon restarts', async () => {
     const list = workbench.quickPickItem('Back Up Now');
-    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up Now…', list);
+    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up with Options…', list);
     await workbench.pick('Label');
     await workbench.answer('ab', { expect: 'Label' });
     await workbench.questionMessage(/3 to 25 characters/);
@@ -85,7 +85,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
 
   it('exports the Marathon groups to the backup folder, and opens the export as text', async () => {
     const list = workbench.quickPickItem('Back Up Now');
-    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up Now…', list);
+    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up with Options…', list);
     await workbench.pick('Mode');
     await workbench.pick('Export');
     await workbench.pick('Label');

@@ -193,7 +193,7 @@ describe('A person who encrypts the backups of an existing cluster @repeatable',
       .locator('.statusbar')
       .getByText(/prod: /)
       .waitFor();
-    await workbench.runCommand('Cluster Backup: Open (', 'Open Cluster at a Time…');
+    await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
     await workbench.pick('prod');
     const reloaded = page.waitForEvent('load');
     await workbench.quickPickItem('2 Mar').waitFor();

@@ -177,7 +177,7 @@ describe('A person with backup files and no cluster @repeatable', function () {
       const headings = await page().getByRole('heading', { level: 2 }).allInnerTexts();
       assert.deepEqual(
         headings.slice(0, 3).map((text) => text.trim()),
-        ['Verified', 'Contents', 'Details'],
+        ['Verified', 'Metadata', 'Protection'],
       );
     });
 

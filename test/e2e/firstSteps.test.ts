@@ -88,10 +88,9 @@ describe('A new user with a Consul cluster @repeatable', function () {
   });
 
   it('compares two backups by the menu, and deletes them with the Delete key', async () => {
-    const backUp = workbench.quickPickItem('Back Up Now');
+    const done = workbench.page.locator('.notification-toast', { hasText: 'Backed up prod' });
     for (const _ of [1, 2]) {
-      await workbench.inlineAction(VIEW, 'prod', 'Back Up Now…', backUp);
-      await workbench.pick('Back Up Now');
+      await workbench.inlineAction(VIEW, 'prod', 'Back Up Now', done);
       await workbench.notification('Backed up prod');
       await workbench.hideNotifications();
     }
@@ -160,10 +159,9 @@ describe('A new user with a Consul cluster @repeatable', function () {
       await workbench.inlineAction(
         VIEW,
         'prod',
-        'Back Up Now…',
-        workbench.quickPickItem('Back Up Now'),
+        'Back Up Now',
+        workbench.notificationToast(/Back Up prod/),
       );
-      await workbench.pick('Back Up Now');
       await workbench.answerNotification('Back Up prod', 'Cancel');
       await workbench.row('Activity', /^Cancelled: Back up prod/);
       const left = await readdir(join(workbench.folder, 'home'), { recursive: true });
@@ -185,10 +183,9 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.inlineAction(
       VIEW,
       /^prod/,
-      'Back Up Now…',
-      workbench.quickPickItem('Back Up Now'),
+      'Back Up Now',
+      workbench.page.getByText(/^Failed: Back up prod/),
     );
-    await workbench.pick('Back Up Now');
     await workbench.row('Activity', /^Failed: Back up prod/);
     const details = await workbench.notificationDetails('nobody');
     await details.getByText('http.unreachable').last().waitFor();
@@ -206,14 +203,12 @@ describe('A new user with a Consul cluster @repeatable', function () {
     const prod = { system: 'consul', address: consul.address };
     const clusters = { copied: prod, prod };
     await configure(JSON.stringify({ copies: ['./copies'], clusters }));
-    const backUp = workbench.quickPickItem('Back Up Now');
     await workbench.inlineAction(
       VIEW,
       { spoken: /^Cluster copied, .*healthy/ },
-      'Back Up Now…',
-      backUp,
+      'Back Up Now',
+      workbench.page.locator('.notification-toast', { hasText: 'Backed up copied' }),
     );
-    await workbench.pick('Back Up Now');
     await workbench.notification('Backed up copied');
     const row = await workbench.row('Activity', /^Back up copied.*done/);
     await row.and(workbench.page.locator('[aria-expanded="false"]')).waitFor();
@@ -302,9 +297,10 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await follow('Backed up guarded', 'Schedule Backups…');
     const page = workbench.customEditorFrame();
     await page.getByRole('combobox', { name: 'Back up' }).selectOption('every day');
-    await page.getByRole('button', { name: 'Review the Change…' }).click();
     const diff = workbench.page.locator('.tab', { hasText: 'Policy of guarded: now' });
+    await page.getByRole('button', { name: 'Review the Change…' }).click();
     await diff.waitFor();
+    await page.locator('#review-title').waitFor();
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     const saved = page.getByRole('region', { name: 'Saved' });
     await saved.waitFor();

@@ -215,14 +215,19 @@ describe('A person with Kubernetes @repeatable', function () {
     await workbench.openFile('other.k8s.tar.gz');
     await page().getByRole('button', { name: 'Restore Only other…' }).click();
     await workbench.pick('prod');
-    await page().getByText('1 object would take over resources of the original').waitFor();
+    await page()
+      .getByRole('heading', {
+        level: 3,
+        name: '1 object would take over resources of the original',
+      })
+      .waitFor();
   });
 
   it('leaves the disk out, and is told first that a workload does not run', async () => {
     await page()
       .getByLabel(/take over the original/)
       .selectOption('skip');
-    await page().getByText('1 claim will be empty').waitFor();
+    await page().getByRole('heading', { level: 3, name: '1 claim will be empty' }).waitFor();
     await page().getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore prod');
     await page()

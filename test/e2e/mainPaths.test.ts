@@ -55,7 +55,7 @@ describe('A person with the packaged extension @repeatable', function () {
     await page()
       .getByRole('row', { name: new RegExp(`^KVS\\b.*\\b${KEYS}\\b`) })
       .waitFor();
-    await page().getByText('Technical details').click();
+    await workbench.screenshotsInThemes('main-file');
     await seeOnPage(/^\d+-\d+-\d{13}$/);
   });
 
@@ -66,7 +66,7 @@ describe('A person with the packaged extension @repeatable', function () {
     await workbench.contextMenu(
       VIEW,
       'prod',
-      'Back Up Now…',
+      'Back Up with Options…',
       workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Label');
@@ -119,7 +119,6 @@ describe('A person with the packaged extension @repeatable', function () {
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
-    await workbench.pick('prod');
     await workbench.pick('before-upgrade');
     await seeOnPage('Restore plan: prod');
     await page().getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
@@ -130,9 +129,19 @@ describe('A person with the packaged extension @repeatable', function () {
     await workbench.dialogText();
     assert.equal(await readKey(KEY), undefined);
 
+    await consul.request('PUT', '/v1/kv/later', { body: 'written after the plan' });
+    await workbench.answerDialog('Restore prod');
+    await page().getByRole('heading', { name: 'Deleted: 2 keys' }).waitFor();
+    assert.equal(await readKey('later'), 'written after the plan');
+    await workbench.screenshotsInThemes('main-new-plan');
+
+    await consul.request('PUT', '/v1/kv/last', { body: 'written after the second plan' });
+    await page().getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore prod');
     await workbench.notification('Restored "prod" from before-upgrade.');
-    await seeOnPage(new RegExp(`matches the snapshot: .*KVS ${KEYS}`));
+    await seeOnPage('matches the snapshot');
+    await page().getByRole('heading', { name: 'Deleted: 3 keys' }).waitFor();
+    await workbench.screenshot('main-result');
     assert.deepEqual([await readKey(KEY), await readKey('late')], ['value 0', undefined]);
     await workbench.row(VIEW, /^Safety backup/);
     await workbench.assertFirstWordsVisible(VIEW);
@@ -140,21 +149,35 @@ describe('A person with the packaged extension @repeatable', function () {
 
   it('reverts the restore, and has the later key again', async () => {
     await workbench.answerNotification('Restored "prod"', 'Revert Restore…');
-    await page().getByRole('heading', { name: 'Created: 1 key' }).waitFor();
+    await page().getByRole('heading', { name: 'Created: 3 keys' }).waitFor();
     await page().getByRole('button', { name: 'Restore…', exact: true }).click();
     await workbench.answerDialog('Restore prod');
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     assert.equal(await readKey('late'), 'written after the backup');
   });
 
-  it('sets how long backups are kept', async () => {
+  it('backs up with a right-click and one more click', async () => {
     await workbench.hideNotifications();
-    const nothing = page().getByText('No automatic backups yet.');
-    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', nothing);
+    await consul.request('PUT', '/v1/kv/new', { body: 'new' });
+    const done = workbench.page.locator('.notification-toast', { hasText: 'Backed up prod' });
+    await workbench.contextMenu(VIEW, /^prod/, 'Back Up Now', done);
+    await workbench.hideNotifications();
+  });
+
+  it('sees on the backup’s page what has changed, pins it, and sets how long backups are kept', async () => {
+    await (await workbench.row(VIEW, /newest restorable/)).click();
+    await seeOnPage(/\d+ added/);
+    await seeOnPage('Until you delete it');
+    await workbench.screenshotsInThemes('main-backup');
+    await page().getByRole('button', { name: 'Pin', exact: true }).click();
+    await seeOnPage('Until you unpin it');
+    await page().getByRole('button', { name: 'Edit Retention…' }).click();
+    await seeOnPage('No automatic backups yet.');
     await page().getByRole('combobox', { name: 'Back up' }).selectOption({ index: 2 });
     await seeOnPage('every day: 7 · every week: 4');
-    await page().getByRole('button', { name: 'Review the Change…' }).click();
-    await page().getByRole('button', { name: /^Save/ }).click();
+    await workbench.page.getByRole('tab', { name: 'Policy: prod (unsaved)' }).waitFor();
+    await workbench.screenshotsInThemes('main-policy');
+    await page().getByRole('combobox', { name: 'Back up' }).press('Control+s');
     await page().getByRole('heading', { name: 'Saved', exact: true }).waitFor();
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"interval": "1d",\s*"count": 7/);

@@ -100,9 +100,7 @@ describe('A user on a new machine @repeatable', function () {
   });
 
   it('keeps the backups of a cluster that is renamed by hand', async () => {
-    await workbench.runCommand('Cluster Backup: Back Up Now (Create Backup)…');
-    await workbench.pick('prod');
-    await workbench.pick('Back Up Now');
+    await workbench.runCommand('Cluster Backup: Back Up Now (Create Backup)');
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
     await workbench.row(VIEW, /newest restorable/);

@@ -55,8 +55,8 @@ describe('A person who opens the overview @repeatable', function () {
       .getByRole('option', { name: /restorable · 2 added/ })
       .waitFor();
     await workbench.screenshotsInThemes('overview');
-    await lane('lab').getByRole('button', { name: 'Back Up Now…' }).click();
-    await workbench.pressUntil('Enter', lane('lab').getByText('Restorable · just now'));
+    await lane('lab').getByRole('button', { name: 'Back Up Now' }).click();
+    await lane('lab').getByText('Restorable · just now').waitFor();
     await page().getByRole('heading', { name: '2 of 2 clusters can be restored' }).waitFor();
   });
 

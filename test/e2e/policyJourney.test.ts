@@ -130,7 +130,7 @@ describe('A person with a policy @repeatable', function () {
 
   it('finds the intended command first in the palette, and a short menu on a backup', async () => {
     const [backUp] = await workbench.paletteEntries('backup');
-    assert.equal(backUp, 'Cluster Backup: Back Up Now (Create Backup)…');
+    assert.equal(backUp, 'Cluster Backup: Back Up Now (Create Backup)');
     const [restore] = await workbench.paletteEntries('restore');
     assert.equal(restore, 'Cluster Backup: Restore a Backup (Rollback)…');
     assert.deepEqual(await workbench.contextMenuEntries(VIEW, SCHEDULED), [
@@ -200,7 +200,7 @@ describe('A person with a policy @repeatable', function () {
   it('opens the cluster at a time as a folder, and compares and copies its files', async () => {
     const { page: window, workspace } = workbench;
     await workbench.hideNotifications();
-    await workbench.runCommand('Cluster Backup: Open (', 'Open Cluster at a Time…');
+    await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
     await workbench.pick('prod');
     await workbench.quickPickItem(/pinned/).waitFor();
     await workbench.screenshotsInThemes('cluster-at-a-time-backups');
@@ -221,7 +221,7 @@ describe('A person with a policy @repeatable', function () {
     await other.getByRole('treeitem', { name: 'kv', exact: true }).waitFor({ timeout: 90_000 });
     await other.close();
 
-    await workbench.runCommand('Cluster Backup: Open (', 'Open Cluster at a Time…');
+    await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
     await workbench.pick('prod');
     await workbench.pick(/newest/i);
     await workbench.answerDialog('Reload This Window');

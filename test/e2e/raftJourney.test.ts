@@ -43,7 +43,12 @@ describe('A person with Nomad and Vault @repeatable', function () {
 
     it(`backs up "${name}", and opens the backup`, async () => {
       const row = new RegExp(`^${name}`);
-      await workbench.contextMenu(VIEW, row, 'Back Up Now…', workbench.quickPickItem('Label'));
+      await workbench.contextMenu(
+        VIEW,
+        row,
+        'Back Up with Options…',
+        workbench.quickPickItem('Label'),
+      );
       await workbench.pick('Label');
       await workbench.answer(label, { expect: 'Label' });
       await workbench.pick('Back Up Now');

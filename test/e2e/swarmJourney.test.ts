@@ -161,7 +161,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByLabel('Address at which other nodes').fill(empty.address);
     await page().getByRole('button', { name: 'Create a swarm on this engine' }).click();
     await page()
-      .getByRole('heading', { name: /Possible, with/ })
+      .getByRole('heading', { name: /Possible, but/ })
       .waitFor();
     assert.ok(await page().getByRole('button', { name: 'Restore…' }).isEnabled());
   });
@@ -183,7 +183,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByRole('button', { name: 'Enter…' }).first().click();
     await workbench.answer('hush', { expect: 'memory' });
     await page()
-      .getByRole('heading', { name: /Possible, with/ })
+      .getByRole('heading', { name: /Possible, but/ })
       .waitFor();
     await page()
       .getByText(/: given/)
@@ -214,7 +214,7 @@ describe('A person with a Docker swarm @repeatable', function () {
       .getByRole('row', { name: /service\/shop_web.*Delete/s })
       .waitFor();
     await page()
-      .getByRole('heading', { name: /that the restore created stay/ })
+      .getByRole('heading', { level: 2, name: /that the restore created stay/ })
       .waitFor();
   });
 
@@ -225,7 +225,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.contextMenu(
       VIEW,
       /^prod/,
-      'Back Up Now…',
+      'Back Up with Options…',
       workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Back Up Now');
@@ -238,8 +238,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     assert.match(await photos.innerText(), /3\.0\d MB · undecided.*used by gallery on node1/);
     await workbench.page.keyboard.press('Enter');
     await workbench.row(VIEW, /^prod.*1 folder not backed up yet/);
-    await workbench.answerNotification('include 1 folder, and exclude 1 folder', 'Back Up Now…');
-    await workbench.pick('Back Up Now');
+    await workbench.answerNotification('include 1 folder, and exclude 1 folder', 'Back Up Now');
     await workbench.row(VIEW, /^prod.*Restorable/);
   });
 });

@@ -81,14 +81,14 @@ describe('A person with Docker UCP @repeatable', function () {
     const key = (await engine.docker('swarm', 'unlock-key', '-q')).trim();
     const heading = page().getByRole('heading', { name: 'Restore plan: prod' });
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Restore…', heading);
-    await page().getByText('MKE 3.8.1 is still installed').waitFor();
+    await page().getByRole('heading', { level: 3, name: 'MKE 3.8.1 is still installed' }).waitFor();
     await page().getByText('Autolock is on: enter the unlock key of the swarm').waitFor();
     await page().getByRole('button', { name: 'Uninstall MKE 3.8.1 first' }).click();
     await page().getByText('MKE 3.8.1 is uninstalled before the restore').first().waitFor();
     await page().getByRole('button', { name: 'Enter…' }).click();
     await workbench.answer(key, { expect: 'memory' });
     await page()
-      .getByRole('heading', { name: /Possible, with/ })
+      .getByRole('heading', { name: /Possible, but/ })
       .waitFor();
     await page()
       .getByText(/Unlock key.*: given/)

@@ -70,7 +70,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.contextMenu(
       VIEW,
       /^shop/,
-      'Back Up Now…',
+      'Back Up with Options…',
       workbench.quickPickItem(/Environment.*main/),
     );
     await workbench.pick('Back Up Now');

@@ -86,23 +86,20 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.inlineAction(VIEW, /^production/, 'Back Up', window.quickPickItem('Back Up Now'));
+    await window.contextMenu(
+      VIEW,
+      /^production/,
+      'Back Up with Options…',
+      window.quickPickItem('Back Up Now'),
+    );
     await window.pick('Label');
     await window.answer('release-4.3', { expect: 'Label' });
     await window.pick('Back Up Now');
     await window.notification('Backed up production');
     await window.hideNotifications();
-    await (await window.row(VIEW, 'release-4.3')).click();
-    await page.getByRole('heading', { name: 'Verified' }).waitFor();
-
-    const contents = page.getByRole('treegrid', { name: 'Contents' });
-    await page.getByRole('button', { name: 'Browse Backup' }).click();
-    for (const name of [/^kv\//, /^config\//, /^production\//, /^billing\//]) {
-      await contents.getByRole('row', { name }).first().focus();
-      await window.page.keyboard.press('ArrowRight');
-    }
-    await contents.getByRole('row', { name: /^limits/ }).waitFor();
-    await page.getByRole('heading', { name: 'Contents' }).evaluate((e) => e.scrollIntoView());
+    await (await window.row(VIEW, /^\d+ \w{3} /)).click();
+    await page.getByText(/^Until about/).waitFor();
+    await page.getByRole('row', { name: /^kv\// }).first().waitFor();
     await shoot(window, 'inspect');
 
     await window.runCommand('View: Close All Editors');
@@ -149,7 +146,12 @@ async function swarm(shoot: TakeScreenshot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.quickPickItem('Back Up Now'));
+    await window.contextMenu(
+      VIEW,
+      /^prod/,
+      'Back Up with Options…',
+      window.quickPickItem('Back Up Now'),
+    );
     await window.pick('Label');
     await window.answer('before-change', { expect: 'Label' });
     await window.pick('Back Up Now');
@@ -188,7 +190,12 @@ async function ucp(shoot: TakeScreenshot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.inlineAction(VIEW, /^prod/, 'Back Up', window.quickPickItem('Back Up Now'));
+    await window.contextMenu(
+      VIEW,
+      /^prod/,
+      'Back Up with Options…',
+      window.quickPickItem('Back Up Now'),
+    );
     await window.pick('Label');
     await window.answer('before-upgrade', { expect: 'Label' });
     await window.pick('Back Up Now');
@@ -202,7 +209,7 @@ async function ucp(shoot: TakeScreenshot): Promise<void> {
     const first = page.getByRole('button', { name: 'Uninstall MKE 3.8.1 first' });
     await window.contextMenu(VIEW, 'before-upgrade', 'Restore…', first);
     await first.click();
-    await page.getByRole('heading', { name: /Possible, with/ }).waitFor();
+    await page.getByRole('heading', { name: /Possible, but/ }).waitFor();
     await shoot(window, 'ucp-restore-plan');
   } finally {
     await window.close();

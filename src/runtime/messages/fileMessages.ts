@@ -2,6 +2,7 @@ import type { SkippedFiles } from '../../core/search/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
 import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
+import type { Section } from '../../core/sheet';
 
 /** An error for display, without the details that are only for the log. */
 export type ShownError = Omit<ErrorInfo, 'detail'>;
@@ -29,6 +30,8 @@ export interface FilePage {
   intactCopy?: string | undefined;
   /** The backup is damaged, and a copy can replace it. */
   canReplace?: boolean | undefined;
+  /** What its cluster adds to the first screen: the retention, and the changes. */
+  summary?: Section[] | undefined;
   /** A slow action is running. */
   busy?: boolean;
 }
@@ -71,7 +74,7 @@ export interface ContentsRows {
 export type FileRequest =
   /** `ready`: the page's script is listening. Also sent when a hidden page is shown again. */
   | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
-  | { type: 'openDatabase' | 'replace' }
+  | { type: 'openDatabase' | 'replace' | 'pin' | 'unpin' | 'editPolicy' | 'comparePrevious' }
   /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
   | {
       type: 'json' | 'compose' | 'compare' | 'open' | 'history' | 'objectActions' | 'folderActions';

@@ -1,4 +1,5 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
+import type { Replaced } from '../../core/operations/restore/replaced';
 import type { Revert } from '../../core/operations/restore/revert';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import type { UnfinishedRestore } from '../../core/restoreRecord';
@@ -23,6 +24,8 @@ export interface PlanOutcome {
   revert?: Revert | string | undefined;
   /** What is half restored or stopped. Its ways out take the place of `revert`. */
   unfinished?: UnfinishedRestore[];
+  /** As in `RestoreResult`. */
+  replaced?: Replaced | undefined;
   /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
 }

@@ -82,6 +82,8 @@ export const policyRequestSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('keep'), draft: z.string().max(100_000) }),
   z.strictObject({
     type: z.literal('review'),
+    /** Saves at once, unless the review has a warning. */
+    saves: z.boolean().optional(),
     /** A platform's kind of environment, or `cluster`. */
     kind: z.string().min(1).max(100),
     edited: policySchema.omit({ before: true, after: true, notices: true }),

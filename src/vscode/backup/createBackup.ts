@@ -20,19 +20,16 @@ import { writeClusterEntry } from '../clusters/draftCluster';
 import { runBackup } from './runBackup';
 import type { BackupRun } from './runBackup';
 
-/** *Back Up Now…* of a cluster. With `quick`, it starts with the default settings. */
+/** *Back Up Now*, or without `quick`, *Back Up with Options…*. */
 export async function createBackup(
   services: Services,
-  argument?: ClusterArgument & { quick?: boolean },
+  argument: ClusterArgument | undefined,
+  options: { quick: boolean },
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
   if (entry === undefined) return;
   const { modes } = entry.definition.capabilities;
-  await askAndRunBackup(
-    services,
-    { entry, subject: entry.config.name, modes },
-    { quick: argument?.quick === true },
-  );
+  await askAndRunBackup(services, { entry, subject: entry.config.name, modes }, options);
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */

@@ -98,7 +98,7 @@ function notifyVerified({ ui }: Services, chosen: ListedBackup, result: VerifyRe
   const [level, message] = resultMessage(verifyResultSheet(name, result, incomplete));
   const button: CommandButton =
     level === 'error'
-      ? ['Back Up Now…', commands.createBackup, { entry }]
+      ? ['Back Up Now', commands.createBackup, { entry }]
       : ['Open', commands.openBackup, chosen];
   notify(ui[level], message, button);
 }

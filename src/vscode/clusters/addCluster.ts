@@ -83,8 +83,7 @@ export async function addCluster(services: Services): Promise<void> {
   const text = `Added ${name}: ${summary}.`;
   const more = cluster.system.capabilities.databases && newPauseText(cluster.system);
   void ui.info(more ? { text, more } : text, backUp, open).then((answer) => {
-    if (answer === backUp)
-      void vscode.commands.executeCommand(commands.createBackup, { entry, quick: true });
+    if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
     if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
   });
   if (entry !== undefined) await services.reveal(entry);

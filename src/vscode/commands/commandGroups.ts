@@ -84,6 +84,7 @@ export const COMMAND_GROUPS = {
       'such as a bucket',
       CAN.backupFolder,
     ],
+    [commands.backUpWithOptions, 'Back Up with Options…', 'a label, a mode or parts', CAN.cluster],
     [commands.copyBackups, 'Copy Backups Now', 'to their locations', CAN.copies],
     [commands.pruneCluster, 'Prune Backups…', 'delete what the policy no longer keeps', CAN.prune],
     [commands.saveRecoverySheet, 'Save Recovery Sheet…', 'the steps after a disaster', CAN.cluster],

@@ -27,7 +27,7 @@ export function showAdvice({ ui }: Services, { text, next }: Advice, entry?: Clu
 }
 
 export const ADD_CLUSTER = { button: 'Add Cluster…', command: commands.addCluster };
-export const BACK_UP = { button: 'Back Up Now…', command: commands.createBackup };
+export const BACK_UP = { button: 'Back Up Now', command: commands.createBackup };
 export const OPEN_CONFIG = { button: 'Open Configuration', command: commands.openConfig };
 
 export const hasCopies = filterOf((entry: ClusterEntry) => copyTargets(entry).length > 0, {

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import * as vscode from 'vscode';
 import type {
   ContentsRows,
@@ -8,7 +9,7 @@ import type {
   RowsQuery,
   ShownError,
 } from '../../runtime/messages/fileMessages';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { CallOptions } from '../../runtime/workers/operationsClient';
 import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
@@ -22,6 +23,7 @@ import type { ListedBackup } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
+import { clusterSections } from './clusterSections';
 import { ShownFile } from './shownFile';
 import type { ItemSelector } from '../../core/model';
 
@@ -47,6 +49,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   #searching: AbortController | undefined;
   #isDisposed = false;
   readonly #file: ShownFile;
+  readonly #clusterListener: vscode.Disposable;
+  #summary: FilePage['summary'];
   readonly #messages = new vscode.EventEmitter<FileReply>();
   /** Fires with each message for the document's pages. */
   readonly onMessage = this.#messages.event;
@@ -68,6 +72,20 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
         else this.#update({});
       },
     });
+    const summarize = (entry?: ClusterEntry) => {
+      const { owner } = this;
+      if (entry && owner && entry.key !== owner.entry.key) return;
+      const summary = owner && clusterSections(services, owner);
+      if (isDeepStrictEqual(summary, this.#summary)) return;
+      this.#summary = summary;
+      this.#update({});
+      if (owner) services.changes.open(owner.entry);
+    };
+    this.#clusterListener = vscode.Disposable.from(
+      services.store.onDidChange(summarize),
+      services.changes.onDidChange(summarize),
+    );
+    summarize();
   }
 
   get file(): string {
@@ -99,6 +117,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       file,
       ...this.#page,
       listed: listed?.file,
+      summary: this.#summary,
       intactCopy: intactCopy && locationText(intactCopy),
       canReplace: listed?.backup.canReplace,
     };
@@ -270,6 +289,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   dispose(): void {
     this.#isDisposed = true;
     this.#release();
+    this.#clusterListener.dispose();
     this.#file.dispose();
     this.#messages.dispose();
   }

@@ -64,6 +64,18 @@ export function connectPanel(
     restore: () => run(commands.restoreFile, () => document.runExclusive('restore')),
     replace: () =>
       vscode.commands.executeCommand(commands.refillFolder, { entry: document.owner?.entry }),
+    pin: () => vscode.commands.executeCommand(commands.pinBackup, document.owner),
+    unpin: () => vscode.commands.executeCommand(commands.unpinBackup, document.owner),
+    editPolicy: () =>
+      vscode.commands.executeCommand(commands.editPolicy, { entry: document.owner?.entry }),
+    comparePrevious: () =>
+      run(commands.compareBackup, async () => {
+        const { owner } = document;
+        const backup = owner && services.changes.previousOf(owner.entry, owner.backup);
+        await (
+          await import('./compareBackups')
+        ).compareBackup(services, owner, backup && { backup });
+      }),
     restoreOnly: (selector) =>
       run(commands.restoreFile, () => document.restore(parseSelector(selector))),
     openDatabase: () =>

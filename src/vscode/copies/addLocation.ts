@@ -68,7 +68,7 @@ export async function addLocation(services: Services, argument?: ClusterArgument
     `New backups of ${name} will be copied to ${locationText(address)}.`,
     hasBackups
       ? ['Copy Backups Now', commands.copyBackups, added]
-      : ['Back Up Now…', commands.createBackup, added],
+      : ['Back Up Now', commands.createBackup, added],
     step,
   );
 }

@@ -59,7 +59,7 @@ export async function encryptBackups(
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
     const text = `New backups of ${name} will be encrypted.`;
-    const backUp = ['Back Up Now…', commands.createBackup, { entry }] as const;
+    const backUp = ['Back Up Now', commands.createBackup, { entry }] as const;
     notify(
       warnings.length === 0 ? ui.info : ui.warn,
       { text, more: warnings.join(' ') },

@@ -82,12 +82,16 @@ export abstract class FormPanel {
 
   protected async handleRequest(request: PolicyRequest): Promise<void> {
     if (request.type === 'ready') this.page.post();
+    if (request.type === 'ready' && this.shown.draft !== undefined) this.page.markUnsaved(true);
     if (request.type === 'cancel') this.abort.abort();
-    if (request.type === 'keep') this.page.clear('draft');
+    if (request.type === 'keep') {
+      this.page.clear('draft');
+      this.page.markUnsaved(request.draft !== '');
+    }
     if (request.type === 'keep' && request.draft !== '') this.page.clear('saved');
     if (this.shown.busy !== undefined) return;
     if (request.type === 'refresh') await this.refresh();
-    if (request.type === 'review') await this.#review(request.edited, request.kind);
+    if (request.type === 'review') await this.#review(request.edited, request.kind, request.saves);
     if (request.type === 'diff') await this.#showDiff();
     if (request.type === 'save') await this.#save(Number(request.on));
     if (request.type === 'back') {
@@ -112,15 +116,18 @@ export abstract class FormPanel {
     return this.shown.problem === undefined;
   }
 
-  async #review(edited: EditedPolicy, kind: string): Promise<void> {
+  async #review(edited: EditedPolicy, kind: string, saves = false): Promise<void> {
     this.page.clear('review');
+    const savesAtOnce = () =>
+      saves && this.shown.review?.items.every(({ severity }) => severity === 'info') === true;
     await this.#runStep('planning', async () => {
       this.#change = await this.plan(edited, kind);
       const { items, request, question } = this.#change;
       const review = { kind, items, ...defined({ request }), asks: question !== undefined };
       this.page.update({ review: { ...review, number: ++this.#reviews } });
-      await this.#showDiff();
+      if (!savesAtOnce()) await this.#showDiff();
     });
+    if (savesAtOnce()) await this.#save(this.#reviews);
   }
 
   async #showDiff(): Promise<void> {

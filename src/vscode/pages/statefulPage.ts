@@ -63,6 +63,11 @@ export class StatefulPage<State extends PageStatus> {
     return this.#isClosed;
   }
 
+  /** A page's tab has no dirty state of its own. */
+  markUnsaved(isUnsaved: boolean): void {
+    if (!this.#isClosed) this.#panel.title = this.options.title + (isUnsaved ? ' (unsaved)' : '');
+  }
+
   reveal(): void {
     this.#panel.reveal();
   }

@@ -10,10 +10,11 @@ import {
   restoreEffectText,
   restoreQuestion,
   safetyBackupText,
+  dangersOf,
 } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';
 import { withLocalTimes } from '../../text/localTime';
-import { fitSummaryDialog } from '../ui/messages/dialog';
+import { type DialogText, MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 
 const MAX_NAMES = 2;
 
@@ -47,9 +48,26 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan) {
-  const all = plan.items.filter(({ severity }) => severity === 'warning');
-  const areAllShown = all.every(({ destructive }) => destructive);
-  const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
-  return fitSummaryDialog(message, summary, [...losses, safetyBackupText(plan) + warnings]);
+/** The plan's page has shown all of this, so only losses that do not fit need a second dialog. */
+function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan): DialogText {
+  const dangers = new Set([
+    ...losses,
+    ...dangersOf(plan.items).map((title) => `${withLocalTimes(title)}.`),
+  ]);
+  const safety = safetyBackupText(plan);
+  const byWeight = plan.safetyBackup
+    ? [...dangers, safety, ...summary]
+    : [safety, ...dangers, ...summary];
+  const mustRead = [...losses, ...byWeight.slice(0, 1)];
+  const fitting = [...new Set(mustRead)];
+  for (const line of byWeight)
+    if (!fitting.includes(line) && dialogLines(message, ...fitting, line) <= MAX_DIALOG_LINES)
+      fitting.push(line);
+  const all = [...summary, ...dangers, safety];
+  const shown = all.filter((line) => fitting.includes(line));
+  return fitDialog(
+    message,
+    shown,
+    all.filter((line) => !shown.includes(line)),
+  );
 }

@@ -15,9 +15,9 @@ export interface ConfirmedPlan<Plan> {
   payloads: SecretValues;
 }
 
-/** Plans the same source and cluster again. `known` avoids reading the backup again. */
+/** Plans the same source and cluster again. `known` avoids reading the backup again, unless it `isOutdated`. */
 export type Replan<Plan = AnyPlan> = (
-  planOptions: PlanInputs & { payloads: SecretValues; known: Plan },
+  planOptions: PlanInputs & { payloads: SecretValues; known: Plan; isOutdated?: true },
   signal: AbortSignal,
 ) => Promise<Plan>;
 
@@ -35,6 +35,8 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   #running: AbortController | undefined;
   #resolveConfirmation: ((confirmed?: ConfirmedPlan<Plan>) => void) | undefined;
   #ended = false;
+  /** A plan after which the cluster has changed. */
+  #outdated: Plan | undefined;
 
   constructor(
     first: Omit<ShownPlan<Plan>, 'edit' | 'state' | 'choices'>,
@@ -64,7 +66,8 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   }
 
   /** Plans the same choices again, after planning failed or a restore was incomplete. */
-  replan(): void {
+  replan({ isOutdated = false } = {}): void {
+    if (isOutdated) this.#outdated = this.shown.plan;
     const kind = this.shown.outcome?.kind ?? 'failed';
     if (!this.#ended && (kind === 'failed' || kind === 'cancelled')) void this.#plan(this.shown);
   }
@@ -129,6 +132,7 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
         safetyBackup,
         payloads: this.#secretValues,
         known: this.shown.plan,
+        ...(this.shown.plan === this.#outdated && { isOutdated: true as const }),
       };
       const plan = await this.options.replan(planOptions, signal);
       // The choices of an undo name each change, and a newer plan can have other changes.

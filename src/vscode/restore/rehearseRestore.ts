@@ -81,7 +81,7 @@ export async function rehearseRestore(
   const next =
     entry.definition.rehearsalTexts?.failureAdvice ?? 'Make a new backup and rehearse again.';
   notify(services.ui.error, { text, more, next }, [
-    'Back Up Now…',
+    'Back Up Now',
     commands.createBackup,
     { entry },
   ]);

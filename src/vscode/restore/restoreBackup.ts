@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import type { StoredBackup } from '../../core/backups/backup';
 import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
@@ -239,8 +240,12 @@ export async function restoreFrom(
       void vscode.commands.executeCommand(commands.resolveRestore, { entry, way: chosen }),
     openObject: objectOpener(services, entry, plan, opened),
     safetyBackup: isSafetyBackupEnabled(),
-    replan: (planOptions, signal) =>
-      services.client.call('planRestore', { ...target, ...planOptions }, { signal, askKey }),
+    replan: ({ known, isOutdated, ...planOptions }, signal) =>
+      services.client.call(
+        'planRestore',
+        { ...target, ...planOptions, known: isOutdated ? undefined : known },
+        { signal, askKey },
+      ),
     askSecretValue: (asked, from) => askSecretValue(services, asked, from),
     askPatchFile: async () => {
       const title = 'Select a kustomization or a patch';
@@ -363,10 +368,13 @@ async function chooseSource(
     label: 'Choose File…',
     detail: 'Any snapshot file, including one outside the backup folder',
   };
-  const items = [...backupPicks(entry, hasFile), file];
+  // A safety backup has a state that someone has rejected, so Enter must not select it.
+  const isSafety = ({ backup }: { backup: StoredBackup }) =>
+    Number(backup.files[0].manifest.origin.kind === 'safety');
+  const items = [...backupPicks(entry, hasFile).sort((a, b) => isSafety(a) - isSafety(b)), file];
   const picked = await services.ui.pick(items, {
     title: `Restore ${entry.config.name}`,
-    placeHolder: 'Select a backup to restore (newest first)',
+    placeHolder: 'Select a backup to restore (newest first, safety backups last)',
     matchOnDescription: true,
     matchOnDetail: true,
   });

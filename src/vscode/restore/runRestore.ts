@@ -38,6 +38,8 @@ export interface ShownRestore extends PlanPage<AnyRestorePlan> {
   target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets };
   /** Has the keys that the plan was made with. */
   askKey?: AskKey | undefined;
+  /** The user is asked again only once, or a busy cluster could never be restored. */
+  wasOutdated?: boolean;
 }
 
 /** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
@@ -56,7 +58,7 @@ export async function confirmAndRestore(
   const isRecovery = entry.observed?.awaitsRestore === true;
   const start = performance.now();
   try {
-    const params = { ...target, plan, checkSecrets, payloads };
+    const params = { ...target, plan, checkSecrets, payloads, keepsToPlan: !shown.wasOutdated };
     const running = runOperation(
       services,
       `Restore ${plan.cluster}`,
@@ -79,6 +81,19 @@ export async function confirmAndRestore(
   } catch (error) {
     const info = await withUnfinished(services, shown, toErrorInfo(error));
     const { message, code, changes, safetyBackup, unfinished } = info;
+    if (info.isPlanOutdated) {
+      shown.wasOutdated = true;
+      page.setOutcome(undefined);
+      page.replan({ isOutdated: true });
+      revealPlan(page);
+      void services.ui.warn(
+        errorMessage(
+          info,
+          `"${plan.cluster}" has changed meanwhile, so check the new plan and confirm again.`,
+        ),
+      );
+      return 'again';
+    }
     const second = secondPlanChoices(plan, code);
     if (second !== undefined) {
       page.setOutcome(undefined);
@@ -146,10 +161,18 @@ async function reportResult(
   duration: string,
 ): Promise<void> {
   const { plan, backupName, choices } = shown.page.shown;
-  const { changes, safetyBackup } = result;
+  const { changes, safetyBackup, replaced } = result;
   const revert = revertFor(shown, result);
   const message = restoreChecksText(plan, result);
-  shown.page.setOutcome({ kind: 'done', message, duration, changes, safetyBackup, revert });
+  shown.page.setOutcome({
+    kind: 'done',
+    message,
+    duration,
+    changes,
+    safetyBackup,
+    revert,
+    replaced,
+  });
   const { text, isPartial } = restoredMessage(
     plan,
     backupName,

@@ -18,7 +18,7 @@ import { isFolderMissing } from '../tree/menus';
 
 const ENTER_SECRETS = 'Enter Secrets…';
 const OPEN_CONFIGURATION = 'Open Configuration';
-const BACK_UP = 'Back Up Now…';
+const BACK_UP = 'Back Up Now';
 const REFILL = 'Refill from Copies…';
 const ENTER_KEYS = 'Enter Keys of a Bucket…';
 const DELETE = 'Delete Backup…';

@@ -39,6 +39,12 @@ export class ChangesStore extends Observable<ClusterEntry> {
     return before === undefined ? undefined : this.#changes.get(pairKey({ before, after: id }));
   }
 
+  /** Returns the backup that `of` compares with. */
+  previousOf(entry: ClusterEntry, { id }: { id: string }): StoredBackup | undefined {
+    const before = this.#previousIds(entry).get(id);
+    return entry.backups.find((backup) => backup.id === before);
+  }
+
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
     // Its result redraws the backups, which opens them again.

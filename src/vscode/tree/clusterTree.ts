@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
+import { commands } from '../../ids';
 import { NEWEST_RESTORABLE } from '../../sheets/rows/backupRow';
 import { sheetTreeItem } from '../ui/renderSheet';
 import type { ContentsStore, HostedStore } from '../store/onDemandStore';
@@ -67,7 +68,10 @@ export class ClusterTree extends Observable<Node | undefined> {
       sheet.words = [...(sheet.words ?? []), NEWEST_RESTORABLE];
       if (sheet.tone === 'good') sheet.icon = 'pass-filled';
     }
-    const { kind, id, menu = kind, command, children, expanded } = node;
+    const { kind, id, menu = kind, children, expanded } = node;
+    // People click a row to select it, so that alone starts no backup.
+    const command =
+      node.command === commands.createBackup ? commands.backUpWithOptions : node.command;
     return sheetTreeItem(sheet, now, {
       ...defined({ id }),
       ...(command && { command: { command, title: 'Open', arguments: [node] } }),

@@ -21,7 +21,7 @@ function remedy(command: CommandId, title: string, verb: string): Remedy {
   return { command, title, hint: `click to ${verb}`, menu: `problem+${verb.replace(' ', '')}` };
 }
 
-export const BACK_UP = remedy(commands.createBackup, 'Back Up Now…', 'back up');
+export const BACK_UP = remedy(commands.createBackup, 'Back Up Now', 'back up');
 export const CHOOSE_FOLDERS = remedy(commands.chooseFolders, 'Choose Folders…', 'choose');
 const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
 const COPY = remedy(commands.copyBackups, 'Copy', 'copy');

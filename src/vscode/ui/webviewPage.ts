@@ -36,6 +36,7 @@ export function openPage(
     { viewColumn: vscode.ViewColumn.Active },
     { ...pageOptions(extension), enableFindWidget: true },
   );
+  panel.iconPath = vscode.Uri.joinPath(extension, 'media', 'icon.png');
   panel.webview.html = pageHtml(panel.webview, extension, screen, title);
   return panel;
 }

@@ -270,7 +270,7 @@ function Cells({
           {size !== undefined && <span title={counted(size, 'byte')}>{bytesText(size)}</span>}
         </td>
         {size === undefined ? <td class="share" /> : <ShareCell part={size} whole={totalSize} />}
-        <td class="number">
+        <td class="number changed">
           {typeof changed === 'number' ? `index ${changed}` : changed && timeText(changed)}
         </td>
         <td class="details">{!isFolder && withLocalTimes([kind, ...details].join(' · '))}</td>

@@ -1,9 +1,9 @@
 import type { FilePage } from '../../runtime/messages/fileMessages';
 import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/operations/copy/copyText';
-import { errorNotice, applicableEntries } from '../../core/sheet';
+import { errorNotice, applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Action, Fact, Notice, Sheet } from '../../core/sheet';
-import { backupSheet, fileSheet } from '../../sheets/backup';
+import { backupSheet, fileSheet, CONDITION_FACTS, IDENTITY_FACTS } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { incrementalSizeText } from '../../sheets/rows/sizeFacts';
@@ -71,7 +71,7 @@ export function pageSheet(page: FilePage): Sheet {
     return {
       title: name,
       verdict: copyNotice(listed),
-      ...(listed && withFoldedFacts({ facts: backupSheet(listed, { time: timeText }).facts })),
+      ...(listed && arrangeFacts({ facts: backupSheet(listed, { time: timeText }).facts }, page)),
       actions: [
         { ...RESTORE, primary: true, busy },
         read,
@@ -100,7 +100,7 @@ export function pageSheet(page: FilePage): Sheet {
     ...sheet,
     title: name,
     subtitle: `${sheet.title} · ${sizeText}`,
-    ...withFoldedFacts(sheet),
+    ...arrangeFacts(sheet, page),
     verdict,
     notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
@@ -120,13 +120,26 @@ export function pageSheet(page: FilePage): Sheet {
   };
 }
 
-/** Folds away IDs, paths, counters, and what the page's heading already shows. */
-function withFoldedFacts({ facts, sections }: Pick<Sheet, 'facts' | 'sections'>) {
+/** Puts the main facts on the first screen, and folds away IDs, paths, counters, and what the heading already shows. */
+function arrangeFacts(
+  { facts, sections }: Pick<Sheet, 'facts' | 'sections'>,
+  { listed, summary = [] }: FilePage,
+) {
   const isFolded = ([name, value, options]: Fact) =>
     options?.as === 'code' || typeof value === 'number' || HEADING_FACTS.includes(name);
-  const all = applicableEntries(facts);
+  const known: Fact[] = factsWithValues(facts);
+  if (listed && !listed.manifest.drill) known.push(['Rehearsal', 'never']);
+  if (listed && !listed.location && !listed.manifest.copies?.length) known.push(['Copy', 'none']);
+  const named = (names: string[]) =>
+    names.flatMap((wanted) => known.filter(([name]) => name === wanted));
+  const all = known.filter(([name]) => ![...IDENTITY_FACTS, ...CONDITION_FACTS].includes(name));
   const technical = { id: 'technical', title: 'Technical details', folded: true };
   return {
+    summary: [
+      { id: 'identity', title: 'Metadata', facts: named(IDENTITY_FACTS) },
+      { id: 'condition', title: 'Protection', facts: named(CONDITION_FACTS) },
+      ...summary,
+    ],
     facts: all.filter((fact) => !isFolded(fact)),
     sections: [...applicableEntries(sections), { ...technical, facts: all.filter(isFolded) }],
   };

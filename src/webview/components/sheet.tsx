@@ -45,6 +45,10 @@ const prose = (text: string) => withUnbrokenCounts(withLocalTimes(text));
 export function SheetView(props: Handlers & { sheet: Sheet; children?: ComponentChildren }) {
   const { title, subtitle, verdict, notices, actions, facts, sections, tables } = props.sheet;
   const figures = applicableEntries(props.sheet.figures);
+  const { summary } = props.sheet;
+  const banners = applicableEntries([verdict, ...applicableEntries(notices)]);
+  const isAfterSummary = (notice: Notice) =>
+    summary !== undefined && notice !== verdict && notice.tone === 'info';
   const announcement =
     verdict && `${verdict.title.replace(/\.$/, '')}. ${verdict.text ?? verdict.next ?? ''}`;
   useLayoutEffect(() => announceToScreenReader(announcement ?? title), [announcement, title]);
@@ -64,7 +68,19 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
         </div>
         <Actions actions={actions} label="Actions" />
       </header>
-      {applicableEntries([verdict, ...applicableEntries(notices)]).map((notice) => (
+      {banners
+        .filter((notice) => !isAfterSummary(notice))
+        .map((notice) => (
+          <Banner notice={notice} />
+        ))}
+      {summary && (
+        <div class="summary">
+          {applicableEntries(summary).map((section) => (
+            <SectionView key={section.id} {...section} />
+          ))}
+        </div>
+      )}
+      {banners.filter(isAfterSummary).map((notice) => (
         <Banner notice={notice} />
       ))}
       {figures.length > 0 && (
@@ -198,7 +214,7 @@ export function Facts({ facts }: { facts: List<Fact> }) {
               {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
               {first}
               {applicableEntries([...others, detail]).map((line) => (
-                <span class="second">{line}</span>
+                <span class="second"> {line}</span>
               ))}
             </dd>
           </div>

@@ -1,3 +1,4 @@
+import type { Replaced } from '../../core/operations/restore/replaced';
 import type { RestorePlan } from '../../core/plan';
 import { comparisonFacts } from '../../sheets/restore';
 import { countText } from '../../text/figures';
@@ -13,6 +14,7 @@ const FIRST_PATHS = 5;
 /** What the restore of a whole cluster deletes, changes and creates. */
 export function Differences({ state, plan }: { state: PlanState; plan: RestorePlan }) {
   const isDone = state.shown.outcome?.kind === 'done';
+  const shown: Partial<Replaced> = isDone ? (state.shown.outcome?.replaced ?? {}) : plan;
   const list = (paths: string[]) => (
     <ul class="paths">
       {paths.map((path) => (
@@ -22,8 +24,8 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       ))}
     </ul>
   );
-  const effects = effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
-    const paths = plan.differingPaths?.[change] ?? [];
+  const effects = effectsOf(shown).map(({ change, word, tone, icon, total, text }) => {
+    const paths = shown.differingPaths?.[change] ?? [];
     const first = total > FIRST_PATHS + 1 ? FIRST_PATHS : total;
     return (
       <li key={change} class="item">
@@ -46,13 +48,13 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       </li>
     );
   });
-  const uncounted = plan.differences === undefined ? ' The objects could not be compared.' : '';
+  const uncounted = shown.differences === undefined ? ' The objects could not be compared.' : '';
   const lead = isDone
-    ? 'The whole cluster was replaced.'
+    ? `The whole cluster was replaced.${uncounted || (effects.length === 0 ? ' No object had differed.' : '')}`
     : `The whole cluster is replaced: all that was written since the backup is lost.${uncounted}`;
   return (
     <Region id="comparison" title={isDone ? 'What changed' : 'What changes'} subtitle={lead}>
-      <Facts facts={comparisonFacts(plan)} />
+      {!isDone && <Facts facts={comparisonFacts(plan)} />}
       <ul class="items">{effects}</ul>
     </Region>
   );

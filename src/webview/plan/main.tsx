@@ -82,7 +82,8 @@ function Plan({ state }: { state: PlanState }) {
   wasBlocked.current ||= plan.items.some(({ severity }) => severity === 'blocker');
   const attention = <SectionView {...sections.attention} />;
   const conflicts = !isOver && conflictsSection(state);
-  const counts = contentsTable(plan, isDone);
+  // The counts of the plan may be outdated by the time of the restore.
+  const counts = !isOver && contentsTable(plan);
   const sheet = {
     title: planPageTitle(shown),
     subtitle: applicableEntries([originText(shown), status]).join(' '),

@@ -40,9 +40,33 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   const answer = restore.restoreVerdict({ ...plan, items }, pageText);
   // A complete restore has a section for what it replaces.
   const verdict = plan.changes ? answer : { ...answer, facts: [] };
-  if (!plan.possible) return verdict;
+  const actions = [
+    canReplaceAll(plan) && {
+      id: 'replaceAll',
+      title: 'Replace What Differs',
+      icon: 'replace-all',
+      primary: !plan.possible,
+      hint: 'Updates the plan. Nothing is changed until you confirm',
+    },
+  ];
+  if (!plan.possible) return { ...verdict, actions };
   const sentences = [...restore.restoreEffects(plan), restore.safetyBackupText(plan)];
-  return { ...verdict, text: sentences.join(' ') };
+  const otherDangers = restore
+    .dangersOf(items)
+    .slice(1)
+    .map((title) => `${title}.`);
+  return { ...verdict, text: [...otherDangers, sentences.join(' ')].join('\n'), actions };
+}
+
+/** The conflicts of an undo are decided one by one. */
+function canReplaceAll(plan: AnyPlan): boolean {
+  const { options, value } = conflictPolicyChoice(plan, plan.choices ?? {});
+  return (
+    !isUndoPlan(plan) &&
+    value === 'skip' &&
+    options.some((option) => option.value === 'replace') &&
+    countActions(plan.changes ?? []).conflict > 0
+  );
 }
 
 function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {

@@ -106,6 +106,7 @@ export class PlanState {
     if (id === 'diff' || id === 'diffBase') this.send({ type: id, path: on });
     if (id === 'cancel' || id === 'patch') this.send({ type: id });
     if (id === 'clearPatch') this.change({ ...this.choices, patch: undefined });
+    if (id === 'replaceAll') this.handleAnswer('conflict', 'replace');
     if (id === 'readPatch') this.change(this.choices);
     if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
     if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });

@@ -164,6 +164,19 @@ function Form(props: {
   const locked = settings?.editable === true ? undefined : settings?.editable;
   const status = input ? statusText(Object.keys(problems).length) : 'No unsaved changes.';
   const canReview = !!input && !!edited && !busy;
+  const save = () => {
+    if (review) onAction({ id: 'save', on: String(review.number), title: 'Save' });
+    else if (canReview) send({ type: 'review', kind: subject.id, edited, saves: true });
+  };
+  useLayoutEffect(() => {
+    const saveByKey = (event: KeyboardEvent) => {
+      if (event.key !== 's' || event.altKey || !(event.ctrlKey || event.metaKey)) return;
+      event.preventDefault();
+      save();
+    };
+    addEventListener('keydown', saveByKey);
+    return () => removeEventListener('keydown', saveByKey);
+  });
   const question = shown.platform?.settings ? 'Policy' : 'How often, and for how long?';
   const title = subject.title ? `Policy of ${subject.title}` : question;
   return (
@@ -194,9 +207,15 @@ function Form(props: {
                 title="Review the Change…"
                 icon="diff"
                 hint={status}
-                primary={canReview}
                 disabled={!canReview}
                 onClick={() => edited && send({ type: 'review', kind: subject.id, edited })}
+              />
+              <Button
+                title="Save"
+                icon="save"
+                primary={canReview}
+                disabled={!canReview}
+                onClick={save}
               />
               <Button
                 title="Undo Changes"
@@ -215,7 +234,7 @@ function Form(props: {
 }
 
 function statusText(invalid: number): string {
-  if (invalid === 0) return 'Nothing is saved until you have reviewed the change.';
+  if (invalid === 0) return 'Your changes are not saved yet.';
   return `${invalid === 1 ? 'One field is' : `${invalid} fields are`} not valid.`;
 }
 

@@ -119,8 +119,15 @@ describe('The page of a backup, in a browser @repeatable', function () {
 
   it('sorts with the keyboard, and shows the sort order', async () => {
     await page.page.getByRole('searchbox', { name: 'Find in the contents' }).fill('');
-    await asked({ folder: '', text: '' });
     const grid = page.page.getByRole('treegrid');
+    await grid.getByText('Not searched').waitFor({ state: 'hidden' });
+    const { id } = await asked({ folder: '', text: '' });
+    assert.equal(await grid.getByRole('button', { name: 'Changed' }).count(), 0);
+    await page.reply({
+      type: 'rows',
+      id,
+      rows: { entries: [{ path: 'swarm', kind: 'swarm', changed: 7 }] },
+    });
     const sorted = () => grid.locator('[aria-sort]:not([aria-sort="none"])');
     assert.equal(await sorted().getAttribute('aria-sort'), 'ascending');
     await grid.getByRole('button', { name: 'Changed' }).focus();
@@ -165,7 +172,7 @@ describe('The page of a backup, in a browser @repeatable', function () {
     const shown = { ...state.shown, backup: backup({ copies }) };
     const reply = { type: 'state', name: 'a.swarm.tar', state: { ...state, shown } } as const;
     await page.reply({ ...reply, file: 'same' });
-    const details = await page.page.getByRole('region', { name: 'Details' }).innerText();
+    const details = await page.page.getByRole('region', { name: 'Protection' }).innerText();
     assert.match(details, /s3:\/\/one\s+made .*, verified while copying, by reading it back/);
     assert.match(details, /s3:\/\/two\s+made .*, NOT READABLE since [^\n]*: Access Denied\./);
   });

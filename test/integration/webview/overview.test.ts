@@ -23,7 +23,7 @@ describe('The overview in a browser @repeatable', function () {
   const overdue = sampleCluster('a-cluster-with-a-very-long-name-in-another-region', {
     state: 'atRisk',
     verdict: { label: 'At risk · backup overdue', tone: 'warning', icon: 'warning' },
-    buttons: [{ id: 'fix', title: 'Back Up Now…' }],
+    buttons: [{ id: 'fix', title: 'Back Up Now' }],
   });
 
   it('opens one backup and compares two by keyboard, and gives a screen reader each one', async () => {
@@ -84,7 +84,7 @@ describe('The overview in a browser @repeatable', function () {
       .waitFor();
     await press('Enter');
     assert.deepEqual(await last(), { type: 'open', backup: backup('prod', 0) });
-    await screen.page.getByRole('button', { name: `Back Up Now… (${key})` }).click();
+    await screen.page.getByRole('button', { name: `Back Up Now (${key})` }).click();
     assert.deepEqual(await last(), { type: 'run', cluster: key, id: 'fix' });
   });
 

@@ -257,10 +257,10 @@ export class Workbench extends Views {
     await this.changeSettings({ 'workbench.colorTheme': name }, () => themed.isVisible());
   }
 
-  /** Saves screenshots in the light and the dark theme, if screenshots of all steps are wanted. */
+  /** Saves screenshots in the light, high contrast and dark themes, if screenshots of all steps are wanted. */
   async screenshotsInThemes(name: string): Promise<void> {
     if (!wantsScreenshots()) return;
-    for (const theme of ['light', 'dark'] as const) {
+    for (const theme of ['light', 'high-contrast', 'dark'] as const) {
       await this.setTheme(theme);
       if ((await this.page.locator('iframe.webview.ready:visible').count()) > 0) {
         await this.customEditorFrame().locator(`body.vscode-${theme}`).waitFor();

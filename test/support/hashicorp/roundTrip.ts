@@ -96,7 +96,9 @@ export function roundTrip({ system, start, snapshotCommand, write, read }: Round
   it('restores from the copy when the file is lost', async () => {
     await change('changed before our restore');
     await rm(backup.path);
-    assert.match(await ours('restore', backup.manifest.id, '--yes'), /Using its copy/);
+    const printed = await ours('restore', backup.manifest.id, '--yes');
+    assert.match(printed, /Using its copy/);
+    if (system === 'nomad') assert.match(printed, /What changed:\s+Changed/);
     assert.equal(await read(cluster, await cluster.waitForLeader()), 'backed up');
     await waitUntilAllHave('backed up');
   });

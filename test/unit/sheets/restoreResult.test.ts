@@ -31,7 +31,7 @@ describe('The texts of a restore of a whole cluster', () => {
   it('distinguish counts of the content from other checks', () => {
     assert.equal(
       told({ name: 'KVS', expected: 40, found: 40 }),
-      'The cluster responds and matches the snapshot: KVS 40.',
+      'The cluster responds and matches the snapshot.',
     );
     assert.equal(
       told({ name: 'Healthy managers', expected: 3, found: 3 }),

@@ -22,7 +22,7 @@ const HEADLINES: readonly (readonly [code: RegExp, text: string])[] = [
 
 const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   acknowledge: ['Show What Is Protected', commands.showProtection],
-  backUp: ['Back Up Now…', commands.createBackup],
+  backUp: ['Back Up Now', commands.createBackup],
   chooseFolders: ['Choose Folders…', commands.chooseFolders],
   copy: ['Copy Backups Now', commands.copyBackups],
   delete: ['Delete Backup…', commands.deleteBackup],

@@ -68,8 +68,8 @@ describe('Add Location for Copies… @repeatable', function () {
       [commands.changePassphrase, /\[Encrypt Backups…\]/],
       [commands.testNotification, /\[Open Configuration\]/],
       [commands.pruneCluster, /\[Edit Policy…\]/],
-      [commands.labelBackup, /no backup of prod.* \[Back Up Now…\]/],
-      [commands.deleteBackup, /\[Back Up Now…\]/],
+      [commands.labelBackup, /no backup of prod.* \[Back Up Now\]/],
+      [commands.deleteBackup, /\[Back Up Now\]/],
     ] as const) {
       assert.match((await run({}, command)).told.join(), told, command);
     }
@@ -103,7 +103,7 @@ describe('Add Location for Copies… @repeatable', function () {
     });
     const at = `s3://backups/typed?endpoint=${s3.address}&region=us-east-1`;
     assert.deepEqual(locationsOf(entry().config), [at]);
-    assert.match(ui.told.join(), /\[Back Up Now…\] \[Schedule Backups…\]/);
+    assert.match(ui.told.join(), /\[Back Up Now\] \[Schedule Backups…\]/);
     assert.doesNotMatch(await readFile(entry().config.file, 'utf8'), /TYPED|typed-secret/);
     // There are no default credentials, so a new process gets in only with the stored keys.
     await services.client.dispose();

@@ -40,7 +40,7 @@ describe('The folder of a cluster at a time @repeatable', function () {
       await configure(services, { clusters: { past: { ...past, encryption } } });
       services.ui = scriptedUi({ inputs: [PASSPHRASE, PASSPHRASE], picks: ['Back Up Now'] });
       await vscode.commands.executeCommand(commands.enterSecrets, { entry: entry() });
-      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+      await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
       // Without the passphrase in the configuration, the folder has to ask for it.
       await configure(services, { clusters: { past } });
       await until('the backup', () => entry().backups[0]);

@@ -52,7 +52,7 @@ describe('Browsing a backup @repeatable', function () {
     const prod = { system: 'consul', address: consul.address, backupFolder: './vault' };
     await configure(services, { clusters: { prod } });
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['before'] });
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     await put('app/config', '{"a":2}');
     await consul.request('DELETE', '/v1/kv/app/old');
     await put('app/new', 'x');
@@ -157,7 +157,7 @@ describe('Browsing a backup @repeatable', function () {
 
   it('shows the history of an object, and compares a version with the previous one', async () => {
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     await openChange('kv/app/config', 'changed');
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputTextDiff);
@@ -231,7 +231,7 @@ describe('Browsing a backup @repeatable', function () {
     for (const password of ['hunter2', 'hunter3']) {
       await put('db/password', password);
       services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: [password.slice(-1)] });
-      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+      await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     }
     const [newer, older] = entry().backups;
     assert.ok(newer && older);
@@ -264,7 +264,7 @@ describe('Browsing a backup @repeatable', function () {
     await put('many/', 'added');
     while (keys.length > 0) await Promise.all(keys.splice(0, 30).map((key) => put(key, 'added')));
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['many'] });
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     for (const key of ['many/', 'many/7']) await put(key, 'changed again');
     services.ui = scriptedUi({ picks: ['prod', /\) 3$/, /\) many$/] });
     const panel = await undoChanges(services);

@@ -44,7 +44,7 @@ describe('The backup commands in the editor @repeatable', function () {
   it('copy a manual backup, and record the copy', async () => {
     services.ui = scriptedUi({ picks: ['Back Up Now'] });
     const [entry] = services.store.entries;
-    await vscode.commands.executeCommand(commands.createBackup, { entry });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry });
     await until(
       'the copy',
       () => services.store.entries[0]?.backups[0]?.files[0].manifest.copies?.length === 1,
@@ -210,7 +210,7 @@ describe('The backup commands in the editor @repeatable', function () {
         decide: ({ message, buttons }) =>
           Promise.resolve(message.includes('does not open') ? answer : buttons[0]),
       };
-      await vscode.commands.executeCommand(commands.createBackup, {
+      await vscode.commands.executeCommand(commands.backUpWithOptions, {
         entry: services.store.entries[0],
       });
       return ui.told.join();

@@ -353,7 +353,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
           ? { ...inactive(answers?.['activate'] === 'yes'), on }
           : { ...inactive(true), items: [] };
       const ui = await run(
-        commands.createBackup,
+        commands.backUpWithOptions,
         {
           picks: ['Mode', 'Live', 'Environment', 'feature/x', 'Back Up Now'],
           decisions: ['Activate feature/x first', 'Back Up'],
@@ -375,7 +375,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     it('are not made if the question of the plan is cancelled @once', async () => {
       fakes.planBackup = () => ({ ...inactive(false), candidates: [] });
       const answers = { picks: ['Back Up Now'], decisions: [undefined] };
-      await run(commands.createBackup, answers, { entry: entry() });
+      await run(commands.backUpWithOptions, answers, { entry: entry() });
       assert.deepEqual(ran('backup'), []);
     });
 

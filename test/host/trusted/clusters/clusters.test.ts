@@ -69,7 +69,7 @@ describe('Clusters in the editor @repeatable', function () {
     services.ui = ui;
     const [cluster] = services.store.entries;
     assert.ok(cluster);
-    await vscode.commands.executeCommand(commands.createBackup, { entry: cluster });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: cluster });
     assert.match(ui.told.join(), /Backed up/);
     const manifest = services.store.entries[0]?.backups[0]?.files[0].manifest;
     assert.ok(manifest);
@@ -183,7 +183,7 @@ describe('Clusters in the editor @repeatable', function () {
       return failures > 2 ? undefined : 'Try Again';
     };
     services.ui = { ...ui, error: correctAtSecondFailure };
-    await vscode.commands.executeCommand(commands.createBackup);
+    await vscode.commands.executeCommand(commands.backUpWithOptions);
     await until('the result', () => failures > 2 || ui.told.join().includes('Backed up'));
     const made = services.store.entries[0]?.backups[0]?.files[0].manifest;
     assert.deepEqual([failures, made?.label, made?.mode], [2, 'before upgrade', 'stale']);
@@ -548,8 +548,8 @@ describe('Clusters in the editor @repeatable', function () {
     });
     services.ui = ui;
     const cluster = () => ({ entry: services.store.entries[0] });
-    await vscode.commands.executeCommand(commands.createBackup, cluster());
-    await vscode.commands.executeCommand(commands.createBackup, cluster());
+    await vscode.commands.executeCommand(commands.backUpWithOptions, cluster());
+    await vscode.commands.executeCommand(commands.backUpWithOptions, cluster());
     const backups = services.store.entries[0]?.backups ?? [];
     assert.equal(backups.length, 2, ui.told.join());
     for (const backup of backups) {

@@ -195,13 +195,13 @@ describe('A swarm in the editor @repeatable', function () {
   it('lets the user select the parts to back up, with the default parts preselected', async () => {
     const ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
     services.ui = ui;
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     assert.deepEqual(entry().backups[0]?.files[0].manifest.scope?.parts, ['definitions']);
     assert.match(ui.told.join(), /Backed up prod/);
     assert.match(ui.details.join(), /with \d notes?\..*value of 1 secret/);
 
     services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
     assert.equal(entry().backups[0]?.files[0].manifest.scope?.parts, undefined);
   });
 
@@ -215,7 +215,7 @@ describe('A swarm in the editor @repeatable', function () {
       const options = `--detach --no-resolve-image --replicas 0 --config motd --env TEXT=${text}`;
       await docker('service', 'create', '--name', 'mail', ...options.split(' '), 'shell:1');
       services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
-      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+      await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
       return { entry: entry(), backup: entry().backups[0] ?? assert.fail() };
     };
     const earlier = await deployAndBackUp('right');

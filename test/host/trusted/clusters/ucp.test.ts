@@ -133,7 +133,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
     called.filter((one) => one.method === method).map(({ cluster }) => cluster);
   const backUp = async (ui: ReturnType<typeof scriptedUi>): Promise<void> => {
     services.ui = ui;
-    await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
+    await vscode.commands.executeCommand(commands.backUpWithOptions, { entry: entry() });
   };
 
   describe('with backups on the managers', () => {

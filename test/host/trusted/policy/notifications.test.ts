@@ -175,7 +175,7 @@ describe('Notifications in a window @repeatable', () => {
     notices.check();
     assert.match(
       ui.told.join(),
-      /: Not restorable · backup damaged\. \[Back Up Now…\] \[Show Overview\]$/,
+      /: Not restorable · backup damaged\. \[Back Up Now\] \[Show Overview\]$/,
     );
     assert.deepEqual(memory.get('notices.told'), [`damaged:${damaged.id}`]);
   });
@@ -191,7 +191,7 @@ describe('Notifications in a window @repeatable', () => {
     notices.check();
     assert.deepEqual(ui.told, []);
     await until('it is told without anything that happens', () => ui.told.length === 1);
-    assert.match(ui.told.join(), /: At risk · backup overdue\. \[Back Up Now…\]/);
+    assert.match(ui.told.join(), /: At risk · backup overdue\. \[Back Up Now\]/);
   });
 
   it('report vanished backups once, with a button that accepts the loss', async () => {

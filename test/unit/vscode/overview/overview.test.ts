@@ -203,7 +203,7 @@ describe('a cluster in the overview', () => {
     );
     assert.equal(facts[0], 'Schedules off');
     assert.deepEqual(buttons, [
-      ['Back Up Now…', commands.createBackup],
+      ['Back Up Now', commands.createBackup],
       ['Run Schedules', commands.startSchedules],
     ]);
   });

@@ -6,17 +6,17 @@ import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 const replaced = (id: string) => change(id, { action: 'update', destructive: true });
 
 describe('the dialog before a restore', () => {
-  it('has the effect, what is lost and the safety backup in four lines', () => {
+  it('has what is lost, the warning and the safety backup in four lines', () => {
     const items = [{ severity: 'warning', code: 'x.old', title: 'The backup is old' } as const];
     const plan = itemisedPlan([change('kv/new'), replaced('kv/a')], { items });
     const { message, detail = '', more } = restoreDialog(plan, 'nightly');
     assert.deepEqual(`${message}\n${detail}`.split('\n'), [
       'Restore into cluster "prod"?',
-      'From nightly: create 1 object, change 1 object.',
       'Existing data is lost from kv/a.',
-      'A safety backup is made first. The plan has 1 warning.',
+      'The backup is old.',
+      'A safety backup is made first.',
     ]);
-    assert.equal(more, undefined);
+    assert.equal(more, 'From nightly: create 1 object, change 1 object.');
   });
 
   it('names what is selected, and prefers that to the counts', () => {
@@ -38,12 +38,12 @@ describe('the dialog before a restore', () => {
     assert.match(detail, /\n2 objects are not restored\.\n/);
   });
 
-  it('counts the warnings as the page does, unless it shows all of them', () => {
+  it('names a loss before other warnings', () => {
     const old = { severity: 'warning', code: 'x.old', title: 'The backup is old' } as const;
     const loss = { ...old, code: 'x.loss', title: 'Tasks are killed', destructive: true };
     const detailOf = (...items: (typeof old | typeof loss)[]) =>
       restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly').detail ?? '';
-    assert.match(detailOf(old, loss), /The plan has 2 warnings\.$/);
+    assert.match(detailOf(old, loss), /^Tasks are killed\.\nThe backup is old\./);
     assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
   });
 

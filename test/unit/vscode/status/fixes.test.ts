@@ -65,7 +65,7 @@ describe('The reasons of a verdict in the editor', () => {
   it('name the editor’s command', () => {
     const list = { backups: [], vanished: [], unknown: [] };
     const { reasons } = verdictOf(list, { name: 'prod', key: '' }, now);
-    assert.deepEqual(reasons.map(editorAdvice), ['Make a backup: run “Back Up Now…”.']);
+    assert.deepEqual(reasons.map(editorAdvice), ['Make a backup: run “Back Up Now”.']);
   });
 
   it('name no command line, and no command that the palette hides', () => {

@@ -39,14 +39,14 @@ describe('An error in the editor', () => {
     const { next = '' } = errorMessage(error);
     assert.match(
       next,
-      /run “Back Up Now…”\..*run “Refill Backup Folder from Copies…” under “Repair…”\.$/,
+      /run “Back Up Now”\..*run “Refill Backup Folder from Copies…” under “Repair…”\.$/,
     );
     assert.doesNotMatch(next, /cluster-backup|CLUSTER/);
   });
 
   it('has the button of its action, also after it was reworded in a worker', () => {
     const sent = structuredClone(toErrorInfo(rewordError(error, () => ({ message: 'Other.' }))));
-    assert.equal(nextStepOf(fromErrorInfo(sent))?.[0], 'Back Up Now…');
+    assert.equal(nextStepOf(fromErrorInfo(sent))?.[0], 'Back Up Now');
   });
 
   it('loses the action together with its next step', () => {

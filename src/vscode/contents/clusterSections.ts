@@ -1,0 +1,37 @@
+import { policyKey } from '../../core/policy/effectivePolicy';
+import type { Section } from '../../core/sheet';
+import type { ListedBackup } from '../../runtime/cluster/clusterEntry';
+import { changesText } from '../../sheets/backup';
+import { retentionSection } from '../../sheets/backupRetention';
+import type { Services } from '../services';
+import { backupName } from '../tree/backupItem';
+
+/** What a backup's page says about its place among the cluster's backups. */
+export function clusterSections(
+  { policyStatus, changes }: Services,
+  { entry, backup }: ListedBackup,
+): Section[] {
+  const { config, backups } = entry;
+  const cluster = { policy: config.policy, backups, key: policyKey(config) };
+  const retention = retentionSection(
+    backup,
+    policyStatus.decisionOf(entry, backup.id),
+    cluster,
+    new Date(),
+  );
+  const previous = changes.previousOf(entry, backup);
+  if (previous === undefined) return [retention];
+  const counts = changes.of(entry, backup);
+  return [
+    retention,
+    {
+      id: 'changes',
+      title: 'Changes',
+      facts: [
+        ['Since', backupName(previous)],
+        ['Objects', counts ? changesText(counts) : 'not counted'],
+      ],
+      actions: [{ id: 'comparePrevious', title: 'Show Changes', icon: 'diff' }],
+    },
+  ];
+}
