@@ -119,7 +119,7 @@ describe('A live incremental backup', () => {
 
   it('names the memory limit that ends restic', async () => {
     const limit = beforeRestic(() =>
-      dockerNow('update', '--memory=24m', '--memory-swap=24m', helpers()),
+      dockerNow('update', '--memory=14m', '--memory-swap=14m', helpers()),
     );
     const { message } = await expectError(site.backUp({}, limit), 'restic.failed');
     assert.match(message, /memory limit/);
