@@ -54,7 +54,8 @@ describe('An earlier state of a database', () => {
     const line = `stty cols 123 rows 45; ${resize} cluster-backup manage open-database ${tuesday}; stty -a`;
     const { text } = await onTerminal(at.cli, line, [
       [/shop=#/, '\\! until stty size | grep 99; do sleep 0.1; done'],
-      [/45 99[^]*shop=#/, '\\! echo asleep$((1 + 1)); sleep 1000'],
+      // One long sleep would miss a signal that arrives while the shell starts it.
+      [/45 99[^]*shop=#/, '\\! trap exit INT; echo asleep$((1 + 1)); while sleep 0.1; do :; done'],
       [/asleep2/, '\x03'],
       [/shop=#/, 'SELECT count(*) + 1 FROM orders;'],
       [/1001[^]*shop=#/, '\\q'],

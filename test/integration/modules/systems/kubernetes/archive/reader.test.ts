@@ -103,7 +103,7 @@ describe('Reading a Kubernetes backup', function () {
   });
 
   it('tells a newer version from a damaged version number', async () => {
-    const change = ['"version": 1', '"version": 5'] as const;
+    const change = ['"version": 1', '"version": 9'] as const;
     assert.equal(await outcomeOf(repacked(...change)), 'snapshot.unknownFormat');
     const uncompressed = gzipSync(gunzipSync(stored), { level: 0 });
     assert.equal(await outcomeOf(replaced(uncompressed, ...change)), 'snapshot.badGzip');
