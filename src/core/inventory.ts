@@ -25,6 +25,8 @@ const amountSchema = z.object({
   hasDatabase: z.boolean().optional(),
   /** For a database: its tables. `bytes` is their size on disk. */
   tables: count.optional(),
+  /** For a database: about how many rows it has. */
+  rows: count.optional(),
   /** For a database: the ID of the place that has its files. */
   place: z.string().optional(),
   /** It is drained as a matter of course, like Redis. */

@@ -1,4 +1,5 @@
 import type { Advice } from './advice';
+import type { DatabaseChange } from './contents/databaseChanges';
 import type {
   DifferenceCounts,
   BackupFile,
@@ -10,6 +11,7 @@ import type {
   ItemSelector,
   RestoreChoices,
 } from './model';
+import type { TablesByServer } from './ports';
 import type { ProgressUpdate } from './ports/run';
 import type { SnapshotReport } from './ports/snapshot';
 
@@ -89,6 +91,12 @@ export interface RestoreComparison {
  * changed until the user decides. `cannot`: something is missing. Only an undo has `delete`.
  */
 export type ChangeAction = 'create' | 'update' | 'delete' | 'leave' | 'conflict' | 'cannot';
+
+/** Among `PlannedChange.differences`: the files of a place, or the bytes of a file. */
+export const CONTENT_DIFFERENCE = 'content';
+
+/** The code of a place that is left alone, although it could be replaced. */
+export const SAME_DATABASE = 'sameDatabase';
 
 /** The change to one object in a restore of single objects. */
 export interface PlannedChange {
@@ -206,6 +214,10 @@ export interface RestorePlan extends PlannedRestore {
   comparedWith?: string;
   /** Set for a restore of single objects. `comparison` is then empty. */
   changes?: PlannedChange[];
+  /** How the databases of these changes differ: `before` is the cluster, and `after` the backup. */
+  databases?: DatabaseChange[];
+  /** The servers that were asked for that, their tables, and the time in milliseconds since 1970. */
+  countedRows?: { asked: string[]; tables: TablesByServer; at: number };
   /** The policies that these changes support, the default first. If absent: all, and the default is `skip`. */
   conflictPolicies?: ConflictPolicy[];
   /** What was chosen when the changes were planned. */

@@ -270,7 +270,7 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
       ...needNotices(backup?.manifest),
     ],
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
-    tables: [tablesTable(file.databases), ...applicableEntries(sheet.tables)].filter(
+    tables: [tablesTable(file.tables), ...applicableEntries(sheet.tables)].filter(
       ({ rows }) => rows.length > 0,
     ),
   };

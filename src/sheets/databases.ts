@@ -1,6 +1,5 @@
-import type { LostTable } from '../core/contents/lostTables';
 import type { StartedDatabase } from '../core/manifest';
-import type { SnapshotReport } from '../core/ports';
+import type { TablesByServer } from '../core/ports';
 import type { Table } from '../core/sheet';
 import type { Verdict } from '../core/verdict/verdict';
 import { ageText, counted, countText, spanText } from '../text/figures';
@@ -31,8 +30,8 @@ export function startedTexts({ started }: Pick<Verdict, 'started'>, now: Date): 
   return started.databases.map((one) => startedText(one, from));
 }
 
-/** The tables in the dumps of a backup, the largest first. */
-export function tablesTable(databases: SnapshotReport['databases'] = {}, limit = Infinity): Table {
+/** The tables in a backup, the largest first. */
+export function tablesTable(databases: TablesByServer = {}, limit = Infinity): Table {
   const dumps = Object.entries(databases);
   const all = dumps
     .flatMap(([id, { tables }]) => tables.map((one) => ({ ...one, server: serverNameOf(id) })))
@@ -43,8 +42,7 @@ export function tablesTable(databases: SnapshotReport['databases'] = {}, limit =
     all.length - listed.length,
   );
   const about = [
-    'Sizes are those in the dump, without indexes.',
-    dumps.some(([, one]) => one.isEstimate) && 'Some numbers of rows are estimates.',
+    'Sizes are without indexes.',
     more > 0 && `Not listed: ${counted(more, 'smaller table')}.`,
   ];
   return {
@@ -58,25 +56,14 @@ export function tablesTable(databases: SnapshotReport['databases'] = {}, limit =
       { title: 'Rows', figures: 'count' },
       { title: 'Size', figures: 'bytes' },
     ],
-    rows: listed.map(({ name, database, server, rows, bytes }) => ({
-      cells: [name, `${database} in ${server}`, rows, bytes],
+    rows: listed.map(({ name, database, server, rows, isEstimate, bytes }) => ({
+      cells: [
+        name,
+        `${database} in ${server}`,
+        isEstimate ? { text: `about ${countText(rows)}`, value: rows } : rows,
+        bytes,
+      ],
     })),
     total: more === 0,
   };
-}
-
-/** `2 tables have vanished, and 1 has shrunk`. */
-export function lostTablesSummary(lost: readonly LostTable[]): string {
-  const vanished = lost.filter(({ rowsAfter }) => rowsAfter === undefined).length;
-  const part = (count: number, what: string) =>
-    count === 0 ? [] : `${counted(count, 'table has', 'tables have')} ${what}`;
-  return [part(vanished, 'vanished'), part(lost.length - vanished, 'shrunk')].flat().join(', and ');
-}
-
-export function lostTableText({ dump, database, name, rowsBefore, rowsAfter }: LostTable): string {
-  const change =
-    rowsAfter === undefined
-      ? `vanished with ${counted(rowsBefore, 'row')}`
-      : `shrunk from ${countText(rowsBefore)} to ${counted(rowsAfter, 'row')}`;
-  return `${name} (${database} in ${serverNameOf(dump)}): ${change}`;
 }

@@ -1,12 +1,12 @@
 // Plans and results for a terminal, which can't fold anything. Each comes in three lengths.
 import type { ChangeResult, RestoreChoices } from '../core/model';
-import type { Replaced } from '../core/operations/restore/replaced';
+import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type { AnyPlan, PlanLine, UndoSide } from '../core/plan';
-import type { RestoreCheck } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet, SheetForms } from '../core/sheet';
 import { counted, truncatedListText } from '../text/figures';
+import { databasesSection } from './databaseChanges';
 import { replacedFacts } from './planAnswer';
 import { wordsOf } from './planWords';
 import { planNotices } from './planLines';
@@ -68,9 +68,17 @@ export function planForms(plan: AnyPlan, types: readonly string[] = []): SheetFo
     verdict: restoreVerdict(plan),
     startsWithVerdict: true,
   };
+  const databases = (limit?: number) =>
+    'databases' in plan && databasesSection(plan.databases, false, limit);
   const listing = (isComplete: boolean): Partial<Sheet> => {
     if (isUndoPlan(plan)) return { sections: undoSections(plan) };
-    if (changes) return { sections: changeSections(changes, choices, isComplete) };
+    if (changes)
+      return {
+        sections: [
+          databases(isComplete ? Infinity : undefined),
+          ...changeSections(changes, choices, isComplete),
+        ],
+      };
     if (isComplete) return replacedContentsSheet(plan);
     // Without a comparison of the objects, only the counts show that much would be lost.
     return { tables: ['differences' in plan ? undefined : contentsTable(plan)] };
@@ -99,7 +107,7 @@ export function planForms(plan: AnyPlan, types: readonly string[] = []): SheetFo
       ...head,
       facts: mainFacts,
       notices: [...noticesOf(lines), ...dangerNotices(changes ?? [], choices)],
-      sections: [changes && countsSection(changes)],
+      sections: [databases(MAX_ALIKE), changes && countsSection(changes)],
       footnote,
     }),
   };
@@ -183,7 +191,8 @@ export function resultForms(
     changes,
     checks = [],
     replaced,
-  }: { changes?: ChangeResult[] | undefined; checks?: RestoreCheck[]; replaced?: Replaced },
+    databases,
+  }: Partial<Omit<RestoreResult, 'changes'>> & { changes?: ChangeResult[] | undefined },
   verdict?: Notice,
 ): SheetForms {
   const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
@@ -192,6 +201,7 @@ export function resultForms(
     tables: [checksTable(checks)],
     sections: [
       section,
+      databasesSection(databases, true),
       replaced && { id: 'replaced', title: 'What changed', facts: replacedFacts(replaced, String) },
     ],
     notices: followUpNotices(plan),

@@ -1,5 +1,5 @@
 import type { ChangeResult, RestoreChoices } from '../core/model';
-import type { AnyPlan, PlannedChange } from '../core/plan';
+import { type AnyPlan, type PlannedChange, CONTENT_DIFFERENCE, SAME_DATABASE } from '../core/plan';
 import { isActiveChange, notableResults, staysMissing } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Section } from '../core/sheet';
@@ -149,10 +149,16 @@ export function changeReasonText({
   warning,
   reason,
   action,
+  differences,
 }: Partial<Change>): string | undefined {
   if (warning !== undefined) return applicableEntries([warning, message]).join(' ');
-  const differs = 'The existing object differs from the backup.';
+  const differs = `${differences?.join() === CONTENT_DIFFERENCE ? 'Its content' : 'The existing object'} differs from the backup.`;
   return message ?? reason ?? (action === 'conflict' ? differs : undefined);
+}
+
+/** If only the content differs, the reason says all. */
+export function listedDifferences({ differences = [] }: Change): string[] {
+  return differences.join() === CONTENT_DIFFERENCE ? [] : differences;
 }
 
 const MAX_DIFFERENCES = 10;
@@ -182,7 +188,8 @@ export function sideEffectGroups({ patched = [], affects = [], deletes = [], res
 }
 
 export function changeNotice(change: Change, choices: RestoreChoices): Notice {
-  const { id, chosen, target, bytes, code, acceptable, asks, differences = [] } = change;
+  const { id, chosen, target, bytes, code, acceptable, asks } = change;
+  const differences = listedDifferences(change);
   if (!chosen) return { ...CHANGE_STATUSES.notChosen, title: id };
   const facts = applicableEntries([
     target && `as ${targetText(change, target)}`,
@@ -311,6 +318,7 @@ export function conflictPolicyChoice({ conflictPolicies }: AnyPlan, choices: Res
 export function canChooseConflictPolicy(change: PlannedChange, choices: RestoreChoices): boolean {
   // The conflicts of an undo are decided next to their three versions.
   if (isOfUndo(change)) return false;
+  if (change.code === SAME_DATABASE) return true;
   if (choices.conflicts?.[change.id] !== undefined || changeStatusOf(change) === 'conflict')
     return true;
   // The policy for all objects has resolved the conflict.

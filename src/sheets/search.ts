@@ -3,6 +3,8 @@ import type { Comparison } from '../core/contents/compare';
 import { applicableEntries } from '../core/sheet';
 import type { HistoryMatch, NotSearched } from '../core/search/searchResults';
 import { counted } from '../text/figures';
+import { databaseTitle } from './databaseChanges';
+import { serverNameOf } from './databases';
 
 export const RAW_HINT =
   'Paths below raw/ are stored records that "ls" does not list. To read one, run "cluster-backup cat" with --show-secrets.';
@@ -55,12 +57,21 @@ export function notSearchedHint(part: NotSearched): string | undefined {
 }
 
 /** One sentence for each kind of object that a comparison leaves out. */
-export function notComparedTexts({ notCompared, valuesNotCompared = 0 }: Comparison): string[] {
+export function notComparedTexts({
+  notCompared,
+  valuesNotCompared = 0,
+  databases = [],
+}: Comparison): string[] {
   return applicableEntries([
     notCompared > 0 &&
       `${counted(notCompared, 'object')} not compared: only one side contains them, and that part was not read for the other side.`,
     valuesNotCompared > 0 &&
       `${counted(valuesNotCompared, 'secret value')} not compared: at least one side was read without values, or without their key.`,
+    ...databases.map((database) =>
+      database.state === 'unknown'
+        ? `Database ${serverNameOf(database.id)} not compared: only one side has its tables.`
+        : database.state === 'sameCounts' && `${databaseTitle(database)}.`,
+    ),
   ]);
 }
 

@@ -1,6 +1,8 @@
+import { isDumpId } from '../dumpId';
 import { hasCode } from '../errors';
 import type { Content, ContentsObject } from '../ports';
 import { applicableEntries } from '../sheet';
+import { withoutDumpNoise } from './dumpNoise';
 import { formatValue } from './formatValue';
 
 /** One version of an object, as it is shown. */
@@ -28,7 +30,13 @@ export async function shownVersionOf(
           if (hasCode(error, 'contents.tooLarge')) return undefined;
           throw error;
         });
-  return { kind, size, attributes, content };
+  if (content === undefined || !isDumpId(object.path)) return { kind, size, attributes, content };
+  return {
+    kind,
+    size,
+    attributes,
+    content: { ...content, bytes: withoutDumpNoise(Buffer.from(content.bytes)) },
+  };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { throwIfCancelled } from '../errors';
 import type { ContentsQuery, ContentsObject, CoverageRule } from '../ports';
+import type { DatabaseChange } from './databaseChanges';
 import { isSameVersion, lacksValue } from './fingerprint';
 import type { Fingerprints } from './fingerprint';
 import { comparePaths } from './pathIndex';
@@ -22,6 +23,7 @@ export interface Comparison {
   notCompared: number;
   /** How many secrets have a value in only one tree, or were changed and have a value in neither. Absent if there are none. */
   valuesNotCompared?: number;
+  databases?: DatabaseChange[];
   next?: string;
 }
 
@@ -97,19 +99,31 @@ export function changeOf(
   [before, after]: Both<Pick<ComparedTree, 'coverage'>>,
 ): Difference['change'] | 'same' | 'notCovered' {
   if (kind.startsWith(GENERATED)) return 'same';
-  if (was && is) return isSameVersion(was, is) ? 'same' : 'changed';
-  if (!was && !is) return 'same';
-  if (!isCovered((was ? after : before).coverage, path)) return 'notCovered';
+  if (was && is ? isSameVersion(was, is) : !was && !is) return 'same';
+  const [earlier, later] = [before, after].map(
+    ({ coverage }) => coverage?.find((rule) => rule.server && applies(rule, path))?.server,
+  );
+  const server = earlier ?? later;
+  // A server rewrites its files without any change of its data, and no two dumps have the same bytes.
+  if (server?.part === 'files' || (earlier?.digest && earlier.digest === later?.digest))
+    return 'same';
+  if (was && is) return 'changed';
+  if (!isCovered((was ? after : before).coverage, path)) return server ? 'same' : 'notCovered';
   return was ? 'removed' : 'added';
 }
 
 /** Whether a backup would contain the object at this path, if the cluster had it. */
 export function isCovered(coverage: readonly CoverageRule[] | undefined, path: string): boolean {
-  const applies = ({ prefix, depth, patterns }: CoverageRule) =>
+  return coverage?.find((rule) => !rule.server && applies(rule, path))?.isCovered ?? true;
+}
+
+function applies({ prefix, depth, patterns, server }: CoverageRule, path: string): boolean {
+  if (server?.part === 'dump') return path === prefix;
+  return (
     path.startsWith(prefix) &&
     path.split('/').length >= depth &&
-    (patterns === undefined || testOf(patterns)(pathBytes(path.slice(prefix.length)).toString()));
-  return coverage?.find(applies)?.isCovered ?? true;
+    (patterns === undefined || testOf(patterns)(pathBytes(path.slice(prefix.length)).toString()))
+  );
 }
 
 const compiledPatterns = new WeakMap<readonly string[], (path: string) => boolean>();

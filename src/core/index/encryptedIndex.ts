@@ -13,7 +13,7 @@ import { IndexTable } from './table';
  */
 
 /** Raise it whenever a fingerprint or a rule of coverage changes. A file of another version is made again. */
-const VERSION = 4;
+const VERSION = 5;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -33,6 +33,13 @@ const ruleSchema = z.object({
   depth: z.number(),
   patterns: z.array(z.string()).readonly().optional(),
   isCovered: z.boolean(),
+  server: z
+    .object({
+      part: z.enum(['files', 'dump']),
+      digest: z.string().optional(),
+      hasDump: z.boolean(),
+    })
+    .optional(),
 });
 const snapshotSchema = z.object({
   id: z.string(),

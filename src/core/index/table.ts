@@ -172,7 +172,11 @@ export class IndexTable {
     const counted = pairs.map((pair) => {
       const before = byId.get(pair.before);
       const after = byId.get(pair.after);
-      return before && after && { before, after, counts: { added: 0, removed: 0, changed: 0 } };
+      // Without a dump, nothing shows that a database is unchanged.
+      const changed =
+        after?.coverage?.filter(({ server }) => server?.part === 'dump' && !server.hasDump)
+          .length ?? 0;
+      return before && after && { before, after, counts: { added: 0, removed: 0, changed } };
     });
     const spanning = this.backups.map((): NonNullable<(typeof counted)[number]>[] => []);
     for (const pair of counted) {

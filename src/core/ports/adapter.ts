@@ -12,7 +12,7 @@ import type { CachedReads, PlannedChange, RestorePlan, RestorePlanItem } from '.
 import type { BackupRequest, BackupSource } from './backup';
 import type { DataReader } from './repositories';
 import type { RunContext } from './run';
-import type { SnapshotReport } from './snapshot';
+import type { SnapshotReport, TablesByServer } from './snapshot';
 import type { DataSite, PlannedData, Replacement } from './places';
 
 export interface RestoreCheck {
@@ -50,6 +50,12 @@ export interface Adapter {
   setupOptions?(field: string, context: RunContext): Promise<SetupOption[]>;
   /** Returns the cluster's current counts. Kinds that these credentials can't count are absent. */
   inventory(context: RunContext): Promise<Inventory>;
+  /** Returns the tables that these database servers have now, without those that do not respond. It changes nothing. */
+  currentTables?(
+    saved: TablesByServer,
+    knownFolders: BackupRequest['knownFolders'],
+    context: RunContext,
+  ): Promise<TablesByServer>;
   /** Lists the work that an interrupted run left, e.g. services to restart. It does not contact the cluster. */
   interrupted?(): Promise<string[]>;
   /** Finishes that work, and returns messages about it. The caller has the cluster's lock. */

@@ -55,6 +55,7 @@ export interface InspectedFile extends Description {
   size: number;
   backup?: BackupFile | undefined;
   databases?: SnapshotReport['databases'];
+  tables?: SnapshotReport['tables'];
   encryption: Manifest['encryption'];
   /** Absent for a file that is no backup, or has a newer format. */
   verification?: Verification | undefined;

@@ -20,6 +20,27 @@ export interface DumpTables {
   isEstimate?: boolean | undefined;
 }
 
+export interface RowCount {
+  rows: number;
+  isEstimate?: true;
+}
+
+/** A database server as people see it, in a backup or now. */
+export interface ServerTables {
+  /** The ID of the place that has its files. */
+  place: string;
+  tables: (RowCount & { database: string; name: string; bytes: number })[];
+  /** The number of further, smaller tables. */
+  unlisted?: number | undefined;
+  /** Equal for servers with the same definitions and rows. Absent unless all of them were read. */
+  digest?: string | undefined;
+  /** Equal if all else in the place is, such as the settings. Absent unless all of that was read. */
+  otherFiles?: string | undefined;
+}
+
+/** By the ID of each server's dump, also if it has none. */
+export type TablesByServer = Record<string, ServerTables>;
+
 /** The contents of a snapshot, as far as it could be read. */
 export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
@@ -40,6 +61,7 @@ export interface SnapshotReport {
   incremental?: Manifest['incremental'];
   /** By the ID of each complete dump: `dump/NAME/TYPE`. Empty if the backup has databases, but no such dump. */
   databases?: Record<string, DumpTables> | undefined;
+  tables?: TablesByServer | undefined;
   /** The servers of the cluster, if the snapshot names them. */
   servers?: { id: string; address: string; voter: boolean }[];
   /** Set if the snapshot consists of records. */

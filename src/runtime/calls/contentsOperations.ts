@@ -1,9 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { shownVersionOf } from '../../core/contents/changeTexts';
 import { compareContents, type Comparison } from '../../core/contents/compare';
-import { withLostTables } from '../../core/contents/lostTables';
 import { findObject, isSameObject, listFolder } from '../../core/contents/data/lookUp';
+import { withDatabases } from '../../core/contents/databaseChanges';
 import { pathNotFoundError } from '../../core/contents/errors';
+import { readCurrentTables } from '../../core/operations/currentTables';
 import { readLiveContents } from '../../core/operations/liveContents';
 import { searchContents } from '../../core/search/search';
 import type { BackupScope } from '../../core/model';
@@ -20,7 +21,8 @@ import type {
   RunContext,
   SnapshotReport,
 } from '../../core/ports';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import { type SourceRef, withClusterDependencies } from '../cluster/createClusterDependencies';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { tableOf } from '../indexing/tableOf';
 import type { OpenSide } from '../indexing/tableOf';
 import { openBackupContents, withTempFiles } from './openContents';
@@ -28,7 +30,9 @@ import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
 import { saveObjects } from './saveObjects';
 
-type Session = OpenContents & OpenSide & Pick<SnapshotReport, 'databases'>;
+type Session = OpenContents &
+  OpenSide &
+  Pick<SnapshotReport, 'tables'> & { liveCluster?: ResolvedCluster };
 
 interface PathParams {
   session: number;
@@ -77,16 +81,21 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         raw: true,
       });
       if (damaged === true) return registerSession(opened);
-      const { databases } = await opened.reader.partial();
-      return registerSession({ ...opened, source, decryption, databases });
+      const { tables } = await opened.reader.partial();
+      return registerSession({ ...opened, source, decryption, tables });
     },
 
     /** Opens a session for the current contents of a cluster. */
     contentsOpenLive: onCluster(
-      async (deps, { scope }: { scope?: BackupScope | undefined }, context) =>
+      async (
+        deps,
+        { scope, cluster }: { scope?: BackupScope | undefined; cluster: ResolvedCluster },
+        context,
+      ) =>
         registerSession(
           await withTempFiles(options, async (openTempFile) => ({
             contents: await readLiveContents(deps, openTempFile, context, scope),
+            liveCluster: cluster,
           })),
         ),
     ),
@@ -130,8 +139,13 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       const { before, after, ...query } = p;
       const was = sessionOf(before);
       const is = sessionOf(after);
-      const withTables = (compared: Comparison) =>
-        withLostTables(compared, was.databases, is.databases);
+      const later =
+        is.liveCluster && was.tables
+          ? await withClusterDependencies(is.liveCluster, options, context.log, (deps) =>
+              readCurrentTables(deps, was.tables, context),
+            )
+          : is.tables;
+      const withTables = (compared: Comparison) => withDatabases(compared, was.tables, later);
       if (!was.contents.data && !is.contents.data)
         return withTables(await compareContents(was.contents, is.contents, query, context.signal));
       // With the index, only the files that have changed are read.

@@ -12,13 +12,12 @@ interface BackupParams {
   decryption: DecryptionSecrets;
 }
 
-/** Returns the tables of each dump. It reads the backup's file to its end. */
+/** Returns the tables of each server. It reads the backup's file to its end. */
 export function backupTables({ source, decryption }: BackupParams, context: RunContext) {
-  return readSource(
-    source,
-    context,
-    async (stored) => (await verifiedReport(stored, decryption, context)).databases,
-  );
+  return readSource(source, context, async (stored) => {
+    const { databases, tables } = await verifiedReport(stored, decryption, context);
+    return { databases, tables };
+  });
 }
 
 /** Operations that look into the databases of a backup. */

@@ -1,11 +1,15 @@
 import { listFolder } from '../../core/contents/data/lookUp';
+import { withDatabases } from '../../core/contents/databaseChanges';
 import { NeedsDataError } from '../../core/index/lister';
 import type { Differences } from '../../core/model';
-import type { RunContext } from '../../core/ports';
+import { readCurrentTables } from '../../core/operations/currentTables';
+import type { RunContext, TablesByServer } from '../../core/ports';
+import { withClusterDependencies } from '../cluster/createClusterDependencies';
 import { openClusterIndex } from '../indexing/clusterIndex';
 import type { IndexLocation } from '../indexing/clusterIndex';
 import { tableOf } from '../indexing/tableOf';
 import type { ComparedSide, StoredSide } from '../indexing/tableOf';
+import { backupTables } from './databaseOperations';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
@@ -32,7 +36,23 @@ export function createIndexOperations({ options }: Runtime) {
     async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
       const { table, ids } = await tableOf([p.before, p.after], options, context);
       const [before = '', after = ''] = ids;
-      return table.compare(before, after, context.signal);
+      const compared = await table.compare(before, after, context.signal);
+      // The index has no tables.
+      const tablesOf = async (side: ComparedSide, id: string, other?: TablesByServer) => {
+        if ('cluster' in side)
+          return (
+            other &&
+            withClusterDependencies(side.cluster, options, context.log, (deps) =>
+              readCurrentTables(deps, other, context),
+            )
+          );
+        const { coverage = [] } = table.backups.find((backup) => backup.id === id) ?? {};
+        return coverage.some(({ server }) => server)
+          ? (await backupTables(side, context)).tables
+          : undefined;
+      };
+      const earlier = await tablesOf(p.before, before);
+      return withDatabases(compared, earlier, await tablesOf(p.after, after, earlier));
     },
 
     /**

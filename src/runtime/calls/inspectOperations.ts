@@ -120,7 +120,7 @@ async function inspect(
     size,
     backup,
     document,
-    ...defined({ databases: report.databases }),
+    ...defined({ databases: report.databases, tables: report.tables }),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { DatabaseChange } from '../../core/contents/databaseChanges';
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
 import type { Replaced } from '../../core/operations/restore/replaced';
 import type { Revert } from '../../core/operations/restore/revert';
@@ -26,6 +27,7 @@ export interface PlanOutcome {
   unfinished?: UnfinishedRestore[];
   /** As in `RestoreResult`. */
   replaced?: Replaced | undefined;
+  databases?: DatabaseChange[] | undefined;
   /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
 }

@@ -7,6 +7,7 @@ import type {
   ItemisedAdapter,
   RunContext,
 } from '../../core/ports';
+import { dockerTables } from './backup/surveyDatabases';
 import { callEngine } from './engine/callEngine';
 import type { Environment, ReachedEngines } from './cluster/engines';
 import { stoppedServiceWarnings } from './cluster/stoppedServices';
@@ -77,6 +78,7 @@ export function createDockerAdapter(
     },
     planChanges: (request, context) => planChanges(swarm, request, context),
     verifyData: (request, context) => prepareData(swarm, request, context),
+    currentTables: dockerTables(swarm),
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
     close: () => swarm.close(),

@@ -88,6 +88,9 @@ export const compareTool = defineTool(
         path: shownPath(path),
       })),
       objectsThatOneSideDoesNotCover: compared.notCompared || undefined,
+      databasesNotFullyCompared: compared.databases?.flatMap(({ id, state }) =>
+        state === 'same' || state === 'changed' ? [] : shownPath(id),
+      ),
       secretsNotCompared: compared.valuesNotCompared,
       notRead: notListed(list, context),
     };

@@ -1,8 +1,10 @@
 import { stat } from 'node:fs/promises';
 import * as vscode from 'vscode';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { DATABASE_KIND } from '../../core/contents/databaseChanges';
 import { changesText } from '../../sheets/backup';
-import { lostTablesSummary, lostTableText } from '../../sheets/databases';
+import { tablesText } from '../../sheets/databaseChanges';
+import { serverNameOf } from '../../sheets/databases';
 import { notComparedTexts } from '../../sheets/search';
 import { cacheComparisonTexts, withReadProgress } from '../documents/definitionContent';
 import { registerComparison } from '../documents/comparisonTabs';
@@ -21,7 +23,7 @@ import {
 } from '../documents/openContents';
 import { pathOnDisk } from '../documents/pathOnDisk';
 import { findBackupByPath } from '../store/findByPath';
-import { readChange } from '../documents/objectDocuments';
+import { readChange, objectDocument } from '../documents/objectDocuments';
 
 /** The maximum number of differences in one comparison. */
 const MAX_DIFFERENCES = 200;
@@ -114,7 +116,7 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const compared = await withReadProgress('the differences', (options) =>
     client.call('contentsCompare', request, options),
   );
-  const { differences, next, lostTables } = compared;
+  const { differences, next, databases = [] } = compared;
   const leftOut = notComparedTexts(compared).join(' ');
   if (differences.length === 0) {
     const result =
@@ -126,7 +128,18 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const texts = new Map<string, string>();
   const documents: ComparedDocument[] = [];
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
+  const changed = databases.filter(({ state }) => state === 'changed');
+  for (const database of changed) {
+    const show = (contents: OpenContents, side: 'before' | 'after') => {
+      const { uri } = objectDocument(contents, `Tables of ${serverNameOf(database.id)}`, 'text');
+      texts.set(uri.toString(), tablesText(database, side));
+      return uri;
+    };
+    const right = show(after, 'after');
+    changes.push([right, show(before, 'before'), right]);
+  }
   for (const { path, kind } of differences) {
+    if (kind === DATABASE_KIND) continue;
     const [left, right] = (await readChange(services, before, after, path)).map((side) => {
       if (side === undefined) return undefined;
       texts.set(side.uri.toString(), side.text);
@@ -137,16 +150,12 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     if (label !== undefined) changes.push([label, left, right]);
   }
   cacheComparisonTexts(texts);
-  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
+  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}${next === undefined ? '' : ', and more'}`;
   await vscode.commands.executeCommand(
     'vscode.changes',
     registerComparison(title, { files: [before.file, after.file], documents }),
     changes,
   );
-  if (lostTables !== undefined) {
-    const more = lostTables.map((one) => `${lostTableText(one)}.`).join('\n');
-    void ui.warn({ text: `${lostTablesSummary(lostTables)} since ${before.name}.`, more });
-  }
   if (next !== undefined) {
     void ui.info({
       text: `The first ${MAX_DIFFERENCES} differences are shown.`,

@@ -161,7 +161,7 @@ async function reportResult(
   duration: string,
 ): Promise<void> {
   const { plan, backupName, choices } = shown.page.shown;
-  const { changes, safetyBackup, replaced } = result;
+  const { changes, safetyBackup, replaced, databases } = result;
   const revert = revertFor(shown, result);
   const message = restoreChecksText(plan, result);
   shown.page.setOutcome({
@@ -172,6 +172,7 @@ async function reportResult(
     safetyBackup,
     revert,
     replaced,
+    databases,
   });
   const { text, isPartial } = restoredMessage(
     plan,

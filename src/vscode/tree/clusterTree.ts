@@ -13,6 +13,7 @@ import { backupItem } from './backupItem';
 import { backupsNode, listsBackups } from './backupsNode';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
+import { databasesNode } from './databasesNode';
 import type { ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 import { clusterProblemNodes, configProblemNodes } from './problemNodes';
 import { setupNodes } from './setupNodes';
@@ -135,6 +136,7 @@ export class ClusterTree extends Observable<Node | undefined> {
     const groups = hosted?.group === undefined ? (contents?.groups ?? []) : [];
     const headings = [
       backupsNode(entry, this.hosted, () => this.changes?.open(entry)),
+      ...databasesNode(entry),
       ...groups.map((group) => groupNode(entry, group, this.contents)),
     ];
     this.#headings.set(entry.key, headings);

@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { SAME_DATABASE } from '../../core/plan';
 import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/restoreChoices';
 import * as objects from '../../sheets/restoreChanges';
 import type { Change, ChangeStatus } from '../../sheets/restoreChanges';
@@ -29,6 +30,7 @@ const ROWS_PER_FRAME = 250;
 const MIN_ROWS_FOR_FILTER = 9;
 
 const isUnchanged = (change: Change) =>
+  change.code !== SAME_DATABASE &&
   ['leave', 'left', 'notChosen'].includes(objects.changeStatusOf(change));
 
 /** The objects of a backup that change, and the others on request. */
@@ -212,7 +214,8 @@ function CachedRow(props: RowProps) {
 }
 
 function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNode: boolean }) {
-  const { id, kind, name, target, bytes, asks, result, differences = [] } = change;
+  const { id, kind, name, target, bytes, asks, result } = change;
+  const differences = objects.listedDifferences(change);
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
   const choices = { ...state.choices, conflict: general.value };

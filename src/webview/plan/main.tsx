@@ -2,6 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
+import { databasesSection } from '../../sheets/databaseChanges';
 import { planPageTitle, wordsOf } from '../../sheets/planWords';
 import { contentsTable } from '../../sheets/restore';
 import { statusCountsText, withResults } from '../../sheets/restoreChanges';
@@ -12,7 +13,7 @@ import { TableView } from '../components/table';
 import { Changes } from './changes';
 import { conflictsSection } from './conflicts';
 import { Differences } from './differences';
-import { planSections, planVerdict } from './planSheet';
+import { planSections, planVerdict, canReplaceAll } from './planSheet';
 import { PlanState } from './planState';
 import './plan.css';
 
@@ -59,14 +60,16 @@ function Plan({ state }: { state: PlanState }) {
       primary: hasStopped,
       hint: 'Checks the cluster again and updates the plan with the same choices',
     },
-    isEditable && {
-      id: 'restore',
-      title: `${words.title}…`,
-      icon: words.icon,
-      primary: !disabledReason,
-      disabled: !!disabledReason,
-      hint: disabledReason ?? 'Asks you to confirm before anything is changed',
-    },
+    // Until then, the button that leads on is in the banner.
+    isEditable &&
+      (plan.possible || !canReplaceAll(plan)) && {
+        id: 'restore',
+        title: `${words.title}…`,
+        icon: words.icon,
+        primary: !disabledReason,
+        disabled: !!disabledReason,
+        hint: disabledReason ?? 'Asks you to confirm before anything is changed',
+      },
     isEditable &&
       shown.hasOtherTargets === true && {
         id: 'otherTarget',
@@ -84,6 +87,10 @@ function Plan({ state }: { state: PlanState }) {
   const conflicts = !isOver && conflictsSection(state);
   // The counts of the plan may be outdated by the time of the restore.
   const counts = !isOver && contentsTable(plan);
+  const databases = databasesSection(
+    isOver ? outcome.databases : 'databases' in plan ? plan.databases : undefined,
+    isOver,
+  );
   const sheet = {
     title: planPageTitle(shown),
     subtitle: applicableEntries([originText(shown), status]).join(' '),
@@ -93,6 +100,7 @@ function Plan({ state }: { state: PlanState }) {
   return (
     <SheetView sheet={sheet} onAction={state.handleAction} onAnswer={state.handleAnswer}>
       {wasBlocked.current && attention}
+      {databases && <SectionView {...databases} />}
       {isHostedPlan(plan) ? (
         <SectionView {...sections.replaced} />
       ) : changes ? (

@@ -59,7 +59,7 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
 }
 
 /** The conflicts of an undo are decided one by one. */
-function canReplaceAll(plan: AnyPlan): boolean {
+export function canReplaceAll(plan: AnyPlan): boolean {
   const { options, value } = conflictPolicyChoice(plan, plan.choices ?? {});
   return (
     !isUndoPlan(plan) &&

@@ -36,14 +36,15 @@ describe('An earlier state of a database', () => {
     assert.doesNotMatch(JSON.stringify(backup), /orders/);
   });
 
-  it('is compared by the tables that have vanished or shrunk', async () => {
+  it('is compared by its tables', async () => {
     for (const options of [[], ['--patch']]) {
       const { out } = await at.cli.run(['diff', tuesday, today, ...options]);
       assert.equal(
         out.slice(out.lastIndexOf('\n\n') + 2),
-        `1 table has vanished, and 1 table has shrunk:
-  public.customers (shop in shop-db-1): vanished with 2 rows
-  public.orders (shop in shop-db-1): shrunk from 1,000 to 10 rows\n`,
+        `Database shop-db-1: 3 tables differ
+  orders: 1,000 rows before, 10 after
+  customers: 2 rows before, missing after
+  visits: missing before, 2 rows after\n`,
       );
     }
   });

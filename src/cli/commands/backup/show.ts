@@ -61,13 +61,13 @@ export function showCommand(program: Command, withCli: WithCli): void {
       }
       const { backupFolder, backup, stored, list } = found;
       const policy = (await loadPolicyFacts(cli, [list])).get(stored.id);
-      const databases = await readTables(cli, found, options);
+      const { databases, tables: servers } = (await readTables(cli, found, options)) ?? {};
       cli.out.document({ backup: backupDocument(found, policy), ...defined({ databases }) });
       const { kind } = backup.manifest.system;
       const system = (await cli.services.systems()).find(({ id }) => id === kind);
       const sheet = backupSheet(backup, { backupFolder, policy, system, fullAddresses: true });
       const facts = [...(sheet.facts ?? []), ...twinFacts(found)];
-      const tables = [databases && tablesTable(databases, MAX_TABLES)];
+      const tables = [servers && tablesTable(servers, MAX_TABLES)];
       cli.out.sheet({ ...sheet, facts, tables }, cli.services.clock.now());
       const { id, databases: dumps } = backup.manifest;
       if (dumps !== undefined && (tables[0]?.rows.length ?? MAX_TABLES) === MAX_TABLES)

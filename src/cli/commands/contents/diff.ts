@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
+import { DATABASE_KIND, lostTables } from '../../../core/contents/databaseChanges';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
 import type { Comparison, Difference } from '../../../core/contents/compare';
-import { withLostTables, type LostTable } from '../../../core/contents/lostTables';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { changesText } from '../../../sheets/backup';
-import { lostTablesSummary, lostTableText } from '../../../sheets/databases';
+import { databaseTitle, tableChangeLines } from '../../../sheets/databaseChanges';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -25,7 +25,6 @@ import { liveScopeOf, selectDifferences } from './diffSelection';
 import { withPathHelp } from '../../lookup/missingPath';
 import { isClusterName } from '../../lookup/backupArguments';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
-import { isDumpId } from '../../../core/dumpId';
 
 interface Options extends DecryptionOptions {
   to?: string;
@@ -73,10 +72,11 @@ export function diffCommand(program: Command, withCli: WithCli): void {
           : await storedSide(cli, second, options);
       const sides = { before: before.side, after: after.side };
       const compared =
-        options.patch === true || options.only !== undefined
+        options.patch === true || options.only !== undefined || [first, second].includes(STDIN)
           ? await compareValues(cli, sides, options)
           : await comparePaths(cli, sides);
-      const { differences, notCompared, valuesNotCompared, lostTables } = compared;
+      const { differences, notCompared, valuesNotCompared, databases } = compared;
+      const lost = lostTables(databases ?? []);
       const counts = countByKind(differences);
       cli.out.document({
         before: sourceDocument(before.source),
@@ -85,7 +85,8 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         counts,
         differences,
         ...(notCompared !== 0 && { notCompared }),
-        ...defined({ valuesNotCompared, lostTables }),
+        ...defined({ valuesNotCompared, databases }),
+        ...(lost.length > 0 && { lostTables: lost }),
       });
       const leftOut = notComparedTexts(compared);
       for (const text of leftOut) cli.out.warn(text);
@@ -96,10 +97,14 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         return;
       }
       await compared.print();
-      if (lostTables !== undefined) {
-        const lines = lostTables.map((one) => `  ${lostTableText(one)}\n`);
-        cli.out.text(`\n${lostTablesSummary(lostTables)}:\n${lines.join('')}`);
-      }
+      const names =
+        'cluster' in after.side
+          ? (['in the backup', 'now'] as const)
+          : (['before', 'after'] as const);
+      for (const database of databases?.filter(({ state }) => state === 'changed') ?? [])
+        cli.out.text(
+          `\n${[databaseTitle(database), ...tableChangeLines(database, names, Infinity)].join('\n  ')}\n`,
+        );
       const kinds = Object.entries(counts).map(([kind, one]) => `${kind} ${changesText(one)}`);
       throw cliErrors.different({
         message: `${after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
@@ -114,7 +119,6 @@ interface Sides {
 }
 
 interface PrintableComparison extends Comparison {
-  lostTables?: LostTable[];
   print(): Promise<void> | void;
 }
 
@@ -125,19 +129,7 @@ async function comparePaths(cli: Cli, sides: Sides): Promise<PrintableComparison
   const operations = await cli.operations();
   const { differences, ...rest } = await operations.contentsDiff(sides, cli.context);
   const print = () => cli.out.text(differences.map(lineOf).join(''));
-  const compared = { ...rest, differences, print };
-  const { before, after } = sides;
-  const hasChangedDump = differences.some(
-    ({ change, path }) => change === 'changed' && isDumpId(path),
-  );
-  if (!hasChangedDump || !canReadAgain(before) || !canReadAgain(after)) return compared;
-  // The index has no tables.
-  const tablesOf = (side: StoredSide) => operations.backupTables(side, cli.context);
-  return withLostTables(compared, await tablesOf(before), await tablesOf(after));
-}
-
-function canReadAgain(side: ComparedSide): side is StoredSide {
-  return 'source' in side && !(side.source.kind === 'file' && side.source.path === STDIN);
+  return { ...rest, differences, print };
 }
 
 /** Reads both sides. They stay open until the process exits. */
@@ -169,6 +161,7 @@ async function compareValues(
       throwIfCancelled(cli.context.signal);
       const { path } = difference;
       cli.out.text(lineOf(difference));
+      if (difference.kind === DATABASE_KIND) continue;
       if (patch !== true && only?.includes(path) !== true) continue;
       const versions = await operations.contentsVersions({ ...sessions, path }, cli.context);
       cli.out.text(changePatch(path, versions.before, versions.after));

@@ -1,12 +1,9 @@
 import type { Comparison } from '../../../core/contents/compare';
 import { pathNotFoundError } from '../../../core/contents/errors';
-import type { LostTable } from '../../../core/contents/lostTables';
 import type { BackupScope } from '../../../core/model';
 import { defined } from '../../../core/util/defined';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import type { Cli } from '../../cli';
-
-type Compared = Comparison & { lostTables?: LostTable[] };
 
 /** Returns the part of a cluster that has to be read for `--only`. It is smaller only for a single object. */
 export async function liveScopeOf(
@@ -29,10 +26,10 @@ export async function liveScopeOf(
 export async function selectDifferences(
   cli: Cli,
   sessions: { before: number; after: number },
-  { differences, lostTables = [], ...rest }: Compared,
+  { differences, databases = [], ...rest }: Comparison,
   typed: readonly string[],
   explain: (path: string, error: unknown) => Promise<unknown>,
-): Promise<Compared> {
+): Promise<Comparison> {
   const exists = async (path: string) =>
     (await findPath(cli, sessions.before, path)) ?? (await findPath(cli, sessions.after, path));
   const paths: string[] = [];
@@ -47,12 +44,14 @@ export async function selectDifferences(
     const isCompared = before === after || differences.some((one) => one.path === path);
     isAllCompared &&= isCompared && ![before, after].includes('folder');
   }
-  const lost = lostTables.filter(({ dump }) => isSelected(dump));
+  const selected = databases.filter(({ id, place }) => isSelected(id) || isSelected(`${place}/`));
   return {
     ...rest,
     ...(isAllCompared && { notCompared: 0 }),
-    ...(lost.length > 0 && { lostTables: lost }),
-    differences: differences.filter(({ path }) => isSelected(path)),
+    ...(selected.length > 0 && { databases: selected }),
+    differences: differences.filter(
+      ({ path }) => isSelected(path) || selected.some(({ id }) => id === path),
+    ),
   };
 }
 

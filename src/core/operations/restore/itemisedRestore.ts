@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { truncatedListText } from '../../../text/figures';
+import type { DatabaseChange } from '../../contents/databaseChanges';
 import { defined } from '../../util/defined';
 import {
   coreErrors,
@@ -18,7 +19,7 @@ import type {
   Standstill,
   ClusterDependencies,
 } from '../../ports';
-import { notableResults } from '../../restoreChoices';
+import { notableResults, isActiveChange } from '../../restoreChoices';
 import { assertRestorable, assertSameClusterId, outdatedPlanError } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
@@ -26,6 +27,12 @@ import { replaceData, type ReplaceRequest } from '../replace/replaceData';
 import { finishChoices } from '../replace/waysOut';
 import { openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
+import {
+  countReplacedRows,
+  replacedDatabases,
+  unplannedTables,
+  withoutFalseConflicts,
+} from './plannedDatabases';
 import type { Replaced } from './replaced';
 import { overwrittenObjects } from './revert';
 import { recordWrittenPlaces } from './writtenPlaces';
@@ -45,7 +52,7 @@ export interface VerifiedStream {
 export async function prepareItemisedRestore(
   source: StoredSource,
   deps: ClusterDependencies & { adapter: ItemisedAdapter },
-  { plan, payloads = {} }: RestoreOptions<RestorePlan>,
+  { plan, payloads = {}, keepsToPlan }: RestoreOptions<RestorePlan>,
   context: RunContext,
   openVerified: () => Promise<VerifiedStream>,
 ): Promise<PreparedRestore> {
@@ -53,12 +60,17 @@ export async function prepareItemisedRestore(
   const data = plan.content.incremental && (await source.openData?.(deps));
   const request = { content: plan.content, data, choices: plan.choices ?? {}, payloads };
   const open = () => openHead(source, deps, context);
+  const active = { content: plan.content, changes: plan.changes?.filter(isActiveChange) ?? [] };
+  const countedRows = await countReplacedRows(deps, active, plan.countedRows, context);
+  const databases = replacedDatabases(active, countedRows);
+  const unplanned = keepsToPlan ? unplannedTables(plan, databases.databases) : [];
+  if (unplanned.length > 0) throw outdatedPlanError(plan, unplanned);
   // This can take long, so the cluster is looked at afterwards.
   await adapter.verifyData?.({ ...request, open, changes: plan.changes ?? [] }, context);
   const safety = plan.safetyBackup && { safetyBackup: { encryption: deps.encryption } };
   const now = await adapter.planChanges({ ...request, ...safety, open }, context);
   assertSameClusterId(plan, now.clusterId);
-  assertChangesUnchanged(plan, now.changes);
+  assertChangesUnchanged(plan, withoutFalseConflicts(now.changes, plan.content, plan.countedRows));
   const manifest = source.backup?.manifest ?? source.manifest;
   const items = [...now.items, ...(await dataLines(deps, now, request))];
   assertRestorable(plan, items);
@@ -85,7 +97,7 @@ export async function prepareItemisedRestore(
     }
     await recordWrittenPlaces(deps, now, results, context);
     assertRestoreComplete(plan, results, safetyHint);
-    return { checks: [], changes: results };
+    return { checks: [], changes: results, ...databases };
   };
   const run: PreparedRestore['run'] = async (save) => {
     if (adapter.site === undefined || now.data === undefined)
@@ -202,7 +214,7 @@ export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup
 export interface RestoreOptions<Plan = AnyRestorePlan> {
   /** The plan that the user confirmed. */
   plan: Plan;
-  /** For a whole cluster: refuses if more would be lost than the plan shows. Otherwise the result reports that. */
+  /** Refuses if more would be lost than the plan shows. Otherwise the result reports that. */
   keepsToPlan?: boolean | undefined;
   /** The secrets for the check afterwards, if the restore brings back other tokens. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;
@@ -218,6 +230,8 @@ export interface RestoreResult {
   changes?: ChangeResult[];
   /** What the restore of a whole cluster has deleted, changed and created. Absent if that is not known. */
   replaced?: Replaced;
+  /** The databases that were written. `before` was counted when the restore began. */
+  databases?: DatabaseChange[];
   /** The backup as the platform reports it after a hosted restore. */
   hosted?: HostedBackup;
 }

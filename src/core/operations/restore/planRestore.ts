@@ -29,6 +29,7 @@ import { isOtherFileCode } from '../../backups/otherFiles';
 import { isDamageCode, verifySource } from '../verifySource';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
+import { countReplacedRows, replacedDatabases, withoutFalseConflicts } from './plannedDatabases';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../restoreNeeds';
@@ -173,6 +174,8 @@ async function readAndCompare(
     ...defined({
       clusterId: systemPlan.clusterId,
       safetyScope: systemPlan.safety,
+      databases: systemPlan.databases,
+      countedRows: systemPlan.countedRows,
       cachedReads: systemPlan.cachedReads,
       noSafetyBackup,
     }),
@@ -279,7 +282,9 @@ async function planBySystem(
   damaged: boolean,
   { choices, payloads, known, safetyBackup }: PlanOptions,
   context: RunContext,
-): Promise<Partial<ItemisedPlan> & WholeRestorePlan> {
+): Promise<
+  Partial<ItemisedPlan> & WholeRestorePlan & Pick<RestorePlan, 'databases' | 'countedRows'>
+> {
   const { adapter } = deps;
   if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
@@ -296,7 +301,15 @@ async function planBySystem(
     context,
   );
   const lines = await dataLines(deps, plan, request);
-  return { ...plan, items: [...lines, ...plan.items] };
+  const planned = { content, changes: plan.changes };
+  const countedRows = await countReplacedRows(deps, planned, known?.countedRows, context);
+  return {
+    ...plan,
+    items: [...lines, ...plan.items],
+    changes: withoutFalseConflicts(plan.changes, content, countedRows),
+    ...replacedDatabases(planned, countedRows),
+    ...defined({ countedRows }),
+  };
 }
 
 /** The error for a cluster type that restores only backups on its platform. */

@@ -1,3 +1,4 @@
+import { tablesByServer } from '../../shared/databases/serverTables';
 import { INCOMPLETE_CODE, refusalFacts, type Refusal } from './refusals';
 import { defined } from '../../../core/util/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
@@ -18,6 +19,7 @@ import {
   type SwarmSummary,
   serversOf,
   streamsOf,
+  serversWithContents,
 } from './layout';
 import { leftOutOf } from './leftOutOf';
 import { amountsOf } from './amountsOf';
@@ -124,7 +126,10 @@ class ReportFacts {
       ...defined({ leftOut: manifest && leftOutOf(manifest, reader.summary) }),
       ...(manifest && reader.summary && { amounts: amountsOf(manifest, reader.summary) }),
       ...(manifest &&
-        serversOf(manifest).length > 0 && { databases: reader.summary?.databases ?? {} }),
+        serversOf(manifest).length > 0 && {
+          databases: reader.summary?.databases ?? {},
+          tables: tablesByServer(serversWithContents(manifest, reader.summary)),
+        }),
       servers: this.servers,
       stats,
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),

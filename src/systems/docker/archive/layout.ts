@@ -402,6 +402,15 @@ export function serversOf(manifest: SwarmManifest): DatabaseDump[] {
   return [...databaseDumpsOf(manifest), ...(manifest.servers ?? [])];
 }
 
+/** The servers, for `tablesByServer` and `serverRules`. */
+export function serversWithContents(manifest: SwarmManifest, summary: SwarmSummary | undefined) {
+  return serversOf(manifest).map(({ id, database }) => ({
+    id,
+    database,
+    contents: summary?.databases?.[id],
+  }));
+}
+
 /** Lists the dumps and the logs. */
 export function streamsOf({
   dumps = [],

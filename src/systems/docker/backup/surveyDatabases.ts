@@ -1,4 +1,11 @@
-import type { BackupRequest, ListedDatabase, RunContext } from '../../../core/ports';
+import type {
+  BackupRequest,
+  ListedDatabase,
+  RunContext,
+  Adapter,
+  TablesByServer,
+} from '../../../core/ports';
+import { currentTables } from '../../shared/databases/currentTables';
 import { expectedEntry } from '../../shared/databases/databaseInventory';
 import type { DockerConnections } from '../cluster/connections';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
@@ -11,12 +18,13 @@ import { resolveBackupScope } from '../inventory/scope';
 import { readCluster } from './backupPlan';
 import { selectVolumes } from './planContents';
 
-/** Finds the servers that a backup would find, and the user's own dumps. */
-export async function surveyDatabases(
+/** @param only default: all that a backup would find */
+async function findRunningServers(
   connections: DockerConnections,
   knownFolders: BackupRequest['knownFolders'],
   context: RunContext,
-): Promise<ListedDatabase[]> {
+  only?: TablesByServer,
+) {
   const { signal, log } = context;
   const { databases: field, pause = false, excludeVolumes, dumps } = connections.connection;
   const reached = await connections.reach(signal, log);
@@ -24,7 +32,11 @@ export async function surveyDatabases(
   const cluster = await addProjectFiles(objects, { reached, connections }, context);
   const chosen = resolveBackupScope(cluster.definitions, undefined);
   const from = { connections, reached, cluster };
-  const { folders } = await planFolders(from, chosen, { knownFolders }, context);
+  const needsFolders =
+    !only || Object.values(only).some(({ place }) => place.startsWith('folder/'));
+  const { folders } = needsFolders
+    ? await planFolders(from, chosen, { knownFolders }, context)
+    : { folders: [] };
   const contents = [...selectVolumes(chosen, excludeVolumes).wanted, ...folders];
   const engines = new Map(
     reached.all.map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
@@ -34,7 +46,9 @@ export async function surveyDatabases(
   const labelled = dumpCommands(owners, withProjectNames(cluster.definitions, dumps));
   const search = {
     field,
-    owners,
+    owners: owners.filter(
+      ({ name }) => !only || Object.keys(only).some((id) => id.split('/')[1] === name),
+    ),
     contents,
     isPaused: false,
     mayPause: pause,
@@ -42,7 +56,32 @@ export async function surveyDatabases(
     tasks,
     engines,
   };
-  const { servers, unasked } = await findDatabases(search, context);
+  return { ...(await findDatabases(search, context)), labelled, pause };
+}
+
+export function dockerTables(
+  connections: DockerConnections,
+): NonNullable<Adapter['currentTables']> {
+  return async (saved, knownFolders, context) => {
+    const { servers } = await findRunningServers(connections, knownFolders, context, saved);
+    return currentTables(
+      servers.map(({ backup }) => backup),
+      context,
+    );
+  };
+}
+
+/** Finds the servers that a backup would find, and the user's own dumps. */
+export async function surveyDatabases(
+  connections: DockerConnections,
+  knownFolders: BackupRequest['knownFolders'],
+  context: RunContext,
+): Promise<ListedDatabase[]> {
+  const { servers, unasked, labelled, pause } = await findRunningServers(
+    connections,
+    knownFolders,
+    context,
+  );
   return [
     ...servers.map(({ backup, service }) => ({ ...expectedEntry(backup, pause), owner: service })),
     ...unasked.map(({ service: owner, title, places: [id = ''], problem }) => ({

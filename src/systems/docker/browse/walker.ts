@@ -12,6 +12,7 @@ import type {
   WalkSummary,
 } from '../../../core/ports';
 import { MASK, maskSharePasswords } from '../../../core/util/redact';
+import { serverRules } from '../../shared/databases/serverTables';
 import { TarFileWalker } from '../../shared/tar/fileWalker';
 import { folderCoverageOf } from '../objects/folders/coverage';
 import { isSingleFile } from '../objects/folders/folder';
@@ -27,6 +28,7 @@ import {
   PER_NODE_KINDS,
   RAFT_FOLDER,
   SUMMARY_MEMBER,
+  serversWithContents,
 } from '../archive/layout';
 import type { Definition, SwarmManifest, SwarmSummary } from '../archive/layout';
 import { portable, portableText, readableText } from '../objects/portable';
@@ -195,6 +197,7 @@ function coverageOf(
     ),
   ];
   return [
+    ...serverRules(serversWithContents(manifest, summary)),
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
     ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),

@@ -1,11 +1,12 @@
 import { parseSelector } from '../../../core/model';
 import type { InspectOptions, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
+import { tablesByServer } from '../../shared/databases/serverTables';
 import { describeGaps } from './gaps';
 import { DATABASES_VERSION, FORMAT_VERSION, SELECTIVE_VERSION } from './layout';
 import { Overview } from './overview';
 import { ArchiveReader } from './reader';
-import { databaseDumpsOf, dumpId, loadsOf, serversOf } from './storedData';
+import { databaseDumpsOf, dumpId, loadsOf, serversOf, readServersOf } from './storedData';
 
 /** They come first in the counts, because a summary shows only the first few. */
 const MAIN_KINDS = ['Namespace', 'Deployment', 'StatefulSet', 'Secret', 'ConfigMap', 'Service'];
@@ -54,6 +55,7 @@ export class KubernetesChecker implements SnapshotChecker {
       ...(header?.version === FORMAT_VERSION && { manifestVersion: 9 }),
       ...(serversOf(summary?.data).length > 0 && {
         databases: Object.fromEntries(dumps.map((one) => [dumpId(one), one.contents])),
+        tables: tablesByServer(readServersOf(summary?.data)),
       }),
       totalSize: this.#size,
       counts: Object.fromEntries(

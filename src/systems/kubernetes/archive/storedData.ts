@@ -126,3 +126,12 @@ export function walkedDataOf({ incremental, volumes, logs = [] }: StoredData): W
     filesOfTar: (tar) => filesOfTar(tar, 'The tar from restic'),
   };
 }
+
+/** The servers, for `tablesByServer` and `serverRules`. */
+export function readServersOf(data: StoredData | undefined) {
+  return serversOf(data).map((server) => ({
+    id: dumpId(server),
+    database: server.database,
+    contents: data?.servers?.includes(server) ? undefined : server.contents,
+  }));
+}

@@ -1,8 +1,9 @@
 import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
+import { serverRules } from '../../shared/databases/serverTables';
 import { coverageOf } from './selection';
 import { rawRecordOf } from '../objects/rawRecord';
 import { walkedObject } from '../objects/walkedObject';
-import { dataCoverage, leftOutCoverage, walkedDataOf } from './storedData';
+import { dataCoverage, leftOutCoverage, walkedDataOf, readServersOf } from './storedData';
 import { HEADER_FILE } from './formatInfo';
 import { SUMMARY_FILE } from './layout';
 import { ArchiveReader } from './reader';
@@ -29,6 +30,7 @@ export function kubernetesWalker(visitor: ObjectVisitor): ObjectWalker {
       return {
         coverage: [
           noKeys,
+          ...serverRules(readServersOf(summary.data)),
           ...leftOutCoverage(summary.data),
           ...dataCoverage(summary.data),
           ...(hasLabels ? [{ ...noKeys, prefix: '' }] : coverageOf(header.selection, summary.gaps)),

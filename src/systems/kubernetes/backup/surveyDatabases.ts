@@ -1,4 +1,5 @@
-import type { ListedDatabase, RunContext } from '../../../core/ports';
+import type { ListedDatabase, RunContext, Adapter } from '../../../core/ports';
+import { currentTables } from '../../shared/databases/currentTables';
 import { expectedEntry } from '../../shared/databases/databaseInventory';
 import type { ServerBackup } from '../../shared/databases/serverBackup';
 import { namedNamespaces, passes, selectionOf } from '../archive/selection';
@@ -71,4 +72,20 @@ export async function surveyDatabases(
 
 function ownerOf({ namespace, workload }: { namespace: string; workload: string }): string {
   return `${namespace}/${workload}`;
+}
+
+export function kubernetesTables(
+  connections: KubernetesConnections,
+): NonNullable<Adapter['currentTables']> {
+  return async (saved, _, context) => {
+    const claims = Object.values(saved).map(({ place }) => {
+      const [, namespace = '', claim = ''] = place.split('/');
+      return { namespace, claim };
+    });
+    const { servers } = await findDatabases(await DataRun.open(connections, context), claims, []);
+    return currentTables(
+      servers.map(({ backup }) => backup),
+      context,
+    );
+  };
 }

@@ -54,6 +54,10 @@ export function addDatabases(
         files: 1,
         bytes: tables.reduce((sum, { bytes }) => sum + bytes, 0),
         ...(listed.unlisted === undefined && { tables: tables.length }),
+        rows: (server.dump?.contents ?? listed).tables.reduce(
+          (sum, table) => sum + (table.database === name ? table.rows : 0),
+          0,
+        ),
         place,
         ...defined({ isVolatile: type.isVolatile }),
       };

@@ -6,6 +6,8 @@ export interface DumpScanner {
   push(chunk: Buffer): void;
   /** Returns undefined if the dump is not complete. */
   finish(): DumpContents | undefined;
+  /** Equal for two complete dumps of the same data. Call it once, at the end. */
+  digest?(): string;
 }
 
 /** A database server. It knows neither Docker nor Kubernetes, and the vendor's programs do its work. */
@@ -24,6 +26,7 @@ export interface DatabaseType {
    * - `describe` uses `say` for `version`, `folder`, `folderVariable` and each `setting.NAME`, and calls `data_files`.
    *   It may say `caveat`, or `problem` with the reason why it can't be dumped, or `skip` if the server stores nothing.
    * - `dump` prints the dump.
+   * - `peek`, with `dumpsOwnFiles`, prints what `tables` does. It writes nothing, and fails rather than read much.
    *
    * In a temporary container without a network, as the server's user. `$data` is the data folder, `$run` an empty
    * folder for sockets and logs, and `$setting_NAME` a setting:

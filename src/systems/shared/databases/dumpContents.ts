@@ -1,3 +1,4 @@
+import { defined } from '../../../core/util/defined';
 import type { DatabaseType } from './databaseType';
 import { databaseErrors } from './errors';
 import type { DumpContents } from './record';
@@ -18,7 +19,7 @@ export async function* scannedDump(
   const contents = scanner.finish();
   if (contents === undefined)
     throw databaseErrors.dumpCut({ message: `The dump of ${type.title} is not complete.` });
-  onContents(withLargestTables(contents));
+  onContents({ ...withLargestTables(contents), ...defined({ digest: scanner.digest?.() }) });
 }
 
 /** Shortens the list of tables, so that it can be stored. */

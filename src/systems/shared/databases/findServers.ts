@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
@@ -160,9 +161,27 @@ async function describe(
   const found = locateFiles({ ...server, ...location }, said, container);
   // Such a type has no other way than its dump.
   if (type.dumpsOwnFiles && found.dumpProblem) return unasked(found.dumpProblem);
-  const database = { ...found.database, ...(await readCatalog(access, signal)) };
+  const isAlone = !found.sharesPlace && found.places.length === 1;
+  const otherFiles = isAlone ? otherFilesOf(server, said) : undefined;
+  const database = {
+    ...found.database,
+    ...defined({ otherFiles }),
+    ...(await readCatalog(access, signal)),
+  };
   const wantsDump = type.dumpsOwnFiles ?? container.settings.filesOnly !== true;
   return { ...found, access, database, wantsDump };
+}
+
+function otherFilesOf(server: Server, said: Said): string | undefined {
+  const checksums = new Map(
+    said.all('checksum').map((line) => [line.replace(/^.*? \.\//, ''), line]),
+  );
+  const names = said
+    .all('entry')
+    .filter((name) => name !== 'lost+found' && !isDataPath(server, '', name));
+  const lines = names.sort().map((name) => checksums.get(name));
+  if (checksums.size === 0 || lines.includes(undefined)) return undefined;
+  return createHash('sha256').update(lines.join('\n')).digest('base64');
 }
 
 function parseServer(type: DatabaseType, said: Said): Server | undefined {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 /* The format follows common/archive/spec.md of mongodb/mongo-tools. */
 import { ByteReader, type Reading } from './byteReader';
 import type { DumpScanner } from './databaseType';
@@ -13,13 +14,15 @@ const INTERNAL = /^system\.(?!buckets\.|js$)/;
 interface Found {
   tables: Map<string, Table>;
   views: Set<string>;
+  /** The definition and the checksum of each collection. Their order differs between dumps. */
+  signatures: string[];
   /** The position after the end of the last collection. */
   end?: number;
 }
 
 /** An archive announces its collections, and marks the end of each. */
 export function mongoScanner(): DumpScanner {
-  const found: Found = { tables: new Map(), views: new Set() };
+  const found: Found = { tables: new Map(), views: new Set(), signatures: [] };
   const reader = new ByteReader((from) => parse(from, found));
   let total = 0;
   return {
@@ -37,6 +40,7 @@ export function mongoScanner(): DumpScanner {
       const isEstimate = all.some(({ database }) => database === '');
       return { databases: [...databases], tables, ...(isEstimate && { isEstimate }) };
     },
+    digest: () => createHash('sha256').update(found.signatures.sort().join('\n')).digest('base64'),
   };
 }
 
@@ -49,12 +53,16 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
     return fieldsOf(yield* reader.bytes(length - 4));
   }
   const keyOf = (fields: Map<string, string>) => `${fields.get('db')}\t${fields.get('collection')}`;
+  const sign = (fields: Map<string, string>, field: string) => {
+    if (fields.get('db')) found.signatures.push(`${keyOf(fields)}\t${fields.get(field)}`);
+  };
 
   if ((yield* size()) !== MAGIC || (yield* header(yield* size())) === undefined) return;
   let open = 0;
   for (let length; (length = yield* size()) !== TERMINATOR; open++) {
     const fields = yield* header(length);
     if (fields === undefined) return;
+    sign(fields, 'metadata');
     if (fields.get('type') === 'view') found.views.add(keyOf(fields));
   }
   while (open > 0) {
@@ -69,7 +77,9 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
       table.bytes += length;
       yield* reader.skip(length - 4);
     }
-    if (fields.get('EOF') === '1') open--;
+    if (fields.get('EOF') !== '01') continue;
+    sign(fields, 'CRC');
+    open--;
   }
   found.end = reader.position;
 }
@@ -77,7 +87,7 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
 const [STRING, BOOLEAN] = [2, 8];
 const FIXED_SIZES: Record<number, number> = { 1: 8, [BOOLEAN]: 1, 10: 0, 16: 4, 18: 8 };
 
-/** Reads the strings and booleans of a flat BSON document. @param body without its length */
+/** Reads a flat BSON document: strings as they are, and other values in hexadecimal. @param body without its length */
 function fieldsOf(body: Buffer): Map<string, string> {
   const fields = new Map<string, string>();
   for (let at = 0, type; (type = body[at]);) {
@@ -87,7 +97,10 @@ function fieldsOf(body: Buffer): Map<string, string> {
     const length = isString ? 4 + body.readUInt32LE(start) : FIXED_SIZES[type];
     if (start === 0 || length === undefined) break;
     at = start + length;
-    fields.set(name, isString ? body.toString('utf8', start + 4, at - 1) : String(body[start]));
+    fields.set(
+      name,
+      isString ? body.toString('utf8', start + 4, at - 1) : body.toString('hex', start, at),
+    );
   }
   return fields;
 }

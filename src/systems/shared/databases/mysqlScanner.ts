@@ -2,6 +2,7 @@ import type { DumpScanner } from './databaseType';
 import { lineScanner } from './lines';
 import type { Table } from './record';
 import { databaseErrors } from './errors';
+import { withTextDigest } from './textDigest';
 
 export const LAST_LINE = '-- cluster-backup: the dump is complete';
 
@@ -34,7 +35,7 @@ export function mysqlScanner(): DumpScanner {
     rows = rowCounter(table);
     isAnnounced = false;
   });
-  return {
+  return withTextDigest({
     push(chunk) {
       for (let at = 0; at < chunk.length;) {
         if (rows !== undefined) {
@@ -49,7 +50,7 @@ export function mysqlScanner(): DumpScanner {
     },
     finish: () =>
       isComplete && lines.isAtLineStart ? { databases: [...databases], tables } : undefined,
-  };
+  });
 }
 
 /** A row begins with a parenthesis outside of quotes. So does a list of columns, but a quoted name follows that. */

@@ -9,6 +9,7 @@ import describe from './scripts/postgres/describe.sql';
 import functions from './scripts/postgres/postgres.sh';
 import prepareCopy from './scripts/postgres/prepareCopy.sql';
 import trustsPublic from './scripts/postgres/trustsPublic.sql';
+import { withTextDigest } from './textDigest';
 
 const DATABASE_LINE = '-- cluster-backup database: ';
 const LAST_LINE = '-- cluster-backup: the dump is complete';
@@ -74,5 +75,5 @@ export const postgres: DatabaseType = {
   processes: ['postgres', 'postmaster'],
   script,
   backupScript: shellScript([backup], { catalog_sql: withoutComments(catalog, '--') }),
-  scanner,
+  scanner: () => withTextDigest(scanner()),
 };

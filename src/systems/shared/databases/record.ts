@@ -41,6 +41,8 @@ export const dumpContentsSchema = z.object({
   unlisted: count.optional(),
   /** Rows can expire, or were not counted in the dump itself. So a loaded dump may have fewer. */
   isEstimate: z.boolean().optional(),
+  /** See `DumpScanner`. */
+  digest: text.optional(),
 });
 
 export const storedDatabaseSchema = serverSchema.extend({
@@ -59,6 +61,8 @@ export const storedDatabaseSchema = serverSchema.extend({
   hasFiles: z.boolean(),
   /** The tables that the server itself has listed, with estimates. */
   catalog: dumpContentsSchema.optional(),
+  /** See `ServerTables`. */
+  otherFiles: text.optional(),
   /** Sentences for the plan of a restore from its files. */
   warnings: z.array(text).optional(),
 });

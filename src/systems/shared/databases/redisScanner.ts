@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 /* The format follows rdb.h and rdb.c of Redis and Valkey. */
 import { ByteReader, type Reading } from './byteReader';
 import type { DumpScanner } from './databaseType';
@@ -13,9 +14,16 @@ export function redisScanner(): DumpScanner {
   const reader = new ByteReader((from) => parse(from, found));
   const crc = new Int32Array(2);
   let tail = Buffer.alloc(0);
+  const hash = createHash('sha256');
+  let total = 0;
   return {
+    digest: () => hash.digest('base64'),
     push(chunk) {
       reader.push(chunk);
+      // The fields at the start have the time, and the checksum in the tail depends on them.
+      const from = Math.max(0, (found.dataStart ?? Infinity) - (total - tail.length));
+      hash.update(Buffer.concat([tail, chunk]).subarray(from, -TAIL_BYTES));
+      total += chunk.length;
       addToCrc(crc, chunk);
       tail = Buffer.concat([tail, chunk.subarray(-TAIL_BYTES)]).subarray(-TAIL_BYTES);
     },
@@ -35,6 +43,8 @@ interface Found {
   tables: Table[];
   isRdb: boolean;
   isEstimate: boolean;
+  /** The position after the fields that describe the server. */
+  dataStart?: number;
 }
 
 /**
@@ -87,6 +97,7 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
     const start = reader.position;
     const code = yield* reader.byte();
     const [opcode, type] = [OPCODES[code], types[code]];
+    if (code !== 0xfa) found.dataStart ??= start;
     if (code === END) return yield* reader.skip(8);
     if (code === 0xfe) {
       table = { database: String(yield* number(reader)), name: 'keys', rows: 0, bytes: 0 };

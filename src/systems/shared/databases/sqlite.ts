@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { shellScript, withoutComments } from '../../../text/script';
 import { TarReader } from '../tar/tarReader';
@@ -22,6 +23,7 @@ const script = shellScript([functions], {
 function scanner(): DumpScanner {
   const sizes = new Map<string, number>();
   const list: Buffer[] = [];
+  const hash = createHash('sha256');
   let isList = false;
   let isDamaged = false;
   const reader = new TarReader(
@@ -30,11 +32,15 @@ function scanner(): DumpScanner {
         isList = path === TABLES && size <= MAX_LIST_BYTES;
         if (path !== TABLES) sizes.set(path, size);
       },
-      data: (bytes, start, end) => isList && list.push(Buffer.from(bytes.subarray(start, end))),
+      data(bytes, start, end) {
+        hash.update(bytes.subarray(start, end));
+        if (isList) list.push(Buffer.from(bytes.subarray(start, end)));
+      },
     },
     { what: 'The dump', allowTrailingZeros: true },
   );
   return {
+    digest: () => hash.digest('base64'),
     push(chunk) {
       try {
         if (!isDamaged) reader.push(chunk);

@@ -243,9 +243,19 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
     assert.equal(await ask(at, server, server.hasTable), '0');
   });
 
+  it('is unchanged between two backups, and shows a new table in a comparison', async () => {
+    const { at } = busy();
+    const [first, second] = [await at.backUp(), await at.backUp()];
+    const same = await at.cli.run(['diff', first, second, '--only', dump, '--patch']);
+    assert.equal(same.code, 0, same.out + same.err);
+    await ask(at, server, server.addTable);
+    const { out, err } = await at.cli.run(['diff', second]);
+    assert.match(out, /Database shop-db-1: 1 table differs/, err);
+    assert.doesNotMatch(out, /\.(ibd|wt|rdb)$/m);
+  });
+
   it('gets one database back under another name, and keeps the others', async () => {
     const { at, backup, committed, moves, assertBack } = busy();
-    await ask(at, server, server.addTable);
     const only = `${dump}/${name}`;
     await at.restore(backup, '--only', only, '--rename', `${only}=${otherName}`);
     await assertBack();

@@ -15,6 +15,10 @@ describe || exit
 ! have describe_backup || describe_backup
 # shellcheck disable=SC2016 # The inner shell expands them.
 $as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\t%s\n" "$f"; done' "$data"
+# Of the entries in the data folder, small files get a checksum.
+# shellcheck disable=SC2016 # The inner shell expands them.
+$as sh -c 'cd "$0" && for f in * .[!.]*; do [ ! -e "$f" ] || printf "entry\t%s\n" "$f"; done &&
+  find . -maxdepth 1 -type f -size -256 -exec md5sum {} + | sed "s/^/checksum	/"' "$data" 2>/dev/null
 top=
 while read -r _ _ _ _ point _; do
   [ ! -d "$point" ] || say mounted "$point"

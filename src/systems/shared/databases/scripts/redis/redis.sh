@@ -122,7 +122,8 @@ start() {
   run_server "$@"
 }
 load() { cat >"$data/$setting_rdb" && run_server; }
-tables() { enter; cli info keyspace | sed -n 's/^db\([0-9]*\):keys=\([0-9]*\).*/\1	keys	\2/p'; }
+tables() { enter; peek; }
+peek() { cli info keyspace | sed -n 's/^db\([0-9]*\):keys=\([0-9]*\).*/\1	keys	\2/p'; }
 check() {
   [ ! -e "$data/$setting_rdb" ] || "$flavor-check-rdb" "$data/$setting_rdb" >"$run/checked" 2>&1 || fail_with_log "$run/checked"
 }

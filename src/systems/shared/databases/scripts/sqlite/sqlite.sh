@@ -77,6 +77,10 @@ describe() {
   [ "${4:-0}" -gt $needed ] || say problem 'Its volume needs twice the size of the database as free space. Enlarge it.'
   { have tar && $as test -w "$data"; } || say problem 'A copy needs "tar" in the container, and the right to write next to the file.'
 }
+peek() {
+  for name in $setting_names; do [ "$(stat -c %s "$name")" -lt 50000000 ] || return; done
+  count_rows
+}
 dump() {
   trap '$as rm -rf "$data/$work"' EXIT
   trap exit HUP INT TERM PIPE

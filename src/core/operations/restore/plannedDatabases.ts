@@ -1,0 +1,107 @@
+import { type DatabaseChange, compareDatabases } from '../../contents/databaseChanges';
+import {
+  CONTENT_DIFFERENCE,
+  type PlannedChange,
+  type RestorePlan,
+  SAME_DATABASE,
+} from '../../plan';
+import type {
+  ClusterDependencies,
+  RunContext,
+  ServerTables,
+  SnapshotReport,
+  TablesByServer,
+} from '../../ports';
+import { readCurrentTables } from '../currentTables';
+
+/* What a restore of single objects does to databases. `before` is the cluster, and `after` the backup. */
+
+/** Within this time, the rows are not counted again. */
+const FRESH_MS = 5000;
+
+type Planned = Pick<RestorePlan, 'content' | 'changes'>;
+
+/** Returns the servers that these changes write under their own name. Of a single database, only that is kept. */
+function serversIn(
+  all: TablesByServer,
+  saved: TablesByServer,
+  changes: readonly PlannedChange[],
+): TablesByServer {
+  const ids = new Set(changes.flatMap(({ id, chosen, target }) => (chosen && !target ? id : [])));
+  return Object.fromEntries(
+    Object.entries(all).flatMap(([id, server]): [string, ServerTables][] => {
+      if (ids.has(id) || ids.has(saved[id]?.place ?? '')) return [[id, server]];
+      if (![...ids].some((other) => other.startsWith(`${id}/`))) return [];
+      const tables = server.tables.filter(({ database }) => ids.has(`${id}/${database}`));
+      return [[id, { place: server.place, tables, unlisted: server.unlisted }]];
+    }),
+  );
+}
+
+/** Counts the rows that a plan would replace. @param earlier is reused while it is fresh */
+export async function countReplacedRows(
+  deps: ClusterDependencies,
+  { content: { tables: saved = {} }, changes = [] }: Planned,
+  earlier: RestorePlan['countedRows'],
+  context: RunContext,
+): Promise<RestorePlan['countedRows']> {
+  const wanted = serversIn(
+    saved,
+    saved,
+    changes.filter(({ action }) => action === 'update' || action === 'conflict'),
+  );
+  const asked = Object.keys(wanted);
+  if (asked.length === 0) return undefined;
+  const now = () => context.clock.now().getTime();
+  if (earlier && now() - earlier.at < FRESH_MS && asked.every((id) => earlier.asked.includes(id)))
+    return earlier;
+  return { asked, tables: await readCurrentTables(deps, wanted, context), at: now() };
+}
+
+export function replacedDatabases(
+  { content: { tables: saved = {} }, changes = [] }: Planned,
+  counted: RestorePlan['countedRows'],
+): Pick<RestorePlan, 'databases'> {
+  const written = changes.filter(({ action }) => action !== 'leave' && action !== 'cannot');
+  const databases = compareDatabases(
+    serversIn(counted?.tables ?? {}, saved, written),
+    serversIn(saved, saved, written),
+  );
+  return databases.length === 0 ? {} : { databases };
+}
+
+/** A server's files always differ from its backup. That is no conflict if all that they mean is the same. */
+export function withoutFalseConflicts(
+  changes: readonly PlannedChange[],
+  { tables: saved = {} }: SnapshotReport,
+  counted: RestorePlan['countedRows'],
+): PlannedChange[] {
+  const unchanged = Object.entries(saved).flatMap(([id, { place, digest, otherFiles }]) => {
+    const now = counted?.tables[id];
+    const isSame = now?.place === place && now.digest === digest && now.otherFiles === otherFiles;
+    return isSame && digest && otherFiles ? place : [];
+  });
+  const reason =
+    'Its database has the same rows and settings as in the backup. If its files are damaged, choose to replace it.';
+  return changes.map((change) => {
+    const { id, action, target, differences = [] } = change;
+    const isFalse =
+      action === 'conflict' &&
+      !target &&
+      unchanged.includes(id) &&
+      differences.every((path) => path === CONTENT_DIFFERENCE);
+    return isFalse
+      ? { ...change, action: 'leave', code: SAME_DATABASE, reason, differences: [] }
+      : change;
+  });
+}
+
+/** Names the tables that would now be deleted, although the plan does not show that. Rows come and go all the time. */
+export function unplannedTables(plan: RestorePlan, now: readonly DatabaseChange[] = []): string[] {
+  const deletedIn = (databases: readonly DatabaseChange[]) =>
+    databases.flatMap(({ tables }) =>
+      tables.flatMap(({ database, name, after }) => (after ? [] : `${name} in ${database}`)),
+    );
+  const planned = new Set(deletedIn(plan.databases ?? []));
+  return deletedIn(now).filter((table) => !planned.has(table));
+}

@@ -1,0 +1,92 @@
+import type { DatabaseChange, TableChange } from '../core/contents/databaseChanges';
+import type { RowCount } from '../core/ports';
+import { type Notice, type Section, applicableEntries } from '../core/sheet';
+import { countText, counted } from '../text/figures';
+import { serverNameOf } from './databases';
+
+// A database's tables and rows in a comparison, a plan and a result.
+
+/** What the two states are called, as in `500 rows now, 1,240 in the backup`. */
+type Sides = readonly [before: string, after: string];
+
+export const PLAN_SIDES: Sides = ['now', 'in the backup'];
+export const RESULT_SIDES: Sides = ['before', 'restored'];
+
+const MAX_LISTED_TABLES = 8;
+
+const aboutText = ({ isEstimate }: RowCount) => (isEstimate ? 'about ' : '');
+export const rowCountText = (count: RowCount): string =>
+  aboutText(count) + counted(count.rows, 'row');
+
+/** `orders`, or `orders in shop` if the tables are from several databases. */
+export function tableNamer(tables: readonly TableChange[]): (table: TableChange) => string {
+  const hasSeveral = new Set(tables.map(({ database }) => database)).size > 1;
+  return ({ database, name }) =>
+    name.replace(/^public\./, '') + (hasSeveral ? ` in ${database}` : '');
+}
+
+/** Returns one line for each table, such as `orders: 500 rows now, 1,240 in the backup`. */
+export function tableChangeLines(
+  { state, tables, unlisted }: DatabaseChange,
+  [earlier, later]: Sides,
+  limit = MAX_LISTED_TABLES,
+): string[] {
+  const nameOf = tableNamer(tables);
+  const lines = tables.slice(0, limit).map((table) => {
+    const { before, after } = table;
+    const missing = state !== 'unknown' && 'missing';
+    const was = before ? rowCountText(before) : missing;
+    const is = after && (before ? aboutText(after) + countText(after.rows) : rowCountText(after));
+    const gone = missing && (later === RESULT_SIDES[1] ? 'deleted' : `missing ${later}`);
+    return `${nameOf(table)}: ${applicableEntries([was && `${was} ${earlier}`, is ? `${is} ${later}` : gone]).join(', ')}`;
+  });
+  return applicableEntries([
+    ...lines,
+    tables.length > limit && `and ${counted(tables.length - limit, 'more table')}`,
+    unlisted !== undefined && `${counted(unlisted, 'small table')} not compared`,
+  ]);
+}
+
+/** `Database shop-db-1: 2 tables differ`. */
+export function databaseTitle({ id, state, tables }: DatabaseChange, isOver = false): string {
+  const differ = isOver
+    ? `${counted(tables.length, 'table')} changed`
+    : counted(tables.length, 'table differs', 'tables differ');
+  const texts = {
+    same: 'unchanged',
+    sameCounts: 'about the same number of rows; their values were not compared',
+    changed:
+      tables.length > 0 ? differ : 'the same number of rows, but other values or definitions',
+    unknown: counted(tables.length, 'table'),
+  };
+  return `Database ${serverNameOf(id)}: ${texts[state]}`;
+}
+
+/** @param isOver whether this is a restore's result, and not its plan */
+export function databasesSection(
+  databases: readonly DatabaseChange[] | undefined,
+  isOver: boolean,
+  limit?: number,
+): Section | undefined {
+  const notices = databases?.map((database): Notice => ({
+    tone: 'info',
+    icon: 'database',
+    title: databaseTitle(database, isOver),
+    text:
+      database.state === 'unknown' && !isOver
+        ? 'It is not running, or could not be read.'
+        : undefined,
+    groups: [{ lines: tableChangeLines(database, isOver ? RESULT_SIDES : PLAN_SIDES, limit) }],
+  }));
+  return notices && { id: 'databases', title: 'Tables and rows', notices };
+}
+
+/** One side of a comparison in the diff editor. */
+export function tablesText(database: DatabaseChange, side: 'before' | 'after'): string {
+  const { tables } = database;
+  if (tables.length === 0) return side === 'after' ? `${databaseTitle(database)}\n` : '';
+  const nameOf = tableNamer(tables);
+  return tables
+    .map((table) => (table[side] ? `${nameOf(table)}: ${rowCountText(table[side])}\n` : ''))
+    .join('');
+}

@@ -1,0 +1,56 @@
+import { text } from 'node:stream/consumers';
+import { messageOf } from '../../../core/errors';
+import type { RunContext, TablesByServer } from '../../../core/ports';
+import type { DumpContents } from './record';
+import { rowsOf } from './scripts';
+import type { ServerBackup } from './serverBackup';
+import { callCommand, commandOutput } from './serverCommands';
+import { tablesByServer } from './serverTables';
+
+/** A larger server is not read. Its own estimates are used. */
+const MAX_READ_BYTES = 32e6;
+/** A dump waits for any lock, such as that of a migration. */
+const MAX_READ_MS = 15_000;
+
+/** Returns the tables that running servers have now. It changes nothing. */
+export async function currentTables(
+  servers: readonly ServerBackup[],
+  context: RunContext,
+): Promise<TablesByServer> {
+  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(MAX_READ_MS)]);
+  const read = async (server: ServerBackup) => ({
+    id: server.id,
+    database: server.database,
+    contents: await countRows(server, { ...context, signal, progress: () => undefined }).catch(
+      (error: unknown) => {
+        context.log.debug(`The rows of ${server.id} were not counted: ${messageOf(error)}`);
+        return undefined;
+      },
+    ),
+  });
+  return tablesByServer(await Promise.all(servers.map(read)));
+}
+
+async function countRows(
+  { type, found: { access }, database: { catalog }, dump }: ServerBackup,
+  context: RunContext,
+): Promise<DumpContents | undefined> {
+  // Such a dump would write into the place, perhaps over the last good file.
+  if (type.dumpsOwnFiles) {
+    const output = await text(commandOutput(access, callCommand(access, 'peek'), context));
+    const tables = rowsOf(output).map(([database = '', name = '', rows]) => ({
+      database,
+      name,
+      rows: Number(rows),
+      bytes: 0,
+    }));
+    return { databases: [], tables };
+  }
+  const listedBytes = catalog?.tables.reduce((sum, { bytes }) => sum + bytes, 0) ?? Infinity;
+  if (dump === undefined || listedBytes > MAX_READ_BYTES) return undefined;
+  let readBytes = 0;
+  for await (const chunk of dump.read(context))
+    // The listed sizes lack large values, and may be old.
+    if ((readBytes += chunk.length) > 2 * MAX_READ_BYTES) return undefined;
+  return dump.contents;
+}

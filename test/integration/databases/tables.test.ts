@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { startShopDatabase, SHOP_DB } from './support/shop';
+
+describe('A database as tables and rows', () => {
+  let shop: Awaited<ReturnType<typeof startShopDatabase>>;
+  let backup: string;
+  const run = async (...args: string[]) => {
+    const { code, out, err } = await shop.at.cli.run(args);
+    return { code, text: out + err };
+  };
+  const plan = () => run('restore', backup, '--to', 'shop', '--dry-run');
+  const sql = (text: string) => shop.sql('shop', text);
+
+  before(async () => {
+    shop = await startShopDatabase();
+    backup = await shop.at.backUp();
+  });
+  after(() => shop.at.remove());
+
+  it('is unchanged, although the server has rewritten its files', async () => {
+    await sql('VACUUM FULL orders');
+    for (const other of [[], [await shop.at.backUp()]])
+      assert.match((await run('diff', backup, ...other)).text, /have the same contents/);
+    assert.match((await plan()).text, /Nothing to do[^]*Database shop-db-1: unchanged/);
+  });
+
+  it('is a conflict if only a setting differs', async () => {
+    await shop.at.exec(SHOP_DB, `echo "work_mem = 8MB" >> "$PGDATA/postgresql.conf"`);
+    assert.match((await plan()).text, /1 object has a conflict/);
+    assert.match((await run('diff', backup)).text, /~ volume.*postgresql\.conf/);
+  });
+
+  it('has changed if a value has', async () => {
+    await sql(`UPDATE customers SET column1 = 'Eve'`);
+    assert.match((await plan()).text, /the same number of rows, but other values/);
+  });
+
+  it('shows deleted rows in a comparison, a plan and a result, and none of its files', async () => {
+    await sql('DELETE FROM orders WHERE n > 500');
+    const { code, text } = await run('diff', backup);
+    assert.notEqual(code, 0);
+    assert.match(text, /orders: 1,000 rows in the backup, 500 now/);
+    assert.doesNotMatch(text, /base\/|pg_wal|not compared/);
+    assert.match(
+      await shop.at.restore(backup, '--conflict', 'replace'),
+      /orders: 500 rows now, 1,000 in the backup[^]*orders: 500 rows before, 1,000 restored/,
+    );
+  });
+
+  it('is not scanned if it is large', async () => {
+    await sql(`CREATE TABLE visits AS SELECT repeat('x', 1000) FROM generate_series(1, 40000)`);
+    assert.match((await plan()).text, /visits: about 40,000 rows now, missing in the backup/);
+    assert.match(
+      await sql(`SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'visits'`),
+      /^0\s*$/,
+    );
+  });
+
+  it('is not called empty while its server is stopped', async () => {
+    await shop.at.machine.engine.docker('stop', SHOP_DB);
+    assert.match((await plan()).text, /could not be read[^]*orders: 1,000 rows in the backup/);
+    assert.match((await run('diff', backup)).text, /Database shop-db-1 not compared/);
+  });
+});
