@@ -147,9 +147,34 @@ const pages = {
   assetNames: '[name]',
 };
 
+const TAB_ICONS = {
+  backup: 'archive',
+  history: 'history',
+  overview: 'dashboard',
+  plan: 'checklist',
+  policy: 'calendar',
+  sheet: 'shield',
+};
+
+/** A tab takes no icon of the theme, only a file for light themes and one for dark themes. */
+async function writeTabIcons() {
+  for (const [page, icon] of Object.entries(TAB_ICONS)) {
+    const svg = await readFile(
+      join(root, `node_modules/@vscode/codicons/src/icons/${icon}.svg`),
+      'utf8',
+    );
+    for (const [theme, color] of Object.entries({ light: '#424242', dark: '#c5c5c5' }))
+      await writeFile(
+        join(root, `dist/webview/${page}-${theme}.svg`),
+        svg.replaceAll('currentColor', color),
+      );
+  }
+}
+
 async function buildDist() {
   await rm(join(root, 'dist'), { recursive: true, force: true });
   await Promise.all([chunks, workers, launcher, pages].map(build));
+  await writeTabIcons();
   await chmod(join(root, 'dist/cli.js'), 0o755);
   // The schema of cluster-backup.jsonc is derived from the parser that reads it.
   const { schemaText } = createRequire(import.meta.url)('../out/src/runtime/setup/configSchema.js');

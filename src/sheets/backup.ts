@@ -123,7 +123,14 @@ export function backupSheet(
     ],
     sections: [
       storageSection(backup, context),
-      { id: 'counts', title: 'Contents', facts: Object.entries(counts) },
+      {
+        id: 'counts',
+        title: 'Contents',
+        facts: Object.entries(counts).map(([name, count]) => [
+          context.system?.countTitles?.[name] ?? name,
+          count,
+        ]),
+      },
     ],
   };
 }
@@ -259,6 +266,10 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
     ],
     ['File', file.path, { as: 'code' }],
   ];
+  const tableCount = Object.values(file.tables ?? {}).reduce(
+    (sum, { tables, unlisted = 0 }) => sum + tables.length + unlisted,
+    0,
+  );
   const names = new Set(facts.map(([name]) => name));
   const stored = applicableEntries(backup && backupFacts(backup, context));
   return {
@@ -268,6 +279,10 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
       ...startedNotices(backup),
       ...applicableEntries(sheet.notices),
       ...needNotices(backup?.manifest),
+    ],
+    figures: [
+      tableCount > 0 && [tableCount, tableCount === 1 ? 'table' : 'tables'],
+      ...applicableEntries(sheet.figures),
     ],
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
     tables: [tablesTable(file.tables), ...applicableEntries(sheet.tables)].filter(
@@ -354,9 +369,10 @@ function rehearsalFact(manifest: Manifest, { system, time = utcTimeText }: Backu
   if (drill !== undefined) {
     const { seconds, message = '', code = '' } = drill;
     const took = seconds === undefined ? 'ok' : `ok, restored in ${seconds} s`;
-    const passed = applicableEntries([took, contentsSummaryText(undefined, drill.restored)]).join(
-      ': ',
-    );
+    const passed = applicableEntries([
+      took,
+      system && contentsSummaryText(undefined, drill.restored, system.countTitles),
+    ]).join(': ');
     const proved = drill.partial ? 'partial' : passed;
     const withNotes = message === '' ? proved : `${proved}. ${message}`;
     const detail = drill.result === 'ok' ? withNotes : `FAILED: ${message} [${code}]`;
@@ -375,7 +391,7 @@ function rehearsalFact(manifest: Manifest, { system, time = utcTimeText }: Backu
   } else if (verification !== undefined && manifest.incremental !== undefined) {
     alternative = `The backup was verified instead: ${dataReadText(verification, time)}.`;
   } else if (verification !== undefined) {
-    const objects = contentsSummaryText(undefined, counts);
+    const objects = contentsSummaryText(undefined, counts, system.countTitles);
     const checksumText = sha256.content && 'and the checksums match';
     const successText = applicableEntries([
       time(verification.at),

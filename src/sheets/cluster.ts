@@ -69,9 +69,17 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
   return {
     title: config.name,
     subtitle: definition.title,
-    spoken: [`Cluster ${config.name}`, label, word, ...others, definition.title, lines[0]?.text],
+    spoken: [
+      `Cluster ${config.name}`,
+      label,
+      word,
+      ...others,
+      definition.title,
+      lines[0]?.text,
+      state.isBackingUp && 'backing up',
+    ],
     tone,
-    icon: definition.icon,
+    icon: (state.isBackingUp ?? state.isRestoring) ? 'sync~spin' : definition.icon,
     verdict: { tone, icon, title: label, text: lines[0]?.text },
     words: rowWords(state, label, word === HEALTH_DISPLAY.healthy.word ? undefined : word, others),
     facts: [
@@ -94,12 +102,13 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
  * row's sign shows the verdict, and the rows below it show all problems.
  */
 function rowWords(
-  { verdict, isRestoring }: ClusterState,
+  { verdict, isRestoring, isBackingUp }: ClusterState,
   label: string,
   health: string | undefined,
   others: List<string>,
 ): List<string> {
   if (isRestoring) return [label];
+  if (isBackingUp) return ['Backing up…'];
   const [reason] = verdict?.reasons ?? [];
   if (reason !== undefined) return [capitalised(reason.label), health];
   const problem = health ?? applicableEntries(others)[0];

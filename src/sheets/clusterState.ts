@@ -34,6 +34,7 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   needsEditor?: true;
   /** This window restores the cluster. Its problems are left out until that has ended. */
   isRestoring?: true;
+  isBackingUp?: true;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */

@@ -235,9 +235,8 @@ export function contentsTable(plan: AnyPlan): Table | undefined {
     const text = value
       ? `${countText(Math.abs(value))} ${value > 0 ? 'more' : 'fewer'}`
       : 'same number';
-    const typeLabel = title === undefined ? name : `${title} (${name})`;
     return {
-      cells: [typeLabel, now ?? 'not known', after, now === undefined ? '' : { text, value }],
+      cells: [title ?? name, now ?? 'not known', after, now === undefined ? '' : { text, value }],
     };
   });
   return countsTable('Contents', ['What', 'Now', 'After', 'Change'], rows);
@@ -376,6 +375,7 @@ export function restoredNotice(plan: AnyPlan, { safetyBackup, changes }: Restore
 export function restoreChecksText(
   plan: AnyRestorePlan,
   { changes, checks }: RestoreResult,
+  titles: Readonly<Record<string, string>> = {},
 ): string {
   if (isHostedPlan(plan)) return 'The platform reports success.';
   const select = (isCount: boolean, isFound: boolean) =>
@@ -383,12 +383,13 @@ export function restoreChecksText(
       (c) => c.name in plan.content.counts === isCount && (c.found !== undefined) === isFound,
     );
   const names = (title: string, list: RestoreCheck[]) =>
-    list.length > 0 && `${title}: ${list.map(({ name }) => name).join(', ')}.`;
+    list.length > 0 && `${title}: ${list.map(({ name }) => titles[name] ?? name).join(', ')}.`;
   const isCounted = select(true, true).length > 0;
   const fullRestoreLines = [
     `The cluster responds${isCounted ? ' and matches the snapshot' : ''}.`,
     ...select(false, true).map(
-      (c) => !!(c.expected || c.found) && `${c.name}: ${c.found} of ${c.expected}.`,
+      (c) =>
+        !!(c.expected || c.found) && `${titles[c.name] ?? c.name}: ${c.found} of ${c.expected}.`,
     ),
   ];
   return applicableEntries([

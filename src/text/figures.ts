@@ -55,7 +55,8 @@ export function amountText({
   if (done === undefined) return '';
   if (unit === 'percent') return `${Math.floor(done)}%`;
   const text = unit === 'bytes' ? bytesText : countText;
-  return total === undefined ? text(done) : `${text(done)} of ${text(total)}`;
+  // A total may be an estimate.
+  return total === undefined || done > total ? text(done) : `${text(done)} of ${text(total)}`;
 }
 
 /** `200,000`. */

@@ -47,10 +47,31 @@ function zoneText(date: Date): string {
 const UTC_TIME =
   /"[^"\n]*"|(?<=^|[ (])(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z| UTC)(?=[.,;:)]*(?:\s|$))/g;
 
-/** Rewrites the UTC times in a sentence that was written for the command line too, such as an error. */
+/** A quoted text, or a backup that is named by its ID. The first ten digits of an ID are the time when it was saved. */
+const BACKUP_ID =
+  /"[^"\n]*"|(?<![\w-])((?:the )?)((?:safety )?backup) (0[0-9A-Z]{9})[0-9A-Z]{16}\b(,? (?:from|made) )?/gi;
+const ID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+
+/** Nobody types an ID in the editor, whose lists name a backup by its time. */
+function withoutBackupIds(sentence: string, now: Date): string {
+  return sentence.replace(
+    BACKUP_ID,
+    (match, _, noun?: string, digits?: string, ownTime?: string) => {
+      if (noun === undefined || digits === undefined) return match;
+      const saved = digits.split('').reduce((sum, digit) => sum * 32 + ID_DIGITS.indexOf(digit), 0);
+      const article = /^[A-Z]/.test(match) ? 'The' : 'the';
+      return `${article} ${noun.toLowerCase()}${ownTime?.replace(',', '') ?? ` saved ${timeText(saved, now)}`}`;
+    },
+  );
+}
+
+/** Rewrites the UTC times and the IDs of backups in a sentence that was written for the command line too, such as an error. */
 export function withLocalTimes(sentence: string, now = new Date()): string {
-  return sentence.replace(UTC_TIME, (match, day?: string, clock?: string) => {
-    const time = Date.parse(`${day ?? ''}T${clock ?? ''}Z`);
-    return Number.isNaN(time) ? match : timeText(time, now);
-  });
+  return withoutBackupIds(sentence, now).replace(
+    UTC_TIME,
+    (match, day?: string, clock?: string) => {
+      const time = Date.parse(`${day ?? ''}T${clock ?? ''}Z`);
+      return Number.isNaN(time) ? match : timeText(time, now);
+    },
+  );
 }

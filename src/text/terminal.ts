@@ -80,11 +80,12 @@ const FIRST_COUNTS = 4;
 export function contentsSummaryText(
   index: number | undefined,
   counts: Readonly<Record<string, number>> | undefined,
+  titles: Readonly<Record<string, string>> = {},
 ): string | undefined {
   if (index !== undefined) return `index ${index}`;
   const all = Object.entries(counts ?? {}).filter(([, count]) => count > 0);
   if (all.length === 0) return undefined;
-  const texts = all.map(([name, count]) => `${name} ${count}`);
+  const texts = all.map(([name, count]) => `${titles[name] ?? name} ${count}`);
   if (all.length <= MAX_LISTED_COUNTS) return texts.join(', ');
   const others = all.slice(FIRST_COUNTS).reduce((sum, [, count]) => sum + count, 0);
   return `${texts.slice(0, FIRST_COUNTS).join(', ')}, and ${countText(others)} other objects`;

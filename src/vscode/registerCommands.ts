@@ -274,19 +274,10 @@ const ALLOWED_UNTRUSTED = new Set<CommandId>([
   commands.showActivityLog,
 ]);
 
-/** A backup or a restore from the palette does not ask for the cluster if there is only one. */
-function withOnlyCluster(id: CommandId): (typeof HANDLERS)[CommandId] {
-  if (id !== commands.createBackup && id !== commands.restoreBackup) return HANDLERS[id];
-  return (services, argument, selected) => {
-    const [entry, other] = services.store.entries;
-    return HANDLERS[id](services, argument ?? (entry && !other ? { entry } : undefined), selected);
-  };
-}
-
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);
   const aliasHandlers = Object.entries({ ...aliases, ...paletteAliases }).map(
-    ([alias, id]) => [alias, alias in paletteAliases ? withOnlyCluster(id) : HANDLERS[id]] as const,
+    ([alias, id]) => [alias, HANDLERS[id]] as const,
   );
   const registrations = [...Object.entries(HANDLERS), ...aliasHandlers].map(([id, handler]) =>
     vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>

@@ -12,11 +12,12 @@ const VIEW = 'Clusters';
 describe('A person who has lost a table @repeatable', function () {
   this.timeout(240_000);
   let at: DatabaseMachine;
+  let sql: (database: string, text: string) => Promise<string>;
   let workbench: Workbench;
 
   before(async () => {
     const shop = await startShopDatabase();
-    at = shop.at;
+    ({ at, sql } = shop);
     const encryption = { passphrase: { env: 'PASSPHRASE' } };
     await at.configure({ encryption });
     await at.cli.run(['rehearse', await at.backUp('--label', 'tuesday')], WITHOUT_DOCKERD);
@@ -58,7 +59,6 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.screenshotsInThemes('database-overview');
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
-    await workbench.pick('shop');
     await started().waitFor();
   });
 
@@ -67,11 +67,11 @@ describe('A person who has lost a table @repeatable', function () {
     const today = workbench.quickPickItem('today');
     await workbench.contextMenu(VIEW, 'tuesday', 'Compare Backups (Diff)…', today);
     await workbench.pick('today');
-    const details = await workbench.notificationDetails('1 table has vanished');
-    await details
-      .getByText(/public\.customers .* vanished with 2 rows/)
+    await workbench.page
+      .locator('.view-line', { hasText: /orders:\s1,000\srows/ })
       .first()
       .waitFor();
+    await workbench.screenshotsInThemes('database-comparison');
   });
 
   it('finds the table on the page of the earlier backup, and queries it', async () => {
@@ -108,6 +108,43 @@ describe('A person who has lost a table @repeatable', function () {
     assert.deepEqual(await workbench.notifications(), []);
   });
 
+  it('sees the database in the tree', async () => {
+    await (await workbench.row(VIEW, /^Databases/)).click();
+    await workbench.row(VIEW, /shop.*1 table.*about 10 rows/);
+    await workbench.screenshot('database-tree');
+  });
+
+  it('reads in the plan and the result which rows come back', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
+    await workbench.pick('tuesday');
+    await page()
+      .getByText(/orders: 10\srows now, 1,000\sin the backup/)
+      .waitFor();
+    await workbench.screenshotsInThemes('database-plan');
+    await page().getByRole('button', { name: 'Replace What Differs' }).click();
+    await page().getByRole('button', { name: 'Restore…' }).click();
+    await workbench.dialogText();
+    await workbench.screenshot('database-dialog');
+    await sql('shop', 'DELETE FROM orders WHERE n > 7');
+    await workbench.answerDialog('Restore shop');
+    await page()
+      .getByText(/orders: 7\srows before, 1,000\srestored/)
+      .waitFor({ timeout: 180_000 });
+    await workbench.screenshotsInThemes('database-result');
+    assert.match(await sql('shop', 'SELECT count(*) FROM orders'), /^1000/);
+    await workbench.hideNotifications();
+  });
+
+  it('sees a running backup on the row of its cluster', async () => {
+    const running = workbench.page.getByRole('treeitem', { name: /^Cluster shop.*backing up/ });
+    await workbench.runCommand('Cluster Backup: Back Up Now');
+    await running.waitFor();
+    await workbench.screenshot('database-backing-up');
+    await running.waitFor({ state: 'hidden', timeout: 200_000 });
+    await workbench.hideNotifications();
+  });
+
   it('protects the databases of a cluster that is at risk', async () => {
     await at.configure({ databases: undefined, pause: undefined });
     await at.backUp();
@@ -116,7 +153,6 @@ describe('A person who has lost a table @repeatable', function () {
     await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*database read live/ });
     await workbench.runCommand('Cluster Backup: Manage', 'Protect Databases…');
-    await workbench.pick('shop');
     assert.match(await workbench.dialogText(), /Protect the databases of shop\?/);
     await workbench.screenshot('database-turn-on');
     await workbench.answerDialog('Allow Pause');

@@ -194,7 +194,6 @@ describe('A person who encrypts the backups of an existing cluster @repeatable',
       .getByText(/prod: /)
       .waitFor();
     await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
-    await workbench.pick('prod');
     const reloaded = page.waitForEvent('load');
     await workbench.quickPickItem('2 Mar').waitFor();
     await workbench.typeIntoPick('2026-03-03');

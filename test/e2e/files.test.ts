@@ -172,13 +172,14 @@ describe('A person with backup files and no cluster @repeatable', function () {
       });
     }
 
-    it('sees the contents before the details', async () => {
+    it('sees the metadata first, and the contents before the details', async () => {
       await page().getByRole('row', { name: /^kv\// }).waitFor();
       const headings = await page().getByRole('heading', { level: 2 }).allInnerTexts();
       assert.deepEqual(
         headings.slice(0, 3).map((text) => text.trim()),
         ['Verified', 'Metadata', 'Protection'],
       );
+      assert.match(headings.join(), /Contents[^]*Technical details/);
     });
 
     it('reopens it in the text editor, and stays there', async () => {

@@ -96,8 +96,8 @@ describe('A new user with a Consul cluster @repeatable', function () {
     }
     await finishedStep('backUp').waitFor();
     const time = /^\d+ \w+ \d\d:/;
-    const newer = /newest restorable/;
-    const older = /^\d+ \w+ \d\d:(?!.*newest restorable)/;
+    const newer = /newest good/;
+    const older = /^\d+ \w+ \d\d:(?!.*newest good)/;
     await (await workbench.row(VIEW, newer)).click();
     // The page that opens takes the focus.
     await workbench.customEditorFrame().getByRole('heading', { name: 'Verified' }).waitFor();

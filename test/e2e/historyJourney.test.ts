@@ -138,7 +138,6 @@ describe('A person who wants to know what a key was @repeatable', function () {
   it('opens the history of the focused object in a list of differences', async () => {
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Cluster Backup: Compare Backups (Diff)…');
-    await workbench.pick('prod');
     await workbench.pick('9-days-ago');
     await workbench.pick('2-days-ago');
     await workbench.page

@@ -150,7 +150,6 @@ describe('A person with Kubernetes @repeatable', function () {
 
   it('undoes the change since the backup', async () => {
     await workbench.runCommand('Cluster Backup: Undo Changes Since a Backup (Revert)…');
-    await workbench.pick('prod');
     await workbench.quickPickItem(/^(?!.*Safety).*single objects/s).click();
     await workbench.pick('prod now');
     await page()
@@ -185,7 +184,6 @@ describe('A person with Kubernetes @repeatable', function () {
       .click();
     await editorWith(/colour:\sblue/).waitFor();
     await workbench.page.getByRole('button', { name: 'Restore This…' }).click();
-    await workbench.pick('prod');
     await page()
       .getByRole('row', { name: /settings.*Create/s })
       .waitFor();
@@ -214,7 +212,6 @@ describe('A person with Kubernetes @repeatable', function () {
     await workbench.runCommand('View: Close All Editors');
     await workbench.openFile('other.k8s.tar.gz');
     await page().getByRole('button', { name: 'Restore Only other…' }).click();
-    await workbench.pick('prod');
     await page()
       .getByRole('heading', {
         level: 3,

@@ -165,10 +165,14 @@ describe('A person with the packaged extension @repeatable', function () {
   });
 
   it('sees on the backup’s page what has changed, pins it, and sets how long backups are kept', async () => {
-    await (await workbench.row(VIEW, /newest restorable/)).click();
+    await (await workbench.row(VIEW, /newest good/)).click();
     await seeOnPage(/\d+ added/);
     await seeOnPage('Until you delete it');
     await workbench.screenshotsInThemes('main-backup');
+    await page().getByRole('button', { name: 'Show Changes' }).click();
+    await workbench.page.getByRole('tab', { name: /↔.*added/ }).waitFor();
+    await workbench.runCommand('View: Close All Editors');
+    await (await workbench.row(VIEW, /newest good/)).click();
     await page().getByRole('button', { name: 'Pin', exact: true }).click();
     await seeOnPage('Until you unpin it');
     await page().getByRole('button', { name: 'Edit Retention…' }).click();
@@ -193,7 +197,6 @@ describe('A person with the packaged extension @repeatable', function () {
     );
     await seeOnPage(/can be restored/);
     await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
-    await workbench.pick('prod');
     await page()
       .getByRole('row', { name: /protected.*all objects/ })
       .waitFor();

@@ -103,7 +103,7 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.runCommand('Cluster Backup: Back Up Now (Create Backup)');
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
-    await workbench.row(VIEW, /newest restorable/);
+    await workbench.row(VIEW, /newest good/);
     await writeFile(file(), (await readFile(file(), 'utf8')).replace('"prod"', '"live"'));
     await workbench.notification('The backups of "prod" were moved');
     await workbench.row(VIEW, { spoken: /^Cluster live, (?!No backup)/ });

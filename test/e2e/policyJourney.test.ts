@@ -147,7 +147,7 @@ describe('A person with a policy @repeatable', function () {
 
   it('pins a backup, and prunes with a plan that shows its reasons', async () => {
     const newest = (await backups()).at(-1);
-    const older = /^\d+ \w+ \d\d:(?!.*newest restorable)/;
+    const older = /^\d+ \w+ \d\d:(?!.*newest good)/;
     const isPinned = workbench.notificationToast(/Pinned .*no policy will delete it/);
     await workbench.contextMenu(VIEW, older, 'Manage > Pin Backup', isPinned);
     await workbench.row(VIEW, /pinned/);
@@ -182,7 +182,6 @@ describe('A person with a policy @repeatable', function () {
 
   it('adds a folder for copies, and finds the copies there', async () => {
     await workbench.runCommand('Cluster Backup: Add Location for a Copy (Folder, S3, rclone)…');
-    await workbench.pick('prod');
     await workbench.quickPickItem('S3 Bucket').waitFor();
     await workbench.screenshotsInThemes('location-type');
     await workbench.pick('Folder');
@@ -201,7 +200,6 @@ describe('A person with a policy @repeatable', function () {
     const { page: window, workspace } = workbench;
     await workbench.hideNotifications();
     await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
-    await workbench.pick('prod');
     await workbench.quickPickItem(/pinned/).waitFor();
     await workbench.screenshotsInThemes('cluster-at-a-time-backups');
     await workbench.typeIntoPick('banana 14:00');
@@ -222,7 +220,6 @@ describe('A person with a policy @repeatable', function () {
     await other.close();
 
     await workbench.runCommand('Cluster Backup: Open or Inspect (', 'Open Cluster at a Time…');
-    await workbench.pick('prod');
     await workbench.pick(/newest/i);
     await workbench.answerDialog('Reload This Window');
     // The window becomes a workspace and reloads, so the folder is read from its URI alone.

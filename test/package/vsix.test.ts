@@ -81,19 +81,8 @@ describe('The packaged extension', () => {
   });
 
   // The extension page removes relative links, and shows neither packaged nor embedded pictures.
-  it('has a README without pictures, whose links lead to pages of the repository', async () => {
-    const { repository } = JSON.parse(await read('package.json')) as {
-      repository: { url: string };
-    };
-    const top = `${repository.url.replace(/\.git$/, '')}/blob/HEAD/`;
-    const readme = await read('readme.md');
-    assert.doesNotMatch(readme, /!\[|<img/);
-    const links = [...readme.matchAll(/\]\(([^)#]+)/g)];
-    assert.ok(links.length > 0);
-    for (const [, address = ''] of links) {
-      assert.ok(address.startsWith(top), address);
-      await access(join(repositoryRoot, address.slice(top.length)));
-    }
+  it('has a README without pictures and links', async () => {
+    assert.doesNotMatch(await read('readme.md'), /\]\(|<img|https?:/);
   });
 
   it('contains the pictures of the walkthrough', async () => {

@@ -228,7 +228,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
   try {
     await window.openView('Cluster Backup');
     await window.expand(VIEW, /^shop/);
-    await window.row(VIEW, /newest restorable/);
+    await window.row(VIEW, /newest good/);
     const add = page.getByRole('button', { name: 'Add Schedule' });
     await window.contextMenu(VIEW, /^shop/, 'Edit Retention on the Platform…', add);
     await add.click();
@@ -243,7 +243,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     await (await window.row(VIEW, /^shop/)).locator('.monaco-tl-twistie').click();
     await window.expand(VIEW, /^prod/);
     const plan = page.getByRole('heading', { name: 'Restore plan: prod' });
-    await window.contextMenu(VIEW, /newest restorable/, 'Restore…', plan);
+    await window.contextMenu(VIEW, /newest good/, 'Restore…', plan);
     await page.getByText('Marathon restarts').first().waitFor();
     await shoot(window, 'dcos-restore-plan');
   } finally {

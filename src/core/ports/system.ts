@@ -248,6 +248,8 @@ export interface SystemDefinition {
   format?: FormatInfo;
   /** Titles for the keys of `Inventory.counts` that do not explain themselves. */
   countTitles?: Readonly<Record<string, string>>;
+  /** Shown next to the title in the list of cluster types. */
+  hint?: string;
   /** What the tree shows instead of "unreachable", by error code. */
   errorLabels?: Readonly<Record<string, string>>;
   /** Codes of errors that other credentials may fix. Those that end in "denied" need not be listed. */

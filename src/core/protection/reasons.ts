@@ -140,7 +140,7 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     fix: 'Copy the files into a volume that is backed up, mount it at their path',
   },
   staleMount: {
-    label: 'container misses its disk',
+    label: 'disk not in use',
     text: 'Containers were started before the disks of these folders were mounted, so they write where no backup reads',
     fix: 'Copy the new files out of the running containers, restart them',
   },
@@ -155,7 +155,7 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     fix: 'Back up with the part "images", also in the "parts" of the policy.',
   },
   unusedExclusion: {
-    label: 'exclusion matches nothing',
+    label: 'unused exclusion',
     text: 'These patterns of the configuration match nothing',
     fix: 'Correct or remove them.',
   },
@@ -233,7 +233,7 @@ function lackStep(
 export function dumpsPendingReason(lacks: readonly Lack[], backUp: Advice): ProtectionReason {
   return {
     code: 'selectionWider',
-    label: 'databases not protected yet',
+    label: 'databases pending',
     text: `The backup was made before you turned database backups on, so it may have damaged files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
     ...nextStep(backUp),
   };

@@ -22,7 +22,7 @@ export function halfRestoredReason(
   if (halfRestored === undefined) return undefined;
   return {
     code: 'halfRestored',
-    label: 'backup of half-restored data',
+    label: 'half-restored backup',
     text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
     ...nextStep(advise`${resumeAdvice(cluster)} Then ${backUpAgain(cluster, mode)}.`),
   } as const;

@@ -11,7 +11,7 @@ import { incrementalSizeText } from './sizeFacts';
 import { isVerified } from '../../core/backups/policyBackup';
 
 /** Marks the backup that a cluster's verdict rests on. */
-export const NEWEST_RESTORABLE = 'newest restorable';
+export const NEWEST_RESTORABLE = 'newest good';
 
 /** The facts that are alike for most backups. A quick pick has room for them, a row of the tree has not. */
 const ROUTINE_FACTS = new Set([

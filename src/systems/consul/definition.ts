@@ -130,6 +130,7 @@ export const consul: SystemDefinition = {
   format: consulFormatInfo,
   countTitles: {
     KVS: 'Keys',
+    'KVS values': 'Values of keys',
     Service: 'Service instances',
     ServiceName: 'Services',
     Node: 'Nodes',

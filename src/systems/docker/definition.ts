@@ -20,6 +20,7 @@ import { DOCKER_TYPE } from './typeNames';
 export const docker: SystemDefinition = {
   id: DOCKER_TYPE,
   title: 'Docker',
+  hint: 'Compose projects and containers on one machine',
   icon: 'vm',
   schema: dockerSchema,
   secretFields: [],

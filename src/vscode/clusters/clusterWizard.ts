@@ -166,7 +166,12 @@ export class ClusterWizard {
         description: one.cluster.from,
         ...one,
       })),
-      ...systems.map((system) => ({ label: system.title, system, cluster: undefined })),
+      ...systems.map((system) => ({
+        label: system.title,
+        ...defined({ description: system.hint }),
+        system,
+        cluster: undefined,
+      })),
     ];
     const question =
       discovered.length === 0

@@ -33,7 +33,9 @@ export async function askQuestion(
   }
   const isSelected = ({ id }: { id: string }) => id === value;
   const ordered = [...picks.filter(isSelected), ...picks.filter((pick) => !isSelected(pick))];
-  return (await ui.pick(ordered, { title, placeHolder: prompt, matchOnDetail: true }))?.id;
+  return (
+    await ui.pick(ordered, { title, placeHolder: prompt, matchOnDetail: true, isConsent: true })
+  )?.id;
 }
 
 /** Formats the current answer of a question. */

@@ -31,8 +31,7 @@ export interface ClusterArgument {
 }
 
 /**
- * Returns the cluster that a command was run on, or lets the user pick one. Asks even if there is only one cluster: VS
- * Code sometimes omits the row of a context menu, and only the quick pick reveals that.
+ * Returns the cluster that a command was run on, or lets the user pick one.
  *
  * @param clusterFilter the clusters to offer; all by default
  */

@@ -1,5 +1,6 @@
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
+import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { bucketsOf } from '../store/copyLocations';
 import { PALETTE_CAPABILITIES as CAN } from './paletteCapabilities';
@@ -53,7 +54,7 @@ export const COMMAND_GROUPS = {
       commands.resolveRestore,
       'Show Unfinished Restore',
       'if a restore was interrupted',
-      CAN.restore,
+      (entry) => unfinishedRestoresOf(entry).length > 0,
     ],
     [
       commands.recoverCluster,
@@ -69,6 +70,8 @@ export const COMMAND_GROUPS = {
     ],
     [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if it denies access', hasBucket],
     [commands.acknowledgeLoss, 'Acknowledge Vanished Backups…', 'accept their loss', CAN.vanished],
+    [commands.refreshClusters, 'Refresh', 'look for problems again', CAN.cluster],
+    [commands.showLog, 'Show Log', 'all messages of this window', CAN.cluster],
   ],
   manage: [
     [commands.showProtection, 'Show What Is Protected', 'the page of the cluster', CAN.cluster],

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import * as vscode from 'vscode';
 import type { HostedDocument } from './hostedPanel';
-import { pageHtml, pageOptions } from '../ui/webviewPage';
+import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 import { pageTargetOf } from '../documents/pageUri';
@@ -49,6 +49,7 @@ function createEditorProvider(
     async resolveCustomEditor(document, panel) {
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
+      panel.iconPath = tabIcon(extensionUri, 'backup');
       if ('hosted' in document) {
         (await import('./hostedPanel')).showHostedBackup(services, document, panel);
         return;

@@ -128,7 +128,7 @@ export function withReadProgress<T>(
   path: string,
   read: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
-  return withProgress(`Reading ${basename(path)}`, ({ signal, report }) =>
+  return withProgress(`Opening ${basename(path)}`, ({ signal, report }) =>
     read({ signal, progress: (update) => report(progressText(update)) }),
   );
 }

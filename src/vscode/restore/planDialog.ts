@@ -14,7 +14,7 @@ import {
 } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';
 import { withLocalTimes } from '../../text/localTime';
-import { type DialogText, MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
+import { type DialogText, MAX_DIALOG_LINES, dialogLines } from '../ui/messages/dialog';
 
 const MAX_NAMES = 2;
 
@@ -48,7 +48,7 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-/** The plan's page has shown all of this, so only losses that do not fit need a second dialog. */
+/** A restore is confirmed once, so its losses and its first warning are shown even if they need more lines. */
 function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan): DialogText {
   const dangers = new Set([
     ...losses,
@@ -58,16 +58,17 @@ function dialog(message: string, summary: string[], losses: string[], plan: AnyP
   const byWeight = plan.safetyBackup
     ? [...dangers, safety, ...summary]
     : [safety, ...dangers, ...summary];
-  const mustRead = [...losses, ...byWeight.slice(0, 1)];
+  const mustRead = [
+    ...losses,
+    ...[...dangers].filter((line) => !losses.includes(line)).slice(0, 1),
+    ...byWeight.slice(0, 1),
+  ];
   const fitting = [...new Set(mustRead)];
   for (const line of byWeight)
     if (!fitting.includes(line) && dialogLines(message, ...fitting, line) <= MAX_DIALOG_LINES)
       fitting.push(line);
   const all = [...summary, ...dangers, safety];
   const shown = all.filter((line) => fitting.includes(line));
-  return fitDialog(
-    message,
-    shown,
-    all.filter((line) => !shown.includes(line)),
-  );
+  const more = all.filter((line) => !shown.includes(line)).join('\n\n');
+  return { message, detail: shown.join('\n'), more: more || undefined };
 }

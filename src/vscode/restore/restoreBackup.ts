@@ -18,6 +18,7 @@ import { hostedLabel } from '../../sheets/hosted';
 import { staysLine } from '../../sheets/restoreOutcome';
 import { hasNothingToDo } from '../../sheets/unfinished';
 import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
+import { timeText } from '../../text/localTime';
 import { offerBackupFolder } from './offerBackupFolder';
 import type { PlanSession } from './planSession';
 import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
@@ -277,7 +278,10 @@ export async function restoreFrom(
 
 function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
   const listed = ref.kind === 'backup' ? store.findBackup(ref.id) : undefined;
-  return listed === undefined ? basename(name) : backupName(listed.backup);
+  if (listed === undefined) return basename(name);
+  const { backup } = listed;
+  // Safety backups share their name.
+  return backup.safety ? `the safety backup of ${timeText(backup.created)}` : backupName(backup);
 }
 
 /** Returns a function that opens the diff or the history of an object, if this plan names objects. */

@@ -163,7 +163,7 @@ async function reportResult(
   const { plan, backupName, choices } = shown.page.shown;
   const { changes, safetyBackup, replaced, databases } = result;
   const revert = revertFor(shown, result);
-  const message = restoreChecksText(plan, result);
+  const message = restoreChecksText(plan, result, shown.entry.definition.countTitles);
   shown.page.setOutcome({
     kind: 'done',
     message,

@@ -10,7 +10,7 @@ import { TRY_AGAIN } from '../commands/runCommand';
 import { bucketsOf, copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
-import { errorMessage } from '../ui/messages/errorMessage';
+import { editorAdvice } from '../ui/messages/errorMessage';
 import { messageFrom } from '../ui/messages/message';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from '../tree/nodes';
@@ -77,7 +77,10 @@ async function showError(services: Services, entry: ClusterEntry, error: ErrorIn
     canRefill && REFILL,
     OPEN_CONFIGURATION,
   ]);
-  const answer = await services.ui.error(errorMessage(error), ...buttons);
+  // The row or the list that has led here has shown the error already.
+  const { text, more } = messageFrom(editorAdvice(error));
+  const message = { text: `${entry.config.name}: ${text}`, more: error.message, next: more, code };
+  const answer = await services.ui.error(message, ...buttons);
   // The configuration may have changed while the notification was open.
   const current = services.store.entries.find(({ key }) => key === entry.key);
   if (current === undefined) return;

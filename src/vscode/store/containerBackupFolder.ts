@@ -41,6 +41,7 @@ export async function ensureBackupFolderSurvivesRebuild(
   if (process.env.CLUSTER_BACKUP_HOME || !isDefaultBackupFolder || !(await isDeleted(backupFolder)))
     return entry;
   const picked = await ui.pick(await folderPicks(services, backupFolder, isDeleted), {
+    isConsent: true,
     title: `Backup folder for ${name}`,
     placeHolder: 'Select where to store the backups',
   });

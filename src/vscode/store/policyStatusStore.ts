@@ -45,7 +45,10 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
 
   constructor(
     private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange' | 'onDidCheck'>,
-    private readonly runs: Pick<ScheduledRuns, 'lastFinished' | 'isRunning' | 'onDidChange'>,
+    private readonly runs: Pick<
+      ScheduledRuns,
+      'lastFinished' | 'isRunning' | 'isBackingUp' | 'onDidChange'
+    >,
     private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
     private readonly platforms: Pick<HostedStore, 'of' | 'refresh' | 'onDidChange'>,
   ) {
@@ -68,7 +71,10 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   of(entry: ClusterEntry): ClusterState {
     const isRestoring = this.#restoring.includes(entry.key);
     const hasOutdatedSecrets = this.#outdatedSecrets.includes(entry.key);
-    return clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets });
+    return {
+      ...clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets }),
+      ...(this.runs.isBackingUp(entry.config.name) && { isBackingUp: true }),
+    };
   }
 
   /** @param keys of all clusters whose current secrets systemd or cron lacks */

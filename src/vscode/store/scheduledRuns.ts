@@ -5,7 +5,7 @@ import { Observable } from './observable';
 const THROTTLE_MS = 1_000;
 
 /**
- * The scheduled backups of each cluster from the activity log, whichever window or agent ran them. Fires when a run
+ * The backups of each cluster from the activity log, whichever window or agent ran them. Fires when a run
  * starts or ends.
  */
 export class ScheduledRuns extends Observable {
@@ -37,16 +37,23 @@ export class ScheduledRuns extends Observable {
     return this.#runsOf(cluster).some(({ state }) => state === 'running');
   }
 
+  /** Also by hand. */
+  isBackingUp(name: string): boolean {
+    return this.#runs.some(({ cluster, state }) => cluster === name && state === 'running');
+  }
+
   /** Reads the activity log. Never rejects: an unreadable log counts as empty. */
   async refresh(): Promise<void> {
     const activities = await this.activityLog.list().catch((): Activity[] => []);
     const states = () => this.#runs.map(({ id, state }) => id + state).join();
     const before = states();
-    this.#runs = activities.filter(({ scheduled, kind }) => scheduled && kind === 'backup');
+    this.#runs = activities.filter(
+      ({ scheduled, state, kind }) => kind === 'backup' && (scheduled ?? state === 'running'),
+    );
     if (states() !== before) this.changed.fire();
   }
 
   #runsOf(name: string): Activity[] {
-    return this.#runs.filter(({ cluster }) => cluster === name);
+    return this.#runs.filter(({ cluster, scheduled }) => scheduled && cluster === name);
   }
 }

@@ -1,5 +1,4 @@
 import * as vscode from 'vscode';
-import type { Verdict } from '../../core/verdict/verdict';
 import { clusterSheet } from '../../sheets/cluster';
 import { needsAttention, type ClusterState } from '../../sheets/clusterState';
 import { sheetTreeItem } from '../ui/renderSheet';
@@ -8,9 +7,8 @@ import type { ClusterNode } from './nodes';
 
 const VERDICT_SCHEME = 'cluster-backup-verdict';
 
-/** The icon shows the cluster type, and a long name can hide the verdict's words, so the row ends with a sign. */
-const BADGES: Readonly<Record<Verdict['state'], [sign: string, color?: string]>> = {
-  restorable: ['✓'],
+/** The words of a row name its problem, and the sign how bad that is. */
+const BADGES: Readonly<Record<string, [sign: string, color: string]>> = {
   atRisk: ['!', 'list.warningForeground'],
   notRestorable: ['✕', 'list.errorForeground'],
   unknown: ['?', 'list.warningForeground'],
@@ -34,12 +32,9 @@ export function clusterItem(
 export function registerVerdictBadges(): vscode.Disposable {
   return vscode.window.registerFileDecorationProvider({
     provideFileDecoration({ scheme, path }) {
-      if (scheme !== VERDICT_SCHEME || !Object.hasOwn(BADGES, path)) return undefined;
-      const [badge, color] = BADGES[path as Verdict['state']];
-      return new vscode.FileDecoration(
-        badge,
-        undefined,
-        color === undefined ? undefined : new vscode.ThemeColor(color),
+      const badge = scheme === VERDICT_SCHEME ? BADGES[path] : undefined;
+      return (
+        badge && new vscode.FileDecoration(badge[0], undefined, new vscode.ThemeColor(badge[1]))
       );
     },
   });

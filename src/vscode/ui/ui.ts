@@ -25,6 +25,11 @@ export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
   validateInput?: (value: string) => string | undefined;
 };
 
+interface PickOptions extends vscode.QuickPickOptions {
+  /** Selecting allows something, so a single item is asked for too. */
+  isConsent?: boolean;
+}
+
 /** The result of a step when the user selects Back. */
 export const BACK = Symbol('back');
 
@@ -36,10 +41,14 @@ type Notifier = (message: string | Message, ...buttons: string[]) => Promise<str
  * and untrusted text is shown literally.
  */
 export interface Ui {
-  /** @param moreItems items that are still loading, and are added while the list is open; must not reject */
+  /**
+   * A single item is taken without a question.
+   *
+   * @param moreItems items that are still loading, and are added while the list is open; must not reject
+   */
   pick<T extends PickItem>(
     items: readonly T[] | Promise<readonly T[]>,
-    options: vscode.QuickPickOptions,
+    options: PickOptions,
     moreItems?: Promise<readonly T[]>,
   ): Promise<T | undefined>;
   pickOrType<T>(options: TypedPick<T>): Promise<T | undefined>;
@@ -123,13 +132,24 @@ const escapeOptional = (text: string | undefined) =>
 
 async function pickOne<T extends PickItem>(
   items: readonly T[] | Promise<readonly T[]>,
-  options: vscode.QuickPickOptions,
+  { isConsent, ...options }: PickOptions,
   moreItems?: Promise<readonly T[]>,
 ): Promise<T | undefined> {
   if (moreItems !== undefined) return pickWhileLoading(await items, options, moreItems);
-  const rows = Promise.resolve(items).then((all) => toQuickPickRows(all));
-  return (await vscode.window.showQuickPick<QuickPickRow<T>>(rows, { ...options, ...KEEP_OPEN }))
-    ?.item;
+  if (!isConsent && !(items instanceof Promise) && items.length === 1) return items[0];
+  const closing = new vscode.CancellationTokenSource();
+  let only: T | undefined;
+  const rows = Promise.resolve(items).then((all) => {
+    if (!isConsent && all.length === 1) [only] = all;
+    if (only !== undefined) closing.cancel();
+    return toQuickPickRows(all);
+  });
+  const picked = await vscode.window.showQuickPick<QuickPickRow<T>>(
+    rows,
+    { ...options, ...KEEP_OPEN },
+    closing.token,
+  );
+  return only ?? picked?.item;
 }
 
 async function pickMany<T extends PickItem>(
@@ -189,6 +209,7 @@ async function pickStep<T extends PickItem>(
 ): Promise<T | typeof BACK | undefined> {
   const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
   pick.placeholder = placeholder;
+  pick.matchOnDescription = true;
   pick.items = toQuickPickRows(items);
   const before = pick.items.find(({ item }) => item.label === step.chosen);
   if (before !== undefined) pick.activeItems = [before];

@@ -9,6 +9,12 @@ function webviewFolder(extension: vscode.Uri): vscode.Uri {
   return vscode.Uri.joinPath(extension, 'dist', 'webview');
 }
 
+export function tabIcon(extension: vscode.Uri, screen: Screen) {
+  const file = (theme: string) =>
+    vscode.Uri.joinPath(webviewFolder(extension), `${screen}-${theme}.svg`);
+  return { light: file('light'), dark: file('dark') };
+}
+
 /** Allows a page only to run its own script and to read its own folder. */
 export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
   return {
@@ -36,7 +42,7 @@ export function openPage(
     { viewColumn: vscode.ViewColumn.Active },
     { ...pageOptions(extension), enableFindWidget: true },
   );
-  panel.iconPath = vscode.Uri.joinPath(extension, 'media', 'icon.png');
+  panel.iconPath = tabIcon(extension, screen);
   panel.webview.html = pageHtml(panel.webview, extension, screen, title);
   return panel;
 }

@@ -41,7 +41,7 @@ const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable',
   info: 'Only a copy',
   open: 'Not verified',
-  minor: 'Safety backup or part',
+  minor: 'Safety or partial backup',
   warning: 'Has a problem',
   bad: 'Damaged, missing or failed',
 };

@@ -149,7 +149,10 @@ export function planSections(state: PlanState, isOver: boolean) {
       id: 'replaced',
       title: isDone ? 'What changed' : 'What changes',
       text: shown.covers,
-      notices: losses.map(toNotice),
+      // Their details are about the time of the restore.
+      notices: losses.map((line): Notice =>
+        isDone ? { tone: 'info', icon: 'check', title: line.title } : toNotice(line),
+      ),
     },
     attention: {
       id: 'items',

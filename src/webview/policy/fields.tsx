@@ -247,9 +247,10 @@ function ScheduleFields({ shown, subject, draft, problems, locked, onChange, eff
       </>
     );
   }
-  const units = Object.entries(UNIT_NAMES)
-    .filter(([unit]) => storage === 'backupFolder' || !'sm'.includes(unit))
-    .map(([value, name]) => ({ value, label: `${name}s` }));
+  const unitsFor = ({ every }: ScheduleRow) =>
+    Object.entries(UNIT_NAMES)
+      .filter(([unit]) => storage === 'backupFolder' || !'sm'.includes(unit))
+      .map(([value, name]) => ({ value, label: every === '1' ? name : `${name}s` }));
   const rowFields = (row: ScheduleRow, at: number) => {
     const id = `schedule-${at}`;
     const set = (name: keyof ScheduleRow) => (text: string) =>
@@ -272,6 +273,7 @@ function ScheduleFields({ shown, subject, draft, problems, locked, onChange, eff
       const focus = `#schedule-${Math.min(at, remaining.length - 1)} button, #add-schedule`;
       onChange({ ...draft, rows: isUnset ? undefined : remaining }, 'schedules', focus);
     };
+    const units = unitsFor(row);
     const options = row.unit ? units : [{ value: '', label: '(choose)' }, ...units];
     const unit = { value: row.unit, options, onChange: set('unit') };
     return (

@@ -92,7 +92,7 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
     const backups =
       backupFolder?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
     const sizeText = (at: Date) =>
-      backupFolder?.size.count ? `, ${bytesText(storageAt(backupFolder.backups, at))}` : '';
+      backupFolder?.size.bytes ? `, ${bytesText(storageAt(backupFolder.backups, at))}` : '';
     return { title, backups, sizeText };
   };
   const versions = useMemo(() => [...policies].map(versionOf), [policies, group]);

@@ -14,7 +14,9 @@ export function notificationBreach(text: string, code?: string): string | undefi
 /** Returns why a dialog is too wordy before its details, if it is. */
 export function dialogBreach(text: string): string | undefined {
   const lines = dialogLines(text);
-  return lines > MAX_DIALOG_LINES ? `A dialog has ${lines} lines: ${text}` : undefined;
+  // The one dialog of a restore names all its losses.
+  const limit = /^(Restore|Replace everything|Undo) /.test(text) ? 10 : MAX_DIALOG_LINES;
+  return lines > limit ? `A dialog has ${lines} lines: ${text}` : undefined;
 }
 
 const breaches: string[] = [];

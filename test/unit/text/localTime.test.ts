@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ulid } from 'ulid';
 import { fullTimeText, timeText, withLocalTimes } from '../../../src/text/localTime';
 
 describe('Times in the editor', () => {
@@ -37,5 +38,30 @@ describe('Times in the editor', () => {
     const names =
       'Key "run 2026-05-03T08:00:05Z 1", logs/2026-05-03T08:00:05Z, 2026-05-03T08:00Z.snap';
     assert.equal(withLocalTimes(names, NOW), names);
+  });
+});
+
+describe('A sentence with the ID of a backup', () => {
+  const now = new Date(2026, 4, 3, 10);
+  const id = ulid(now.getTime());
+
+  it('names the backup by its time', () => {
+    assert.deepEqual(
+      [
+        `Backup ${id} is damaged.`,
+        `It is in safety backup ${id}.`,
+        `Use backup ${id}, made today.`,
+      ].map((text) => withLocalTimes(text, now)),
+      [
+        'The backup saved 3 May 10:00 is damaged.',
+        'It is in the safety backup saved 3 May 10:00.',
+        'Use the backup made today.',
+      ],
+    );
+  });
+
+  it('keeps a quoted command', () => {
+    const text = `Run "cluster-backup backup ${id}".`;
+    assert.equal(withLocalTimes(text, now), text);
   });
 });

@@ -30,7 +30,7 @@ export async function lossLines(
       warning(
         'core.emptied',
         'This backup was made after data was emptied or unmounted',
-        `An earlier backup has the contents: ${truncatedListText(lacking.map(({ id, of, at }) => `${id} in ${of ?? at}`))}.`,
+        `An earlier backup has the contents: ${truncatedListText(lacking.map(({ id, of, at }) => `${id} in backup ${of ?? at}`))}.`,
       ),
     unmounted.length > 0 &&
       warning(

@@ -16,8 +16,8 @@ import { readCurrentTables } from '../currentTables';
 
 /* What a restore of single objects does to databases. `before` is the cluster, and `after` the backup. */
 
-/** Within this time, the rows are not counted again. */
-const FRESH_MS = 5000;
+/** A plan that is changed or confirmed at once, as by a script, does not count the rows again. */
+const FRESH_MS = 500;
 
 type Planned = Pick<RestorePlan, 'content' | 'changes'>;
 

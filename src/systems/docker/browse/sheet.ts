@@ -111,7 +111,7 @@ function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Shee
     figure(definitions.filter((one) => one.kind === kind).length, kind);
   const stacks = stacksTable(found);
   const folders = contents.filter(({ id }) => id?.startsWith(FOLDERS_PREFIX));
-  const volumes = contents.filter((one) => !folders.includes(one));
+  const volumes = contents.filter((content) => content.id && !folders.includes(content));
   const others = tableOf(
     'definition',
     ['Name', 'Kind', 'Details'],
@@ -124,7 +124,7 @@ function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Shee
     figures: [
       figure(stacks.rows.length, isOfSwarm(manifest) ? 'stack' : 'project'),
       ...['service', 'container'].map(count),
-      figure(volumes.filter(({ id }) => id).length, 'volume'),
+      figure(volumes.length, 'volume'),
       figure(folders.length, 'folder'),
       figure(files, 'file'),
       ...['network', 'config', 'secret', 'node'].map(count),
@@ -144,6 +144,14 @@ function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Shee
         ['Mounted folder or file', 'Files'],
         folders.map((one) => folderRow(one, definitions)),
       ),
+      {
+        ...sizeTable(
+          'part',
+          ['Dump, log or image', 'Files'],
+          contents.filter(({ id }) => !id).map(volumeRow),
+        ),
+        title: 'Other data',
+      },
       { ...others, title: 'Other definitions', sortBy: 1 },
     ],
   };

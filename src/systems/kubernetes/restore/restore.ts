@@ -21,7 +21,7 @@ import { markFilledClaims, planData, replacedData, placesOf } from './data/planD
 import type { DataPlan } from './data/planData';
 import { verifyData } from './data/verifyData';
 import { DataWriter, linkWorkloads } from './data/writeData';
-import { guardStarts } from './data/startGuard';
+import { guardStarts, unknownMarkLines } from './data/startGuard';
 import { changesOf, overwrites, unwrittenResults } from './changes';
 import { checkRestored, notRunningLines } from './check/checkRestored';
 import { assertValidChoices, newNamespaces } from './choices';
@@ -107,7 +107,6 @@ export function objectRestore(
         connections.records,
         steps,
         placesOf(dataPlan ?? {}, steps),
-        choices,
       );
       expected = {
         restarted: written.users.flatMap((user) => workloadOfUser(user) ?? []),
@@ -144,6 +143,7 @@ export function objectRestore(
           interruptedWarning(await interruptedWork(connections), connections.name),
           ...patches.lines(steps),
           ...dataItems,
+          ...unknownMarkLines(steps),
           ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),
         ),
         changes,

@@ -22,7 +22,7 @@ import type { Step } from '../restore/step';
 import { writeSteps } from '../restore/write/writeSteps';
 import type { Outcome } from '../restore/write/writeSteps';
 import type { KubernetesConnections } from '../connections';
-import { guardStarts } from '../restore/data/startGuard';
+import { guardStarts, unknownMarkLines } from '../restore/data/startGuard';
 import { heldVersion } from '../data/site/holding';
 import { DeletionRun } from './deleteObjects';
 import { interruptionOf } from './interruption';
@@ -43,7 +43,7 @@ export async function prepareUndo(
   const client = await connections.client();
   const dryRun = new Cluster(client, context.signal, 'dryRun');
   const { steps, items, changed } = await planUnchanged(client, request, context);
-  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] }, request.choices);
+  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] });
   const planned = await planDeletions(
     dryRun,
     writes.flatMap((one) => (one.from === undefined && one.now ? sourceOf(one.now) : [])),
@@ -71,7 +71,7 @@ export async function prepareUndo(
   const asWritten = new Map<string, Found>(chosen.map(({ id, wanted }) => [id, wanted]));
   const { uid, ca, server } = headerOf(now).cluster;
   return {
-    items: [...items, ...undoLines(request, planned, unsaved, data)],
+    items: [...items, ...unknownMarkLines(steps), ...undoLines(request, planned, unsaved, data)],
     notes,
     clusterId: uid ?? ca ?? server,
     safetyScopes: {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { hasCode } from '../../../core/errors';
 import type { PlanLine } from '../../../core/plan';
-import { applicableLines, blocker, info } from '../../../core/planLines';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import { truncatedListText } from '../../../text/figures';
 import type { NomadClient } from '../api/client';
 import { keyringNeed, lackingProviders } from '../needs';
@@ -42,12 +42,11 @@ export async function keyringLines(
     agent && checkedLine(facts, agent.providers),
     hasBlocks &&
       unchecked.length > 0 &&
-      blocker(
+      warning(
         KEYRING_UNCHECKED,
         `${title} can't be checked on every server`,
         `Not checked: ${truncatedListText(unchecked)}. A server without it works until its next start, and then exits. ` +
           'Make sure that each of them was started with the "keyring" block of the original servers, and reaches its key service.',
-        { acceptable: true },
       ),
   );
 }

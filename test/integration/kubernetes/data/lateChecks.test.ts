@@ -146,7 +146,7 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
         'deployments.apps/web',
       );
     const { action, reason = '' } = await planWith();
-    assert.equal(action, 'cannot');
+    assert.equal(action, 'create');
     assert.match(reason, /not known whether .* because this user may not list ConfigMaps/);
     assert.equal((await planWith('marksUnknown')).action, 'create');
     assert.match((await resume('other')).err, /not known whether a restore is unfinished/);

@@ -1,6 +1,8 @@
-import type { RestoreChoices } from '../../../../core/model';
 import { endsMark } from '../../../../core/operations/replace/marks';
+import type { PlanLine } from '../../../../core/plan';
+import { applicableLines, warning } from '../../../../core/planLines';
 import type { PlannedData } from '../../../../core/ports';
+import { truncatedListText } from '../../../../text/figures';
 import { pathOf } from '../../objects/paths';
 import { orRefusal, Refusal } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
@@ -42,14 +44,13 @@ function boundPlace(step: Step): string | undefined {
 
 /**
  * Keeps held workloads stopped when they are written, and refuses the other steps that would start a pod on a claim
- * that stays half restored, or may be.
+ * that stays half restored.
  */
 export async function guardStarts(
   cluster: Cluster,
   store: NamespaceRecords,
   steps: readonly Step[],
   { places, users }: Omit<PlannedData, 'records'>,
-  { accept }: Pick<RestoreChoices, 'accept'>,
 ): Promise<PlannedData> {
   const using = steps.filter((step) => startedPlaces(step).length > 0);
   const bound = steps.flatMap((step) => boundPlace(step) ?? []);
@@ -81,9 +82,8 @@ export async function guardStarts(
     const because = unknown.get(step.ref.namespace ?? '');
     if (because !== undefined) {
       const text = `It is not known whether its claims are half restored, because ${because}.`;
-      Object.assign(step, { code: UNKNOWN_CODE, acceptable: true });
-      if (accept?.includes(UNKNOWN_CODE)) note(step, text);
-      else refuse(step, UNKNOWN_CODE, `${text} Accept this if no restore of them is unfinished.`);
+      step.code = UNKNOWN_CODE;
+      note(step, text);
     }
     if (mark === undefined) continue;
     step.acceptable = false;
@@ -104,4 +104,16 @@ export async function guardStarts(
     );
   }
   return { places, users, records };
+}
+
+export function unknownMarkLines(steps: readonly Step[]): PlanLine[] {
+  const ids = steps.flatMap(({ id, code }) => (code === UNKNOWN_CODE ? id : []));
+  return applicableLines(
+    ids.length > 0 &&
+      warning(
+        'kubernetes.marksUnknown',
+        'It is not known whether an earlier restore of the claims is unfinished',
+        `If it is, ${truncatedListText(ids)} would start on half-restored files. To have that checked, allow this user to list ConfigMaps and claims.`,
+      ),
+  );
 }
