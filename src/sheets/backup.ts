@@ -391,7 +391,7 @@ function rehearsalFact(manifest: Manifest, { system, time = utcTimeText }: Backu
   } else if (verification !== undefined && manifest.incremental !== undefined) {
     alternative = `The backup was verified instead: ${dataReadText(verification, time)}.`;
   } else if (verification !== undefined) {
-    const objects = contentsSummaryText(undefined, counts, system.countTitles);
+    const objects = contentsSummaryText(undefined, counts);
     const checksumText = sha256.content && 'and the checksums match';
     const successText = applicableEntries([
       time(verification.at),

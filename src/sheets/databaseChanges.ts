@@ -10,7 +10,7 @@ import { serverNameOf } from './databases';
 type Sides = readonly [before: string, after: string];
 
 export const PLAN_SIDES: Sides = ['now', 'in the backup'];
-export const RESULT_SIDES: Sides = ['before', 'restored'];
+const RESULT_SIDES: Sides = ['before', 'restored'];
 
 const MAX_LISTED_TABLES = 8;
 
@@ -19,7 +19,7 @@ export const rowCountText = (count: RowCount): string =>
   aboutText(count) + counted(count.rows, 'row');
 
 /** `orders`, or `orders in shop` if the tables are from several databases. */
-export function tableNamer(tables: readonly TableChange[]): (table: TableChange) => string {
+function tableNamer(tables: readonly TableChange[]): (table: TableChange) => string {
   const hasSeveral = new Set(tables.map(({ database }) => database)).size > 1;
   return ({ database, name }) =>
     name.replace(/^public\./, '') + (hasSeveral ? ` in ${database}` : '');

@@ -60,6 +60,7 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
   return {
     id,
     ...(Number.isNaN(created) ? { created: 0, undated: true } : { created }),
+    ...(backup.expires !== undefined && { expires: Date.parse(backup.expires) }),
     scheduled: ours !== undefined || automated === true,
     pinned: false,
     // The platform's state is the only information available.

@@ -17,6 +17,8 @@ export interface PolicyBackup {
   undated?: true;
   /** How long the backup took, in milliseconds, if that was more than a minute. */
   took?: number;
+  /** When its platform deletes it, whatever the policy says. */
+  expires?: number;
   /** False for manual, imported and safety backups. */
   scheduled: boolean;
   /** Made before a restore. */

@@ -106,7 +106,7 @@ describe('A Kubernetes backup that selects by label', () => {
       ],
     );
     assert.equal(header.version, 4);
-    assert.match(await output('status', 'prod'), /namespace\/labels-b +left out/);
+    assert.match(await output('status', 'prod', '--verbose'), /namespace\/labels-b +left out/);
     await label('-n', 'labels-a', 'cm/settings', 'part=web');
     await label('-n', 'labels-a', 'cm/unlabelled', 'part-');
     await deleteAndWait(cluster, '/api/v1/namespaces/labels-a/configmaps/deleted');
@@ -131,6 +131,6 @@ describe('A Kubernetes backup that selects by label', () => {
     });
     const { objects } = await site.read(await site.backUp());
     assert.ok(objects.has('namespace/labels-b/persistentvolumeclaims/cache'));
-    assert.match(await output('status', 'prod'), /volume\/labels-b\/cache +left out/);
+    assert.match(await output('status', 'prod', '--verbose'), /volume\/labels-b\/cache +left out/);
   });
 });

@@ -129,7 +129,7 @@ describe('A restore plan', () => {
       [
         ['Sessions (Session)', 40, 0, { text: '40 fewer', value: -40 }],
         ['Txn', 'not known', 2, ''],
-        ['Keys (KVS)', 9, 10, { text: '1 more', value: 1 }],
+        ['Keys', 9, 10, { text: '1 more', value: 1 }],
         ['Nodes (Node)', 1, 1, { text: 'same number', value: 0 }],
       ],
     );

@@ -79,7 +79,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       assert.equal(backup.manifest.incremental?.contents[0]?.files, 6);
       assert.deepEqual([version, (await site.read(backup)).header.version], [7, 4]);
       assert.match(notes?.join() ?? '', /do not apply to the files of the databases.*paths\/pg/);
-      const status = await output('status', 'prod');
+      const status = await output('status', 'prod', '--verbose');
       assert.match(status, /match nothing: "\/typo"/);
       assert.match(status, /path\/choosing\/paths\/\*\.log +left out/);
       assert.match(await output('inspect', backup.path), /LEFT OUT[^]*cache\/ \*\.log/);

@@ -39,8 +39,8 @@ A safety backup is made first.
 note: The cluster is stable [consul.health]
 
 Contents
-WHAT        NOW  AFTER   CHANGE
-Keys (KVS)   41     40  1 fewer
+WHAT  NOW  AFTER   CHANGE
+Keys   41     40  1 fewer
 
 Add --verbose to see the details.
 `,
