@@ -127,10 +127,10 @@ describe('A restore plan', () => {
     assert.deepEqual(
       table?.rows.map(({ cells }) => cells),
       [
-        ['Sessions (Session)', 40, 0, { text: '40 fewer', value: -40 }],
+        ['Sessions', 40, 0, { text: '40 fewer', value: -40 }],
         ['Txn', 'not known', 2, ''],
         ['Keys', 9, 10, { text: '1 more', value: 1 }],
-        ['Nodes (Node)', 1, 1, { text: 'same number', value: 0 }],
+        ['Nodes', 1, 1, { text: 'same number', value: 0 }],
       ],
     );
   });

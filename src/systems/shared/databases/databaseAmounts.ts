@@ -3,6 +3,7 @@ import type { Amount } from '../../../core/inventory';
 import { defined } from '../../../core/util/defined';
 import type { DumpContents } from './record';
 import type { ServerBackup, ServerOutcome } from './serverBackup';
+import { tablesByServer } from './serverTables';
 
 /** `database/shop-db-1/postgres/`, which the name of a database follows. */
 function prefixOf({ id }: ServerBackup): string {
@@ -48,16 +49,16 @@ export function addDatabases(
     if (listed === undefined || state === 'live' || stored[place] === undefined) continue;
     // A file is found only while a program has it open.
     if (!type.findByFiles) fullyListed.push(prefixOf(server));
+    const counted =
+      tablesByServer([{ id: server.id, database, contents: server.dump?.contents }])[server.id]
+        ?.tables ?? [];
     for (const name of listed.databases) {
       const tables = listed.tables.filter((table) => table.database === name);
       stored[prefixOf(server) + name] = {
         files: 1,
         bytes: tables.reduce((sum, { bytes }) => sum + bytes, 0),
         ...(listed.unlisted === undefined && { tables: tables.length }),
-        rows: (server.dump?.contents ?? listed).tables.reduce(
-          (sum, table) => sum + (table.database === name ? table.rows : 0),
-          0,
-        ),
+        rows: counted.reduce((sum, table) => sum + (table.database === name ? table.rows : 0), 0),
         place,
         ...defined({ isVolatile: type.isVolatile }),
       };
