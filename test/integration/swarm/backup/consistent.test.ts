@@ -152,7 +152,7 @@ describe('Docker Swarm: a consistent backup', function () {
   });
 
   it('ends a pause when the time is up, and reads the rest live', async () => {
-    const adapter = station.adapter({ host: engine.host, timeouts: { pause: 1 } });
+    const adapter = station.adapter({ host: engine.host, timeouts: { pause: 5 } });
     const source = await adapter.backup(both, context());
     await during(source, async () => {
       assert.equal((await listPausedContainers(engine.socket)).length, 1);
@@ -162,7 +162,7 @@ describe('Docker Swarm: a consistent backup', function () {
     });
     assert.deepEqual(source.readLive, ['volume/node1/data', 'volume/node1/log']);
     assert.deepEqual(source.incomplete, []);
-    assert.match(source.notes.join(), /volumes data and log on node1.* pause ended .*\b1 second/);
+    assert.match(source.notes.join(), /volumes data and log on node1.* pause ended .*\b5 seconds/);
   });
 
   it('pauses no container if the pause would be too long or neverPause names it', async () => {

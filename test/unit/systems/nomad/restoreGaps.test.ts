@@ -24,9 +24,9 @@ describe('What a Nomad restore does not bring back', () => {
       return keyringLines(clientOf({ member: { Name: 'a' }, config }), facts, servers, signal);
     };
     const [, others] = await linesOf('transit', true, 'a', 'b');
-    assert.equal(others?.severity, 'blocker');
+    assert.equal(others?.severity, 'warning');
     assert.match(String(others.detail), /^Not checked: b\./);
-    assert.equal((await linesOf('transit', false, 'a'))[0]?.severity, 'blocker');
+    assert.equal((await linesOf('transit', false, 'a'))[0]?.severity, 'warning');
     assert.equal((await linesOf('transit', true, 'a')).length, 1);
     assert.deepEqual(await linesOf('aead', true, 'a', 'b'), []);
   });

@@ -47,12 +47,12 @@ describe('the dialog before a restore', () => {
     assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
   });
 
-  it('shows the first loss if not all losses fit', () => {
+  it('shows all losses at once, also if they need more lines', () => {
     const loss = (title: string) =>
       ({ severity: 'warning', code: title, title, destructive: true }) as const;
     const items = [loss('All data is replaced'), loss('A backup is deleted too. '.repeat(5))];
     const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly');
-    assert.match(detail, /^All data is replaced\.\nSelect Details/);
+    assert.match(detail, /^All data is replaced\.\nA backup is deleted too/);
   });
 
   it('keeps the loss and the missing safety backup in view if the names are long', () => {

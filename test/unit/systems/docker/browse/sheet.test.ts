@@ -29,7 +29,7 @@ describe('The page of a swarm backup', () => {
 
     const { exposes, sheet } = await descriptionOf(swarmFormat, await all);
     assert.match(exposes ?? '', /\/srv\/shop\/app\.ini on node1\. They may contain passwords\.$/);
-    const [first] = applicableEntries(sheet.tables).filter(({ id }) => id === 'volumes');
+    const [first] = applicableEntries(sheet.tables).filter(({ id }) => id === 'parts');
     const titles = first?.rows.map(({ cells: [cell] }) =>
       typeof cell === 'object' ? cell.text : cell,
     );
