@@ -8,6 +8,8 @@ export interface ChangeResult {
   result: 'done' | 'left' | 'conflict' | 'failed' | 'notReached';
   /** With `failed`: the request was sent, so the cluster may have carried it out. */
   isUnknown?: true;
+  /** Replaces these fields of the planned change, because the object was changed after the plan was made. */
+  unplanned?: { action: 'create' | 'update'; revertedBy?: 'undo' | 'restore' | 'nothing' };
   /** What was done, or why not. */
   message?: string;
   /** What the check afterwards found: the object differs from the backup, or is not ready. */

@@ -105,10 +105,7 @@ export async function confirmAndRestore(
   let result: RestoreResult;
   try {
     const keepsToPlan = !yes && !wasOutdated;
-    result = await operations.restore(
-      { ...target, plan, checkSecrets, ...(keepsToPlan && { keepsToPlan }) },
-      context,
-    );
+    result = await operations.restore({ ...target, plan, checkSecrets, keepsToPlan }, context);
   } catch (error) {
     const { changes, code, message, unfinished, isPlanOutdated } = toErrorInfo(error);
     if (isPlanOutdated && !wasOutdated) {

@@ -35,6 +35,7 @@ import {
 } from './plannedDatabases';
 import type { Replaced } from './replaced';
 import { overwrittenObjects } from './revert';
+import { checkUnplanned, withUnplanned } from './unplannedChanges';
 import { recordWrittenPlaces } from './writtenPlaces';
 import type { ErrorInfo } from '../../errors';
 
@@ -45,7 +46,7 @@ export interface VerifiedStream {
 }
 
 /**
- * Plans a restore of single objects again, and refuses it if a chosen change now differs.
+ * Plans a restore of single objects again, and compares that with the confirmed plan.
  *
  * @throws `core.planChanged`; `run` throws `core.restoreIncomplete` with the result of each change
  */
@@ -70,16 +71,23 @@ export async function prepareItemisedRestore(
   const safety = plan.safetyBackup && { safetyBackup: { encryption: deps.encryption } };
   const now = await adapter.planChanges({ ...request, ...safety, open }, context);
   assertSameClusterId(plan, now.clusterId);
-  assertChangesUnchanged(plan, withoutFalseConflicts(now.changes, plan.content, plan.countedRows));
+  const current = withoutFalseConflicts(now.changes, plan.content, plan.countedRows);
+  const unplannedChanges = checkUnplanned(plan, current, keepsToPlan);
   const manifest = source.backup?.manifest ?? source.manifest;
   const items = [...now.items, ...(await dataLines(deps, now, request))];
   assertRestorable(plan, items);
+  const record = async (reported: readonly ChangeResult[]) => {
+    const results = withUnplanned(reported, unplannedChanges).map(withProblemAsWarning);
+    logResults(results, context);
+    await recordWrittenPlaces(deps, now, results, context);
+    return results;
+  };
   const apply = async (safetyHint: string | undefined, replacement?: Replacement) => {
     const { stream, close } = await openVerified();
     let results: ChangeResult[];
     try {
       const applying = { ...request, stream, changes: now.changes, replacement };
-      results = (await adapter.applyChanges(applying, context)).map(withProblemAsWarning);
+      results = await record(await adapter.applyChanges(applying, context));
     } catch (error) {
       // An adapter that gives its own next step knows better what was done.
       if (!isCancellation(error) || (isClusterBackupError(error) && !error.hasDefaultNext))
@@ -90,12 +98,6 @@ export async function prepareItemisedRestore(
     } finally {
       close();
     }
-    for (const { id, result, message, warning } of notableResults(results)) {
-      const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
-      if (result === 'failed') context.log.error(line);
-      else context.log.info(warning === undefined ? line : `${line}. ${warning}`);
-    }
-    await recordWrittenPlaces(deps, now, results, context);
     assertRestoreComplete(plan, results, safetyHint);
     return { checks: [], changes: results, ...databases };
   };
@@ -150,23 +152,12 @@ function withProblemAsWarning(result: ChangeResult): ChangeResult {
   return problem ? { ...result, warning: [problem, warning].flat().join(' ') } : result;
 }
 
-/** Only confirmed changes are carried out: another action, name, target or version needs a new confirmation. */
-function assertChangesUnchanged(plan: RestorePlan, now: readonly PlannedChange[]): void {
-  const signaturesOf = (changes: readonly PlannedChange[] | undefined) =>
-    new Map(
-      changes
-        ?.filter(({ chosen }) => chosen)
-        .map(({ id, action, target, version, destructive, stops, stopsContainers }) => [
-          id,
-          JSON.stringify([action, target, version, destructive ?? false, stops, stopsContainers]),
-        ]),
-    );
-  const before = signaturesOf(plan.changes);
-  const after = signaturesOf(now);
-  const differing = [...new Set([...before.keys(), ...after.keys()])].filter(
-    (id) => before.get(id) !== after.get(id),
-  );
-  if (differing.length > 0) throw outdatedPlanError(plan, differing);
+function logResults(results: readonly ChangeResult[], { log }: RunContext): void {
+  for (const { id, result, message, warning } of notableResults(results)) {
+    const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
+    if (result === 'failed') log.error(line);
+    else log.info(warning === undefined ? line : `${line}. ${warning}`);
+  }
 }
 
 function assertRestoreComplete(
@@ -214,7 +205,10 @@ export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup
 export interface RestoreOptions<Plan = AnyRestorePlan> {
   /** The plan that the user confirmed. */
   plan: Plan;
-  /** Refuses if more would be lost than the plan shows. Otherwise the result reports that. */
+  /**
+   * True refuses if more would be lost than the plan shows. False goes on, and the result reports that. By default, only
+   * another action or version of a chosen object is refused.
+   */
   keepsToPlan?: boolean | undefined;
   /** The secrets for the check afterwards, if the restore brings back other tokens. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;

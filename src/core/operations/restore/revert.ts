@@ -83,8 +83,10 @@ function mayHaveChanged(
 /** An object that failed may be written in part. Without results, any object may have been written. */
 function writtenChanges(changes: readonly PlannedChange[], results?: readonly ChangeResult[]) {
   const reached = results?.filter(({ result }) => result === 'done' || result === 'failed');
-  const ids = reached && new Set(reached.map(({ id }) => id));
-  return changes.filter((change) => isActiveChange(change) && (ids?.has(change.id) ?? true));
+  const byId = reached && new Map(reached.map((result) => [result.id, result]));
+  return changes
+    .map((change): PlannedChange => ({ ...change, ...byId?.get(change.id)?.unplanned }))
+    .filter((change) => isActiveChange(change) && (byId?.has(change.id) ?? true));
 }
 
 function writtenId({ id, name, target, path }: PlannedChange): string {
