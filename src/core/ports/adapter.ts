@@ -173,8 +173,8 @@ export interface ItemisedAdapter extends Adapter {
    * Carries out the chosen changes while the backup streams by, and compares afterwards. The stream ends only after all
    * of it is verified, so do last what depends on everything else. A second run does what is still missing.
    *
-   * @returns the result of each chosen change, even if some failed. It throws only if nothing could be started, or the
-   *   user cancelled
+   * @returns the result of each chosen change, even if some failed
+   * @throws if it is cancelled or can't go on. The error's `changes` must have each change that was started
    */
   applyChanges(
     request: ItemisedRequest & {

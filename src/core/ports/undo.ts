@@ -118,6 +118,6 @@ export interface UndoOutcome {
   message?: string;
   /** As in `ChangeResult`. */
   isUnknown?: true;
-  /** The paths that were written for this change. Default: `path` if it is done, or else none. */
+  /** The paths that were written for this change. Default: `path` if it is done or not known, or else none. */
   written?: string[];
 }

@@ -89,12 +89,10 @@ export async function prepareItemisedRestore(
       const applying = { ...request, stream, changes: now.changes, replacement };
       results = await record(await adapter.applyChanges(applying, context));
     } catch (error) {
-      // An adapter that gives its own next step knows better what was done.
-      if (!isCancellation(error) || (isClusterBackupError(error) && !error.hasDefaultNext))
-        throw error;
-      throw rewordError(error, () => ({
-        next: `The restore may be done in part. To complete it, run it again. ${safetyHint ?? ''}`.trim(),
-      }));
+      const reported = toErrorInfo(error).changes;
+      if (reported === undefined && !isCancellation(error)) throw error;
+      const changes = await record(withNotReached(reported ?? [], now.changes));
+      throw interruptedError(error, changes, safetyHint);
     } finally {
       close();
     }
@@ -125,9 +123,30 @@ export async function prepareItemisedRestore(
     };
     const findCrashes = await adapter.site.watchStarts?.(now.data, context);
     const result = await replaceData(adapter.site, replacing, context);
-    return findCrashes ? withCrashes(result, await findCrashes()) : result;
+    const crashes = await findCrashes?.().catch((error: unknown) => {
+      throw interruptedError(error, result.changes ?? [], made?.previous);
+    });
+    return crashes ? withCrashes(result, crashes) : result;
   };
   return { safety: { scope: now.safety }, run };
+}
+
+function withNotReached(
+  results: readonly ChangeResult[],
+  changes: readonly PlannedChange[],
+): ChangeResult[] {
+  const reported = new Set(results.map(({ id }) => id));
+  const rest = changes.filter((change) => isActiveChange(change) && !reported.has(change.id));
+  return [...results, ...rest.map(({ id }): ChangeResult => ({ id, result: 'notReached' }))];
+}
+
+function interruptedError(error: unknown, changes: ChangeResult[], safetyHint = ''): Error {
+  // An adapter that gives its own next step knows better what was done.
+  const keepsNext =
+    !isCancellation(error) || (isClusterBackupError(error) && !error.hasDefaultNext);
+  const next =
+    `The restore may be done in part. To complete it, run it again. ${safetyHint}`.trim();
+  return rewordError(error, () => ({ changes, ...(!keepsNext && { next }) }));
 }
 
 /** A program that was only stopped and started has no result yet. */
@@ -153,8 +172,8 @@ function withProblemAsWarning(result: ChangeResult): ChangeResult {
 }
 
 function logResults(results: readonly ChangeResult[], { log }: RunContext): void {
-  for (const { id, result, message, warning } of notableResults(results)) {
-    const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
+  for (const { id, result, isUnknown, message, warning } of notableResults(results)) {
+    const line = `${id}: ${isUnknown ? 'not known' : result}${message === undefined ? '' : `, ${message}`}`;
     if (result === 'failed') log.error(line);
     else log.info(warning === undefined ? line : `${line}. ${warning}`);
   }
@@ -169,11 +188,20 @@ function assertRestoreComplete(
   const missing = results.filter(({ result }) => result === 'notReached');
   if (failed.length + missing.length === 0) return;
   const done = results.filter(({ result }) => result === 'done').length;
+  const withReasons = (title: string, some: readonly ChangeResult[]) =>
+    some.length === 0
+      ? undefined
+      : `${title}: ${truncatedListText(some.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`;
   const parts = [
     `The restore of "${plan.cluster}" is not complete: ${done} of ${done + failed.length + missing.length} done`,
-    failed.length === 0
-      ? undefined
-      : `failed: ${truncatedListText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
+    withReasons(
+      'failed',
+      failed.filter(({ isUnknown }) => !isUnknown),
+    ),
+    withReasons(
+      'not known',
+      failed.filter(({ isUnknown }) => isUnknown),
+    ),
     missing.length === 0
       ? undefined
       : `not started: ${truncatedListText(missing.map(({ id }) => id))}`,

@@ -74,7 +74,8 @@ export async function undo(
       () => writeAll(prepared, planned, conflicts, finishing, locked.signal),
     );
     const written = outcomes.flatMap(
-      (one) => one.written ?? (one.result === 'done' ? one.path : []),
+      ({ path, result, isUnknown, written: paths }) =>
+        paths ?? (result === 'done' || isUnknown ? path : []),
     );
     const revert =
       safety && written.length > 0
@@ -148,9 +149,11 @@ async function writeAll(
 ): Promise<UndoOutcome[]> {
   const outcomes: UndoOutcome[] = [];
   const report = (outcome: UndoOutcome) => {
-    const { path, result, message } = outcome;
+    const { path, result, isUnknown, message } = outcome;
     outcomes.push(outcome);
-    context.log.debug(`${path}: ${result}${message === undefined ? '' : `, ${message}`}`);
+    context.log.debug(
+      `${path}: ${isUnknown ? 'not known' : result}${message === undefined ? '' : `, ${message}`}`,
+    );
     context.progress({ phase: 'Undoing', done: outcomes.length, total: planned.length });
   };
   conflicts.forEach(report);
@@ -220,15 +223,29 @@ async function recordRevert(
 
 const isUnfinished = ({ result }: UndoOutcome) => result === 'failed' || result === 'notReached';
 
+/** Returns a sentence to append, or nothing. */
+function objectsText(outcomes: readonly UndoOutcome[], predicate: string): string {
+  if (outcomes.length === 0) return '';
+  const list = outcomes.map(({ path, message }) => `${path} (${message ?? 'not started'})`);
+  return ` ${counted(list.length, 'object')} ${predicate}: ${truncatedListText(list, 3)}.`;
+}
+
+function unknownText(outcomes: readonly UndoOutcome[]): string {
+  return objectsText(
+    outcomes.filter(({ isUnknown }) => isUnknown),
+    'may have been changed',
+  );
+}
+
 /** Returns undefined if the cancel came too late to leave anything out. */
 function cancelledError(outcomes: readonly UndoOutcome[], safetyHint = ''): ErrorInfo | undefined {
   if (!outcomes.some(isUnfinished)) return undefined;
   const { length } = outcomes.filter(({ result }) => result === 'done');
-  const hasFailed = outcomes.some(({ result }) => result === 'failed');
+  const hasFailed = outcomes.some(({ result, isUnknown }) => result === 'failed' && !isUnknown);
   const hint = hasFailed ? ' Changes that are listed as failed may be partly written.' : '';
   return toErrorInfo(
     coreErrors.cancelled({
-      message: `The undo was cancelled after ${countText(length)} of ${counted(outcomes.length, 'change')}.${hint}`,
+      message: `The undo was cancelled after ${countText(length)} of ${counted(outcomes.length, 'change')}.${unknownText(outcomes)}${hint}`,
       next: `To finish it, run the same undo again. ${safetyHint}`.trim(),
     }),
   );
@@ -239,12 +256,11 @@ function incompleteError(
   outcomes: readonly UndoOutcome[],
   safetyHint = '',
 ): ErrorInfo | undefined {
-  const failed = outcomes.filter(isUnfinished);
-  if (failed.length === 0) return undefined;
-  const list = failed.map(({ path, message }) => `${path} (${message ?? 'not started'})`);
+  if (!outcomes.some(isUnfinished)) return undefined;
+  const failed = outcomes.filter((outcome) => isUnfinished(outcome) && !outcome.isUnknown);
   return toErrorInfo(
     coreErrors.restoreIncomplete({
-      message: `The undo in "${cluster}" is not complete. ${counted(failed.length, 'object')} could not be written: ${truncatedListText(list, 3)}.`,
+      message: `The undo in "${cluster}" is not complete.${unknownText(outcomes)}${objectsText(failed, 'could not be written')}`,
       next: `Fix the problem in the message, then run the same undo again. It writes only what is missing. ${safetyHint}`.trim(),
     }),
   );

@@ -1,7 +1,14 @@
-import { coreErrors, isCancellation, messageOf } from '../../../core/errors';
+import {
+  coreErrors,
+  isCancellation,
+  messageOf,
+  rewordError,
+  throwIfCancelled,
+} from '../../../core/errors';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { RunContext, ItemisedAdapter } from '../../../core/ports';
+import { cancelledAfter, unknownResults } from '../../shared/objects/outcomes';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSink } from '../archive/walkArchive';
 import type { DockerConnections } from '../cluster/connections';
@@ -93,18 +100,22 @@ class RestoreRun extends RunState {
 
   /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
   private handleAbort(error: unknown): void {
+    const changes = this.results.soFar();
+    const hasUnknown = this.results.hasUnknown();
     if (this.context.signal.aborted || isCancellation(error)) {
       const done = this.results.doneIds();
       throw coreErrors.cancelled({
         message:
           done.length > 0
             ? `The restore was cancelled. Done before: ${done.join(', ')}.`
-            : `The restore was cancelled${this.writes.size === 0 ? ' before anything was changed' : ''}.`,
+            : `The restore was cancelled${this.writes.size === 0 && !hasUnknown ? ' before anything was changed' : ''}.`,
         next: 'Restored objects stay. To restore the rest, restore again.',
         cause: error,
+        changes,
       });
     }
-    if (this.results.doneIds().length === 0 && this.writes.size === 0) throw error;
+    if (this.results.doneIds().length === 0 && this.writes.size === 0)
+      throw hasUnknown ? rewordError(error, () => ({ changes })) : error;
     this.results.markRestNotReached(messageOf(error));
   }
 
@@ -192,12 +203,15 @@ class RestoreRun extends RunState {
         work.restic = await this.restic?.find(work.on, folder);
       if (!writesFolder(change, this)) await this.beginWriting(change, () => lookAtVolume(work));
     } catch (error) {
+      throwIfCancelled(this.context.signal);
       this.fail(change.id, error);
       return undefined;
     }
     if (writesFolder(change, this)) return openFolderSink(work, this);
     const fill = new VolumeSink(work, (failure) => {
       if (failure === undefined) this.results.done(change.id, volumeRestoredMessage(work));
+      else if (this.writes.has(change.id)) this.results.writeFailed(change.id, failure);
+      // The new volume was deleted again, so its state is known.
       else this.results.failed(change.id, messageOf(failure));
     });
     return fill.begin();
@@ -327,7 +341,9 @@ export async function applyChanges(
   if (areDumpChanges(given.changes)) {
     if (replacement === undefined || given.changes.some(({ code }) => code === OWN_LOAD))
       return applyDumps(swarm, { ...given, replacement }, context);
-    return applyDatabases(swarm, { ...given, replacement }, context);
+    return applyDatabases(swarm, { ...given, replacement }, context).catch((error: unknown) => {
+      throw isCancellation(error) ? cancelledAfter(unknownResults(given.changes)) : error;
+    });
   }
   if (replacement === undefined) throw new Error('Data is written only through a replacement');
   const request = { ...given, replacement };

@@ -1,6 +1,7 @@
 import { finished } from 'node:stream/promises';
 import { advise } from '../../../core/advice';
 import { resumeCommand } from '../../../core/backups/halfRestored';
+import { isCancellation, rewordError } from '../../../core/errors';
 import type { ItemSelector } from '../../../core/model';
 import type { PlanLine, PlannedChange } from '../../../core/plan';
 import { applicableLines, blocker, warning } from '../../../core/planLines';
@@ -8,6 +9,7 @@ import type { ItemisedAdapter } from '../../../core/ports';
 import { selectingPaths, selectorPath, isActiveChange } from '../../../core/restoreChoices';
 import { resticErrors } from '../../../restic/errors';
 import { truncatedListText } from '../../../text/figures';
+import { cancelledAfter, unknownResults } from '../../shared/objects/outcomes';
 import { discover } from '../api/discovery';
 import { readIdentity } from '../api/identity';
 import { isSameCluster } from '../api/sameCluster';
@@ -182,20 +184,29 @@ export function objectRestore(
         });
       await writer?.checkStopped();
       await writer?.adoptHeld(planned);
-      await writeSteps(
-        client,
-        planned,
-        ({ id }, { result, ...rest }) =>
-          results.push({ id, result: result === 'conflict' ? 'failed' : result, ...rest }),
-        context,
-        { data: writer, seconds },
-      );
-      await writer?.finish();
-      results.push(...(writer?.results ?? []));
-      const restored = { ...expected, steps: planned, seconds };
-      const started = await checkRestored(client, restored, results, context);
-      const checked = (await writer?.check(started)) ?? started;
-      return helm?.addWarnings(checked) ?? checked;
+      const soFar = () => [...results, ...(writer?.results ?? [])];
+      try {
+        await writeSteps(
+          client,
+          planned,
+          ({ id }, { result, ...rest }) =>
+            results.push({ id, result: result === 'conflict' ? 'failed' : result, ...rest }),
+          context,
+          { data: writer, seconds },
+        );
+        await writer?.finish();
+        const restored = { ...expected, steps: planned, seconds };
+        const started = await checkRestored(client, restored, soFar(), context);
+        const checked = (await writer?.check(started)) ?? started;
+        return helm?.addWarnings(checked) ?? checked;
+      } catch (error) {
+        // Each object has its result by now, but data gets a result only when its write ends.
+        const reported = new Set(soFar().map(({ id }) => id));
+        const all = [...soFar(), ...unknownResults(changes.filter(({ id }) => !reported.has(id)))];
+        throw isCancellation(error)
+          ? cancelledAfter(all)
+          : rewordError(error, () => ({ changes: all }));
+      }
     },
   };
   return restore;

@@ -187,7 +187,7 @@ async function writeAndReport(
   const waiting = new Map<Step, Outcome>();
   const take = (ended: Step, outcome: Outcome) => {
     (ended.isDependency === true ? outcomes : waiting).set(ended, outcome);
-    for (const [step, { result, message }] of waiting) {
+    for (const [step, { result, message, isUnknown }] of waiting) {
       const added = addedFor(step);
       if (added.some((one) => !outcomes.has(one))) continue;
       waiting.delete(step);
@@ -196,8 +196,8 @@ async function writeAndReport(
       if (result === 'left') report({ path, result: 'conflict' });
       else if (result === 'done' && failed !== undefined) {
         const why = `${failed.id}: ${outcomes.get(failed)?.message ?? ''}`;
-        report({ path, result: 'failed', message: why, written: [path] });
-      } else report({ path, result, ...defined({ message }) });
+        report({ ...outcomes.get(failed), path, result: 'failed', message: why, written: [path] });
+      } else report({ path, result, ...defined({ message, isUnknown }) });
     }
   };
   await writeSteps(client, steps, take, context, { stop });

@@ -74,7 +74,16 @@ async function prepare(access: Access, request: UndoRequest): Promise<PreparedUn
         if (stop.aborted) return;
         const namespace = await createOnce(missingNamespace);
         if (namespace?.result === 'failed') {
-          report({ ...namespace, path });
+          report(
+            namespace.isUnknown
+              ? {
+                  path,
+                  result: 'notReached',
+                  message: `Its namespace may have been created. ${namespace.message ?? ''}`,
+                  written: [namespace.path],
+                }
+              : { ...namespace, path },
+          );
           continue;
         }
         const { warning, problem, ...outcome } = await (isDeleted

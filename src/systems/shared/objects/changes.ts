@@ -1,10 +1,10 @@
 // The restore of single objects from a snapshot, for cluster types that write with check-and-set.
-import { throwIfCancelled } from '../../../core/errors';
 import type { ChangeResult, ConflictPolicy, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
+import { cancelledAfter } from './outcomes';
 
 /** The default is to replace, because the user selected each object explicitly. */
 export const CONFLICT_POLICIES: ConflictPolicy[] = ['replace', 'skip'];
@@ -50,7 +50,7 @@ export function plannedChange(
 /** `warning` and `problem`: what the comparison afterwards found. */
 export type WriteOutcome = UndoOutcome & Pick<ChangeResult, 'warning' | 'problem'>;
 
-/** Writes the chosen changes in order. */
+/** Writes the chosen changes in order, until a write gets no response. */
 export async function writeChanges<T>(
   changes: readonly PlannedChange[],
   objects: ReadonlyMap<string, T>,
@@ -58,6 +58,8 @@ export async function writeChanges<T>(
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const results: ChangeResult[] = [];
+  const isCancelled = () => context.signal.aborted;
+  let isDisconnected = false;
   for (const change of changes.filter(({ chosen }) => chosen)) {
     const { id } = change;
     const object = objects.get(id);
@@ -65,10 +67,14 @@ export async function writeChanges<T>(
       results.push({ id, result: 'left' });
       continue;
     }
-    throwIfCancelled(context.signal);
+    if (isDisconnected) {
+      results.push({ id, result: 'notReached' });
+      continue;
+    }
     context.progress({ phase: `Writing ${id}`, done: results.length, total: changes.length });
-    const { result, message, warning, problem } = await write(object, change);
-    if (result === 'failed') throwIfCancelled(context.signal);
+    if (isCancelled()) throw cancelledAfter(results);
+    const { result, isUnknown, message, warning, problem } = await write(object, change);
+    isDisconnected = isUnknown === true;
     results.push(
       result === 'conflict'
         ? {
@@ -76,8 +82,9 @@ export async function writeChanges<T>(
             result: 'failed',
             message: 'not restored, because it was changed after the plan was made',
           }
-        : { id, result, ...defined({ message, warning, problem }) },
+        : { id, result, ...defined({ isUnknown, message, warning, problem }) },
     );
+    if (result === 'failed' && isCancelled()) throw cancelledAfter(results);
   }
   return results;
 }

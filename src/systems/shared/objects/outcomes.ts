@@ -1,21 +1,50 @@
-import { hasCode, isCancellation, toErrorInfo } from '../../../core/errors';
+import type { ChangeResult } from '../../../core/changeResult';
+import { hasCode, isCancellation, toErrorInfo, coreErrors, messageOf } from '../../../core/errors';
+import type { PlannedChange } from '../../../core/plan';
 import type { UndoOutcome } from '../../../core/ports';
+import { isActiveChange } from '../../../core/restoreChoices';
 
 export function outcomeOf(path: string, isWritten: boolean): UndoOutcome {
   return { path, result: isWritten ? 'done' : 'conflict' };
 }
 
-export function failureOf(path: string, error: unknown): UndoOutcome {
+/** The request may have arrived. A leader that has lost its quorum may also have passed a write on. */
+const UNANSWERED_CODES = /\.(timeout|reset|cut|stalled|sshFailed|noLeader)$/;
+
+/** The result of a write that has thrown. Without a response, the cluster may have carried it out. */
+export function failedWrite(error: unknown): {
+  result: 'failed';
+  message: string;
+  isUnknown?: true;
+} {
   if (isCancellation(error)) {
     const message =
-      'It may have been written: the undo was cancelled before the cluster responded.';
-    return { path, result: 'failed', message, written: [path] };
+      'It may have been written: the request was cancelled before the cluster responded.';
+    return { result: 'failed', message, isUnknown: true };
   }
+  const isUnknown = hasCode(error, UNANSWERED_CODES);
+  return { result: 'failed', message: messageOf(error), ...(isUnknown && { isUnknown }) };
+}
+
+export function failureOf(path: string, error: unknown): UndoOutcome {
+  const failure = failedWrite(error);
+  if (failure.isUnknown) return { path, ...failure, written: [path] };
   const { message, next } = toErrorInfo(error);
   const advice = hasCode(error, /\.tooLarge$/) ? ` ${next}` : '';
-  // A request without a response may have been carried out.
-  const written = isUnreachable(error) ? [path] : [];
-  return { path, result: 'failed', message: message + advice, written };
+  return { path, result: 'failed', message: message + advice, written: [] };
+}
+
+/** The error of a cancelled restore, with the results of the changes that it has started. */
+export function cancelledAfter(results: Iterable<ChangeResult>): Error {
+  return coreErrors.cancelled({ message: 'Cancelled.', changes: [...results] });
+}
+
+/** For a writer that does not report how far it got. */
+export function unknownResults(changes: readonly PlannedChange[]): ChangeResult[] {
+  const message = 'It may have been written before the restore was interrupted.';
+  return changes
+    .filter(isActiveChange)
+    .map(({ id }) => ({ id, result: 'failed', isUnknown: true, message }));
 }
 
 /** After such an error, each further request would wait and fail too. */

@@ -1,12 +1,13 @@
 import { finished } from 'node:stream/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { coreErrors, messageOf, throwIfCancelled } from '../../../core/errors';
+import { coreErrors } from '../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../core/model';
 import { blocker } from '../../../core/planLines';
 import type { ItemisedAdapter } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import type { Environment } from '../../shared/http/settings';
+import { cancelledAfter, failedWrite } from '../../shared/objects/outcomes';
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { ifDenied, readSealStatus } from '../api/sys';
@@ -91,11 +92,13 @@ export function secretRestorer(
           results.push({ id, result: 'failed', ...defined({ message: reason }) });
         else if (action === 'leave') results.push({ id, result: 'left' });
         else if (isActiveChange(change)) {
-          const message = await writeSecret(step).catch(messageOf);
-          throwIfCancelled(signal);
-          results.push(
-            message === undefined ? { id, result: 'done' } : { id, result: 'failed', message },
+          const outcome = await writeSecret(step).then(
+            (message): Omit<ChangeResult, 'id'> =>
+              message === undefined ? { result: 'done' } : { result: 'failed', message },
+            failedWrite,
           );
+          results.push({ id, ...outcome });
+          if (signal.aborted) throw cancelledAfter(results);
         }
       }
       return results;

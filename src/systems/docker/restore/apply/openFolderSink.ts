@@ -36,7 +36,7 @@ export async function openFolderSink(
     }
     const message = `${destructive === true ? 'Replaced' : 'Written to'} ${target.path} on ${task.on.node}.`;
     const onDone = (failure: Error | undefined) =>
-      failure === undefined ? results.done(id, message) : results.failed(id, failure.message);
+      failure === undefined ? results.done(id, message) : results.writeFailed(id, failure);
     const listing = swarm.preparation.listings.get(content?.folder ?? '');
     const sink = new FolderSink({
       change,

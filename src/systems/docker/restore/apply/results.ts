@@ -3,6 +3,7 @@ import type { PlannedChange } from '../../../../core/plan';
 import type { ChangeResult } from '../../../../core/model';
 import type { RunContext } from '../../../../core/ports';
 import { isActiveChange, staysMissing } from '../../../../core/restoreChoices';
+import { failedWrite } from '../../../shared/objects/outcomes';
 import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
 import { nodesSchema, serviceStatesSchema } from '../../engine/apiSchemas';
@@ -60,6 +61,15 @@ export class RestoreResults {
     this.set({ id, result: 'failed', message });
   }
 
+  /** Unlike `failed`, it allows for a write that the engine has carried out without a response. */
+  writeFailed(id: string, error: unknown): void {
+    this.set({ id, ...failedWrite(error) });
+  }
+
+  hasUnknown(): boolean {
+    return this.soFar().some(({ isUnknown }) => isUnknown);
+  }
+
   /** Marks a change as not reached, unless it already has a result. */
   notReached(id: string, message: string): void {
     if (!this.has(id)) this.set({ id, result: 'notReached', message });
@@ -91,6 +101,10 @@ export class RestoreResults {
   /** Returns all results in the order of the plan. */
   all(): ChangeResult[] {
     this.markRestNotReached('It was not in the backup.');
+    return this.soFar();
+  }
+
+  soFar(): ChangeResult[] {
     return this.chosen.flatMap(({ id }) => this.byId.get(id) ?? []);
   }
 

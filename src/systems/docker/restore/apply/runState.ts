@@ -1,4 +1,4 @@
-import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
+import { coreErrors, isCancellation, messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import type {
   ItemisedAdapter,
@@ -128,6 +128,7 @@ export class RunState {
       total: this.request.changes.length,
       unit: 'records',
     });
+    throwIfCancelled(this.context.signal);
     try {
       this.results.done(id, await apply());
     } catch (error) {
@@ -137,9 +138,9 @@ export class RunState {
 
   /** Records why a change failed. @throws the error, if the run was cancelled */
   fail(id: string, error: unknown): void {
+    this.results.writeFailed(id, error);
     if (this.context.signal.aborted || isCancellation(error)) throw error;
     this.context.log.error(`${id}: ${messageOf(error)}`);
-    this.results.failed(id, messageOf(error));
   }
 
   /** Returns the name of the target's node for an object that belongs to a single node. */

@@ -12,6 +12,7 @@ import type {
   RunContext,
 } from '../../../../core/ports';
 import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
+import { cancelledAfter, failedWrite } from '../../../shared/objects/outcomes';
 import { swarmErrors } from '../../errors';
 import { runInContainer } from '../../engine/exec';
 import { untilWritable } from '../../engine/untilWritable';
@@ -203,7 +204,8 @@ export async function applyDumps(
       },
     });
   } catch (error) {
-    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+    if (context.signal.aborted || isCancellation(error)) throw cancelledAfter(results.values());
+    if (results.size === 0) throw error;
   }
   return changes.filter(isActiveChange).map(
     ({ id }) =>
@@ -254,7 +256,7 @@ async function loadDump(
   const { id, service, load = '' } = dump;
   const fail = (error: unknown) => {
     log.error(`${id}: ${toErrorInfo(error).message}`);
-    reportResult({ id, result: 'failed', message: toErrorInfo(error).message });
+    reportResult({ id, ...failedWrite(error), message: toErrorInfo(error).message });
   };
   if (task?.engine === undefined) {
     fail(new Error(`No task of service ${service} is running any more.`));

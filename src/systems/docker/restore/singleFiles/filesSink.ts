@@ -1,10 +1,10 @@
 import { defined } from '../../../../core/util/defined';
 import { pathBytes } from '../../../../core/contents/pathName';
-import { toErrorInfo } from '../../../../core/errors';
 import type { RestoreChoices, ChangeResult } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
+import { failedWrite } from '../../../shared/objects/outcomes';
 import { EntryPicker } from '../../../shared/tar/entryPicker';
 import { EntryStateReader, normalizeEntryPath } from '../../../shared/tar/entryStates';
 import type { EntryNames } from '../../../shared/tar/renamedEntry';
@@ -184,7 +184,6 @@ export class FilesSink implements ContentSink {
   }
 
   private failed(id: string, error: unknown): void {
-    const message = error instanceof Error ? error.message : toErrorInfo(error).message;
-    this.onResult({ id, result: 'failed', message });
+    this.onResult({ id, ...failedWrite(error) });
   }
 }

@@ -8,6 +8,7 @@ import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { truncatedListText } from '../../../../text/figures';
+import { cancelledAfter } from '../../../shared/objects/outcomes';
 import { loggedFileLines } from '../../changes/loads';
 import { swarmErrors } from '../../errors';
 import { RunHelpers } from '../../helperContainers/helperContainers';
@@ -233,7 +234,8 @@ export async function applyFiles(
     });
   } catch (error) {
     // If some files were already restored, the error is reported along with their results.
-    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+    if (context.signal.aborted || isCancellation(error)) throw cancelledAfter(results.values());
+    if (results.size === 0) throw error;
     failure = toErrorInfo(error).message;
   } finally {
     await volumes?.close();

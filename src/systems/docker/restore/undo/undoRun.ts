@@ -1,7 +1,7 @@
-import { messageOf } from '../../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../../core/ports';
 import { fixedPauses, retry } from '../../../../core/util/retry';
 import { listText } from '../../../../text/figures';
+import { failedWrite } from '../../../shared/objects/outcomes';
 import { callEngine } from '../../engine/callEngine';
 import type { Docker, SwarmObjectKind } from '../../engine/dockerode';
 import type { ClusterEngines } from '../../cluster/engines';
@@ -97,14 +97,14 @@ export class UndoRun {
     } catch (error) {
       if (signal.aborted) {
         const message = 'It may have been written: the undo was cancelled before Docker responded.';
-        return { result: 'failed', message };
+        return { result: 'failed', isUnknown: true, message };
       }
       if (error instanceof ChangedSincePlan) return { result: 'conflict' };
       // The plan has made sure that no service is left that uses the config.
       if (error instanceof EngineStatusError && /\bis in use by\b/.test(error.engineMessage)) {
         return { result: 'conflict', message: `It was kept: ${error.engineMessage}.` };
       }
-      return { result: 'failed', message: messageOf(error) };
+      return failedWrite(error);
     }
   }
 
@@ -131,7 +131,7 @@ export class UndoRun {
     if (back.result === 'done') return result;
     const lost = `The undo has removed port ${listText(waiting.ports)} from it. Check its ports.`;
     const message = `${reasonOf(result)} ${lost}`;
-    return { result: 'failed', message, written: [service.path] };
+    return { ...result, result: 'failed', message, written: [service.path] };
   }
 
   private configBody(config: Definition, name: string): JsonObject {
@@ -277,6 +277,7 @@ function usersOutcome(
   const hasFailed = left.some((one) => results.get(one)?.result !== 'conflict');
   return {
     result: hasFailed ? 'failed' : left.length > 0 ? 'conflict' : 'done',
+    ...(left.some((user) => results.get(user)?.isUnknown) && { isUnknown: true }),
     message: sentences.join(' '),
     written: [...created, ...moved.map(({ path }) => path)],
   };

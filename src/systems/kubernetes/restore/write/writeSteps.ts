@@ -1,6 +1,8 @@
 import pLimit from 'p-limit';
-import { throwIfCancelled, toErrorInfo } from '../../../../core/errors';
+import { throwIfCancelled, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
+import { defined } from '../../../../core/util/defined';
+import { failedWrite } from '../../../shared/objects/outcomes';
 import type { KubernetesClient } from '../../connection/client';
 import { isCustom } from '../../objects/known';
 import type { KubernetesObject } from '../../objects/object';
@@ -18,6 +20,8 @@ export interface Outcome {
   /** `conflict`: the object was changed after the plan was made. `left`: a controller has made it. */
   result: 'done' | 'left' | 'conflict' | 'failed' | 'notReached';
   message?: string;
+  /** As in `ChangeResult`. */
+  isUnknown?: true;
 }
 
 /** Writes the data of claims among the objects. `missing` has the steps that could not be written. */
@@ -36,14 +40,14 @@ export interface ClaimData {
  * Writes all objects, and then finishes them. A refused object stops only those that need it, and a lost connection
  * stops all.
  *
- * @param report is called once for each written step
+ * @param onOutcome is called once for each written step, also if this throws
  * @param stop no further object is started, but those that were are finished
  * @param seconds how long a webhook or a driver may take to start
  */
 export async function writeSteps(
   client: KubernetesClient,
   planned: readonly Step[],
-  report: (step: Step, outcome: Outcome) => void,
+  onOutcome: (step: Step, outcome: Outcome) => void,
   context: RunContext,
   {
     stop,
@@ -60,12 +64,17 @@ export async function writeSteps(
   const marked = new Set<Step>();
   const providers = new Providers(cluster, context, seconds);
   let isDisconnected = false;
+  let interruption = 'the connection was lost';
   let started = 0;
   let finished = 0;
-  const hasEnded = () => isDisconnected || stop?.aborted === true;
+  const hasEnded = () => isDisconnected || signal.aborted || stop?.aborted === true;
+  const unreported = new Set(steps);
+  const report = (step: Step, outcome: Outcome) => {
+    unreported.delete(step);
+    onOutcome(step, outcome);
+  };
 
   const fail = (step: Step, error: unknown) => {
-    throwIfCancelled(signal);
     missing.add(step);
     const isOfStep = error instanceof Refusal || error instanceof StepError;
     isDisconnected ||= !isOfStep;
@@ -73,6 +82,7 @@ export async function writeSteps(
     const { message } = isOfStep ? error : toErrorInfo(error);
     report(step, {
       result: isConflict ? 'conflict' : 'failed',
+      ...defined({ isUnknown: failedWrite(error).isUnknown }),
       message: marked.has(step)
         ? `${message.replace(/\.$/, '')}. ${unfinishedText(step)}`
         : message,
@@ -101,7 +111,8 @@ export async function writeSteps(
   const finish = async (step: Step) => {
     const { object, remarks = [] } = written.get(step) ?? {};
     if (object === undefined) return;
-    if (isDisconnected) throw new StepError('the connection was lost');
+    if (!step.isSingleWrite && (isDisconnected || signal.aborted))
+      throw new StepError(signal.aborted ? 'it was cancelled' : interruption);
     try {
       await finishObject(cluster, step, object);
     } catch (error) {
@@ -117,8 +128,12 @@ export async function writeSteps(
       unit: 'records',
     });
   };
-  const forEach = (some: Step[], work: (step: Step) => Promise<void>) =>
+  const settleEach = (some: Step[], work: (step: Step) => Promise<void>) =>
     limit.map(some, (step) => work(step).catch((error: unknown) => fail(step, error)));
+  const forEach = async (some: Step[], work: (step: Step) => Promise<void>) => {
+    await settleEach(some, work);
+    throwIfCancelled(signal);
+  };
 
   const holdUnfilled = async (round: ReadonlySet<Step>) => {
     for (const claim of (await data?.fillClaims(missing, round)) ?? []) {
@@ -145,33 +160,42 @@ export async function writeSteps(
     );
   };
 
-  const { rounds, dataRound } = inRounds(planned);
-  const last: Step[] = [];
-  for (const [round, all] of rounds.entries()) {
-    if (!hasEnded()) await providers.awaitFor(all);
-    const own = all.filter(isWritten);
-    const isLast = (step: Step) => interceptsWrites(step) && !providers.areRunningFor(step);
-    last.push(...own.filter(isLast));
-    for (const [at, stage] of inStages(own.filter((step) => !isLast(step))).entries()) {
-      const lacking = stage.filter((one) => providers.lackedBy(one));
-      if (at === CLAIMS_STAGE)
-        await data?.beforeClaims(new Set([...missing, ...lacking]), new Set(all));
-      await (at === WORKLOADS_STAGE && stage.length > 0
-        ? writeWorkloads(stage)
-        : forEach(stage, write));
-      if (at === CLAIMS_STAGE) await holdUnfilled(new Set(all));
-      if (at === CLAIMS_STAGE && round === dataRound) await data?.afterClaims();
+  try {
+    const { rounds, dataRound } = inRounds(planned);
+    const last: Step[] = [];
+    for (const [round, all] of rounds.entries()) {
+      if (!hasEnded()) await providers.awaitFor(all);
+      const own = all.filter(isWritten);
+      const isLast = (step: Step) => interceptsWrites(step) && !providers.areRunningFor(step);
+      last.push(...own.filter(isLast));
+      for (const [at, stage] of inStages(own.filter((step) => !isLast(step))).entries()) {
+        const lacking = stage.filter((one) => providers.lackedBy(one));
+        if (at === CLAIMS_STAGE)
+          await data?.beforeClaims(new Set([...missing, ...lacking]), new Set(all));
+        await (at === WORKLOADS_STAGE && stage.length > 0
+          ? writeWorkloads(stage)
+          : forEach(stage, write));
+        if (at === CLAIMS_STAGE) await holdUnfilled(new Set(all));
+        if (at === CLAIMS_STAGE && round === dataRound) await data?.afterClaims();
+      }
     }
+    const quotas = steps.filter((step) => written.has(step) && isCountedAgain(step));
+    const others = steps.filter((step) => !isCountedAgain(step));
+    // Volumes wait for their binding, so they come after the workloads.
+    await forEach(inStages(others).flat().reverse(), finish);
+    // A busy quota is finished too, and finishing reports a lost connection.
+    if (!hasEnded()) await waitForQuietQuotas(cluster, quotas).catch(() => undefined);
+    await forEach(quotas, finish);
+    await forEach(last, write);
+    await forEach(last, finish);
+  } catch (error) {
+    // From here on, finishing sends nothing and only reports.
+    isDisconnected = true;
+    interruption = messageOf(error);
+    await settleEach([...unreported], finish);
+    for (const step of unreported) report(step, { result: 'notReached' });
+    throw error;
   }
-  const quotas = steps.filter((step) => written.has(step) && isCountedAgain(step));
-  const others = steps.filter((step) => !isCountedAgain(step));
-  // Volumes wait for their binding, so they come after the workloads.
-  await forEach(inStages(others).flat().reverse(), finish);
-  // A busy quota is finished too, and finishing reports a lost connection.
-  if (!hasEnded()) await waitForQuietQuotas(cluster, quotas).catch(() => undefined);
-  await forEach(quotas, finish);
-  await forEach(last, write);
-  await forEach(last, finish);
 }
 
 function belongsToOperator({ owners }: Step): boolean {
