@@ -18,6 +18,8 @@ export interface SnapshotFormat<Checker extends SnapshotChecker = SnapshotChecke
   checker(inspect?: InspectOptions): Checker;
   /** Browsing, searching, comparing and the index are built on it. */
   walker?(visitor: ObjectVisitor, settings?: WalkSettings): ObjectWalker;
+  /** For a format without a walker: a checker that reports each entry, so that a restore can tell what it replaced. */
+  entryChecker?: (onEntry: (entry: StoredEntry) => void) => SnapshotChecker;
   /** The walker needs `settings`, for a temporary copy. So making or verifying a backup does not index it. */
   walksCopy?: true;
   /** Turns what a checker has found into the page and the output of `inspect`. Default: the counts of its report. */
@@ -26,6 +28,15 @@ export interface SnapshotFormat<Checker extends SnapshotChecker = SnapshotChecke
   texts?(checker: Checker): BackupTexts | undefined;
   /** Streams an incremental backup as a backup in one file. The stream ends only if all of it was read. */
   selfContained?: (request: SelfContainedRequest, context: RunContext) => Promise<Readable>;
+}
+
+/** An entry whose value can't be read, but shows whether it was written. */
+export interface StoredEntry {
+  id: string;
+  /** For people. It may be shortened. */
+  path: string;
+  kind: string;
+  digest: string;
 }
 
 export interface WalkSettings {

@@ -4,7 +4,8 @@ import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import { readLiveListing } from '../../core/operations/liveContents';
-import type { StoredSource } from '../../core/operations/storedSource';
+import { entryDifferences } from '../../core/operations/restore/entryDifferences';
+import { type StoredSource, folderSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type { ClusterDependencies, RunContext } from '../../core/ports';
 import { type ClusterIndex, openClusterIndex } from '../indexing/clusterIndex';
@@ -52,10 +53,11 @@ export class SourceComparison {
     backupId?: string,
   ): Promise<Difference[] | undefined> {
     const { format, definition } = this.deps;
-    if (format.walker === undefined || !(backupId ?? definition.capabilities.inside?.live))
-      return undefined;
+    if (!(backupId ?? definition.capabilities.inside?.live)) return undefined;
     try {
-      return await this.#compare(index, backupId);
+      return await (format.walker === undefined
+        ? this.#compareEntries(backupId)
+        : this.#compare(index, backupId));
     } catch (error) {
       this.context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
       return undefined;
@@ -77,6 +79,15 @@ export class SourceComparison {
     if (!earlier) table = table.withTemporary('now', await readLiveListing(deps, context));
     return (await table.compare(earlier?.id ?? 'now', own?.id ?? 'source', context.signal))
       .differences;
+  }
+
+  async #compareEntries(backupId: string | undefined) {
+    const { source, deps, context } = this;
+    const { backupFolder, name } = deps;
+    const earlier = (await backupFolder.list(name)).find(
+      ({ manifest }) => manifest.id === backupId,
+    );
+    return earlier && entryDifferences(folderSource(backupFolder, earlier), source, deps, context);
   }
 
   async #listSource() {

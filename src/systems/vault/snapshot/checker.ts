@@ -6,7 +6,7 @@ import { RaftReader } from '../../shared/raft/reader';
 import { needsOf } from '../needs';
 import type { EntryList } from './entryList';
 import { EntrySummary } from './entrySummary';
-import { EntryWalker } from './entryWalker';
+import { type EntryListener, EntryWalker } from './entryWalker';
 import { verifyErrors } from '../../../core/operations/verifySource';
 
 /** Verifies a snapshot as far as that is possible without keys. */
@@ -20,11 +20,15 @@ export class VaultChecker implements SnapshotChecker {
       new EntryWalker((key, size, value) => {
         this.#summary.add(key, size, value);
         this.list?.add(key, size);
+        this.onEntry?.(key, size, value);
       }),
   });
   #result: Promise<SnapshotReport> | undefined;
 
-  constructor(readonly list?: EntryList) {}
+  constructor(
+    readonly list?: EntryList,
+    private readonly onEntry?: EntryListener,
+  ) {}
 
   push(chunk: Uint8Array): Promise<void> {
     return this.#reader.push(chunk);

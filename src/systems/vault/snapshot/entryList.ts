@@ -4,6 +4,13 @@ const MAX_PATH_LENGTH = 300;
 /** A hash or an encrypted name, as in the paths of tokens, leases and KV 2 secrets. */
 const UNREADABLE = /(^|\/)[0-9A-Za-z]{40,}(\/|$)/;
 
+export function shortPath(key: string): string {
+  // A slice would keep the whole key in memory.
+  return key.length > MAX_PATH_LENGTH
+    ? `${Buffer.from(key).toString('utf8', 0, MAX_PATH_LENGTH)}…`
+    : key;
+}
+
 /** Collects the paths that mean something to a person. */
 export class EntryList {
   readonly entries: { path: string; size: number }[] = [];
@@ -16,11 +23,6 @@ export class EntryList {
       this.leftOut++;
       return;
     }
-    // A slice would keep the whole key in memory.
-    const path =
-      key.length > MAX_PATH_LENGTH
-        ? `${Buffer.from(key).toString('utf8', 0, MAX_PATH_LENGTH)}…`
-        : key;
-    this.entries.push({ path, size });
+    this.entries.push({ path: shortPath(key), size });
   }
 }

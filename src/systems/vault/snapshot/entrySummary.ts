@@ -4,13 +4,13 @@ import type { RecordStat } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
 import type { VaultFacts } from './facts';
 
-/** By the start of an entry's path. The first match counts. */
+/** The start of an entry's path, its group and its noun. The first match counts. */
 const ENTRY_TYPES = [
-  ['logical/', 'Secrets engines'],
-  ['auth/', 'Auth methods'],
-  ['sys/policy/', 'Policies'],
-  ['sys/token/id/', 'Tokens'],
-  ['sys/expire/id/', 'Leases'],
+  ['logical/', 'Secrets engines', 'secrets engine entry'],
+  ['auth/', 'Auth methods', 'auth method entry'],
+  ['sys/policy/', 'Policies', 'policy'],
+  ['sys/token/id/', 'Tokens', 'token'],
+  ['sys/expire/id/', 'Leases', 'lease'],
 ] as const;
 
 /** A namespace repeats the root's paths below this prefix (`NamespaceStoragePathPrefix` in OpenBao). */
@@ -36,6 +36,12 @@ const clusterSchema = z.object({ name, id: name }).partial();
 
 const shortHash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
+const typeAt = (path: string) => ENTRY_TYPES.find(([prefix]) => path.startsWith(prefix));
+
+export function entryKind(key: string): string {
+  return typeAt(key.replace(NAMESPACE, ''))?.[2] ?? 'system entry';
+}
+
 /** Adds up the entries of a snapshot, and reads the few that Vault does not encrypt. */
 export class EntrySummary {
   readonly #stats = new Map<string, RecordStat>();
@@ -53,7 +59,7 @@ export class EntrySummary {
     const namespace = NAMESPACE.exec(key)?.[0] ?? '';
     const path = key.slice(namespace.length);
     if (namespace !== '') this.#countNamespace(namespace, path);
-    const type = ENTRY_TYPES.find(([prefix]) => path.startsWith(prefix))?.[1] ?? 'System';
+    const type = typeAt(path)?.[1] ?? 'System';
     const stat = this.#stats.get(type) ?? { name: type, count: 0, sum: 0 };
     if (stat.count++ === 0) this.#stats.set(type, stat);
     stat.sum += size;
