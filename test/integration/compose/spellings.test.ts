@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { docker as definition } from '../../../src/systems/docker/definition';
+import { NAMES } from '../../support/results/trialSite';
+import { changeAfterPlanTrial } from '../../support/results/trials';
 import { actions } from '../swarm/support/swarmFixture';
 import { ComposeMachine } from './support/composeMachine';
 
@@ -52,5 +55,32 @@ describe('Containers in any spelling that Docker accepts', () => {
       again.filter((line) => !line.endsWith(' leave')),
       [],
     );
+  });
+
+  describe('with files that are written into their volumes', () => {
+    before(async () => {
+      await machine.lose();
+      // The volumes of one running project would be replaced together, so the plan would show them all.
+      for (const name of NAMES) {
+        const app = {
+          image: 'shell:1',
+          container_name: name,
+          command: 'sleep 100000',
+          stop_signal: 'SIGKILL',
+          network_mode: 'none',
+          volumes: ['data:/data'],
+        };
+        await machine.up(name, JSON.stringify({ services: { app }, volumes: { data: { name } } }));
+      }
+    });
+
+    changeAfterPlanTrial({
+      definition,
+      address: () => machine.engine.host,
+      fields: (host) => ({ host }),
+      pathOf: (name) => `volume/node1/${name}`,
+      write: (name, value) => docker(`exec ${name} touch /data/${value}`),
+      read: (name) => docker(`exec ${name} ls /data`),
+    });
   });
 });

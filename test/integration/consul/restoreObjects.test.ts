@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
+import { consul as definition } from '../../../src/systems/consul/definition';
 import type { BackupFile, RestoreChoices } from '../../../src/core/model';
 import { toErrorInfo } from '../../../src/core/errors';
 import { isItemised } from '../../../src/core/ports';
 import type { SnapshotReport } from '../../../src/core/ports';
 import { createConsulAdapter } from '../../../src/systems/consul/adapter';
+import type { TrialSubject } from '../../support/results/trialSite';
+import { changeAfterPlanTrial, lostResponseTrial } from '../../support/results/trials';
 import { coreContext } from '../../unit/core/mocks';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -124,6 +127,18 @@ describe('Single objects of a Consul backup', function () {
     await assert.rejects(restore(planned), { code: 'core.planChanged' });
     assert.equal(await value('app/a'), 'newer');
   });
+
+  const trialKeys: TrialSubject = {
+    definition,
+    address: () => consul.address,
+    fields: (address) => ({ address, token: { env: 'TOKEN' } }),
+    secrets: () => ({ TOKEN: MANAGEMENT }),
+    pathOf: (name) => `kv/${name}`,
+    write: (name, word) => put(`/v1/kv/${name}`, word),
+    read: value,
+  };
+  changeAfterPlanTrial(trialKeys);
+  lostResponseTrial(trialKeys);
 
   /** Restores one object that another client changes between the plan and the restore. */
   const isLeftAlone = async (id: string, write: () => Promise<unknown>) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { etcd as definition } from '../../../src/systems/etcd/definition';
 import type { EtcdCluster } from '../../../src/systems/etcd/api/cluster';
 import { readRange, writeKey, ZERO_KEY } from '../../../src/systems/etcd/api/keys';
 import { compareKeys, summaryOf } from '../../../src/systems/etcd/restore/rehearsal';
@@ -8,7 +9,10 @@ import { startEtcd } from '../../programs/etcd/server';
 import type { RunningEtcd } from '../../programs/etcd/server';
 import { ENCRYPTED } from '../../support/clusterSite';
 import type { SiteBackup } from '../../support/clusterSite';
+import type { TrialSubject } from '../../support/results/trialSite';
+import { changeAfterPlanTrial, lostResponseTrial } from '../../support/results/trials';
 import { zipped } from '../../support/snapshots/etcd';
+import { onTerminal } from '../cli/support/onTerminal';
 import { actionsOf, carryOut, only, planRestore, restore } from '../kubernetes/support/restoring';
 import { EtcdSite } from './etcdSite';
 
@@ -118,6 +122,31 @@ describe('An etcd with a password', () => {
       ['first', 'later', ''],
       out + err,
     );
+  });
+
+  const trialKeys: TrialSubject = {
+    definition,
+    address: () => etcd.fields.address.join(),
+    fields: (address) => ({ address, user: 'root', password: { env: 'ROOT' } }),
+    secrets: () => ({ ROOT: 'hush' }),
+    pathOf: (name) => `key/${name}`,
+    write: put,
+    read: valueOf,
+  };
+  changeAfterPlanTrial(trialKeys);
+  lostResponseTrial(trialKeys);
+
+  it('asks only once more in a terminal, although a key keeps changing', async () => {
+    await put('/app/a', 'busy');
+    const change = () => put('/app/a', 'busier');
+    const line = `cluster-backup restore ${backup.manifest.id} --only key//app/a`;
+    const { code, text } = await onTerminal(site.cli, line, [
+      [/to confirm: /, 'prod', change],
+      [/A\s+new\s+plan\s+follows[^]*to confirm: /, 'prod', change],
+    ]);
+    assert.equal(code, 0, text);
+    assert.match(text, /changed after the plan/);
+    assert.equal(await valueOf('/app/a'), 'first');
   });
 
   it("uses etcdctl's login only for etcdctl's addresses", async () => {

@@ -7,7 +7,7 @@ import { noLog } from '../../../programs/log';
 import type { CliWorkspace } from './cliWorkspace';
 
 /** What a person types after this text has appeared. */
-export type Answer = [prompt: RegExp, typed: string];
+export type Answer = [prompt: RegExp, typed: string, beforeTyping?: () => Promise<unknown>];
 
 /**
  * Runs a line in a shell on a real terminal, in which `cluster-backup` is the built command line.
@@ -40,7 +40,8 @@ export async function onTerminal(
     from = text.length;
     open.shift();
     watchdog.refresh();
-    child.stdin.write(`${next[1]}\r`);
+    const [, typed, beforeTyping] = next;
+    void Promise.resolve(beforeTyping?.()).finally(() => child.stdin.write(`${typed}\r`));
   });
   // An unexpected question must not block the test.
   const watchdog = setTimeout(() => child.stdin.end('\x03\x03'), 100_000);

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
-import { valueAt } from '../../../../src/systems/shared/jsonValues';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { kubernetes as definition } from '../../../../src/systems/kubernetes/definition';
+import { kubeconfigText } from '../../../support/kubernetes/kubeconfigText';
+import { NAMES, type TrialSubject } from '../../../support/results/trialSite';
+import { valueAt, textAt } from '../../../../src/systems/shared/jsonValues';
 import { objectOf } from '../../../support/kubernetes/archives';
+import { changeAfterPlanTrial, lostResponseTrial } from '../../../support/results/trials';
 import { relayedNamespace } from './support/relayedNamespace';
 import type { RelayedNamespace } from './support/relayedNamespace';
 import { ENCRYPTED } from '../support/kubernetesSite';
@@ -153,5 +159,33 @@ describe('Restoring among existing Kubernetes objects', () => {
 
     assert.match(changeOf(plan, '/result').reason ?? '', /Its owner, Job report-1/);
     assert.deepEqual(ownerUidsOf(await cluster.get(url('configmaps/result'))), []);
+  });
+
+  describe('that change during the restore', () => {
+    before(() =>
+      test.cluster.create(...NAMES.map((name) => objectOf('ConfigMap', `${NAME}/${name}`))),
+    );
+
+    const configMaps: TrialSubject = {
+      definition,
+      address: () => test.address,
+      async fields(address, folder) {
+        const kubeconfig = join(folder, 'kubeconfig');
+        await writeFile(kubeconfig, kubeconfigText(address));
+        return {
+          kubeconfig,
+          namespaces: { include: [NAME] },
+          resources: { include: ['ns', 'cm'] },
+        };
+      },
+      pathOf: (name) => `namespace/${NAME}/configmaps/${name}`,
+      // An object with the mark of an interrupted restore would only be finished, and not be written again.
+      write: (name, word) =>
+        change(`configmaps/${name}`, { metadata: { annotations: null }, data: { word } }),
+      read: async (name) =>
+        textAt(await test.cluster.get(url(`configmaps/${name}`)), 'data', 'word'),
+    };
+    changeAfterPlanTrial(configMaps);
+    lostResponseTrial(configMaps);
   });
 });

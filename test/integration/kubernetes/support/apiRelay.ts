@@ -13,6 +13,7 @@ import { kubeconfigText } from '../../../support/kubernetes/kubeconfigText';
 
 /** Forwards requests as the administrator, so that a test can act at an exact point of an operation. */
 export interface ApiRelay {
+  readonly address: string;
   readonly kubeconfig: string;
   /** `GET /api`. */
   readonly requests: string[];
@@ -57,6 +58,7 @@ export async function startApiRelay(cluster: RunningKubernetes): Promise<ApiRela
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const relay: ApiRelay = {
+    address: `http://127.0.0.1:${port}`,
     kubeconfig: join(cluster.folder, `relay-${port}.json`),
     requests: [],
     before: undefined,
@@ -65,6 +67,6 @@ export async function startApiRelay(cluster: RunningKubernetes): Promise<ApiRela
       agent.destroy();
     },
   };
-  await writeFile(relay.kubeconfig, kubeconfigText(`http://127.0.0.1:${port}`));
+  await writeFile(relay.kubeconfig, kubeconfigText(relay.address));
   return relay;
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { swarm as definition } from '../../../../src/systems/docker/swarmDefinition';
+import { NAMES, type TrialSubject } from '../../../support/results/trialSite';
 import { openEngine } from '../../../../src/systems/docker/engine/client';
 import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
 import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
@@ -6,6 +8,7 @@ import { resolveEngineTarget } from '../../../../src/systems/docker/engine/targe
 import { HelperContainers } from '../../../../src/systems/docker/helperContainers/helperContainers';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
+import { changeAfterPlanTrial, lostResponseTrial } from '../../../support/results/trials';
 import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';
 import { inVolume, expectError } from '../support/adapterFixture';
 import { sharedSwarm } from '../support/sharedSwarm';
@@ -109,5 +112,33 @@ describe('Docker Swarm: a volume that changes during an operation', function () 
     assert.equal((await planned()).action, 'update');
     await site.restore(backup, engine);
     assert.equal(await inVolume(engine, 'data', 'cat first'), 'x\n');
+  });
+
+  describe('and services that change', () => {
+    before(async () => {
+      for (const name of NAMES)
+        await engine.docker(
+          'service',
+          'create',
+          '-d',
+          '--no-resolve-image',
+          '--replicas=0',
+          `--name=${name}`,
+          'shell:1',
+        );
+    });
+
+    const services: TrialSubject = {
+      definition,
+      address: () => engine.host,
+      fields: (host) => ({ host }),
+      pathOf: (name) => `service/${name}`,
+      write: (name, value) =>
+        engine.docker('service', 'update', '-d', `--label-add=word=${value}`, name),
+      read: async (name) =>
+        (await engine.docker('service', 'inspect', '-f', '{{.Spec.Labels.word}}', name)).trim(),
+    };
+    changeAfterPlanTrial(services);
+    lostResponseTrial(services);
   });
 });

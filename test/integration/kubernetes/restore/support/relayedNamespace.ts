@@ -20,6 +20,7 @@ export async function relayedNamespace(name: string, include: string[], fields: 
   return {
     cluster,
     site,
+    address: relay.address,
     /** @param path in the namespace, or from `cluster/` on */
     replacing: (path: string): RestoreChoices => ({
       ...only(path.startsWith('cluster/') ? path : `namespace/${name}/${path}`),

@@ -223,6 +223,7 @@ describe('a restore of selected objects', () => {
     await assert.rejects(restore(source('then end'), deps, { plan: await plan() }, context), {
       code: 'core.cancelled',
       next: /done in part.*[0-9A-Z]{26}/,
+      changes: [{ id: 'letter/a', result: 'notReached' }],
     });
   });
 
@@ -327,6 +328,30 @@ describe('a restore of selected objects', () => {
     await assertFails(run, 'core.planChanged', /letter\/a/);
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
     assert.deepEqual(await deps.backupFolder.list('prod'), []);
+  });
+
+  it('does not go on without an object that was confirmed, or with an object that was never shown', async () => {
+    const options = { plan: await plan(), keepsToPlan: false };
+    for (const changes of [
+      [change('letter/a', 'conflict'), change('letter/b', 'update')],
+      [change('letter/a', 'cannot'), change('letter/b', 'update')],
+      [change('letter/a', 'leave'), change('letter/b', 'leave')],
+      [...cluster.changes, change('letter/c', 'update')],
+    ]) {
+      cluster.changes = changes;
+      await assert.rejects(restore(source('then end'), deps, options, context), {
+        isPlanOutdated: true,
+      });
+    }
+  });
+
+  it('asks again if an object without a version differs in a further field', async () => {
+    cluster.changes = [{ ...change('letter/a', 'update'), differences: ['ink'] }];
+    const options = { plan: await plan(), keepsToPlan: true };
+    cluster.changes = [{ ...change('letter/a', 'update'), differences: ['ink', 'size'] }];
+    await assert.rejects(restore(source('then end'), deps, options, context), {
+      isPlanOutdated: true,
+    });
   });
 
   it('ignores changes to objects that were not selected', async () => {
