@@ -247,7 +247,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
 
     await writeFile(config, 'RCLONE_ENCRYPT_V0:\n' + Buffer.alloc(80).toString('base64'));
     const { code, out, err } = await at.run(['sheet', '--json']);
-    assert.equal(code, 0, err);
+    assert.equal(code, 4, err);
     assert.match(err, /"warning".*lacks the settings of rclone:my safe:consul.*RCLONE_CONFIG_PASS/);
     assert.match(out, /This page lacks the settings.*RCLONE_CONFIG_PASS/);
     assert.match(out, /"unread":[^]*"copies\.rclonePassword"/);

@@ -4,6 +4,7 @@ import type { RecoverySheetCluster } from '../../../core/recovery/recoverySheet'
 import { unreadWarning } from '../../../core/recovery/sheetAdvice';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import type { WithCli } from '../../cli';
+import { EXIT } from '../../cliErrors';
 import { judgeCluster } from '../../lookup/clusterVerdict';
 import { loadRecoverySheetCluster } from '../../lookup/recoverySheetCluster';
 
@@ -38,6 +39,7 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         // Printed raw, so that requested passphrases are not masked.
         if (!cli.out.options.json) cli.out.raw(sheet);
         for (const settings of unread) cli.out.alert(unreadWarning(settings));
+        if (unread.length > 0) cli.outcome.exit = EXIT.incomplete;
         const { rememberSheet } = await import('../../../runtime/state/printedSheets');
         const { state } = await cli.services.folders();
         await rememberSheet(state, clusters, cli.services.clock.now());
