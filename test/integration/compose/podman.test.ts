@@ -5,6 +5,7 @@ import { ensureCompose } from '../../programs/docker/compose';
 import { startPodman, type RunningPodman } from '../../programs/docker/podman';
 import { noLog } from '../../programs/log';
 import { run } from '../../programs/processes';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { actions, SwarmFixture } from '../swarm/support/swarmFixture';
 
 const PROJECT = `
@@ -78,5 +79,17 @@ describe('Podman’s Docker-compatible socket @repeatable', () => {
     assert.equal(await inside(LIST), files);
     assert.equal(await docker('volume', 'ls', '-q'), 'shop_db\n');
     assert.equal(await docker('ps', '-a', '--format', '{{.Names}}'), 'shop-db-1\n');
+  });
+
+  it('warns of a file whose owner is not found in a large folder', async () => {
+    const folder = join(podman.folder, 'large');
+    await mkdir(folder);
+    await run('sh', ['-ec', 'touch before later; truncate -s 260M data'], { cwd: folder });
+    const at = new CliWorkspace(join(podman.folder, 'cli'));
+    await at.configure({ prod: { system: 'docker', host: podman.host } });
+    const only = ['before', 'later'].flatMap((name) => ['--only', `config/node1${folder}/${name}`]);
+    const { code, err } = await at.run(['backup', 'prod', ...only]);
+    assert.equal(code, 0, err);
+    assert.deepEqual(err.match(/\w+(?=\s+is\s+too\s+large)/g), ['later']);
   });
 });

@@ -52,3 +52,6 @@ export interface DockerEngine {
 export interface ProbedEngine extends DockerEngine {
   isPodman(request: EngineRequest): Promise<boolean>;
 }
+
+/** Our own header on the tar of a file whose owner Podman has not reported. Its value is the file's path. */
+export const UNKNOWN_OWNER_HEADER = 'x-cluster-backup-unknown-owner';

@@ -8,7 +8,7 @@ import type { Log } from '../../../core/ports';
 import { retry } from '../../../core/util/retry';
 import { callEngine } from '../engine/callEngine';
 import type { ObjectKind } from '../engine/dockerode';
-import type { DockerEngine } from '../engine/engine';
+import { UNKNOWN_OWNER_HEADER, type DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
 import { readFirstTarFile } from '../engine/readFirstFile';
 import { swarmErrors } from '../errors';
@@ -38,6 +38,7 @@ export class HelperContainers {
   #image: Promise<string> | undefined;
   #isUsed = false;
   readonly #withOwnVolume = new Set<string>();
+  readonly #withUnknownOwner = new Set<string>();
 
   constructor(
     private readonly engine: DockerEngine,
@@ -103,7 +104,10 @@ export class HelperContainers {
   async readFile(container: string, name: string, signal: AbortSignal): Promise<Readable> {
     const path = `/containers/${container}/archive`;
     const request = { query: { path: `${TARGET}/${name}` }, purpose: `read ${name}`, signal };
-    return (await this.engine.stream(path, request)).body;
+    const { headers, body } = await this.engine.stream(path, request);
+    const unknown = headers[UNKNOWN_OWNER_HEADER];
+    if (unknown !== undefined) this.#withUnknownOwner.add(unknown);
+    return body;
   }
 
   /**
@@ -151,6 +155,10 @@ export class HelperContainers {
   /** Removes everything that this run created on the engine. */
   async close(log: Log): Promise<void> {
     if (!this.#isUsed) return;
+    for (const path of this.#withUnknownOwner)
+      log.warn(
+        `The folder of ${path} is too large for Podman to report the file's owner, so root is assumed. Check the owner after a restore.`,
+      );
     await this.#image?.catch(() => undefined);
     await removeLeftovers(this.engine, this.run, log);
   }

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
 import { decodeRawName, type TarEntry } from '../../shared/tar/tarHeaders';
 import { callEngine } from '../engine/callEngine';
-import type { DockerEngine, EngineRequest } from '../engine/engine';
+import { UNKNOWN_OWNER_HEADER, type DockerEngine, type EngineRequest } from '../engine/engine';
 import { EngineStatusError, unlessNotFound } from '../engine/errors';
 import type { MachineTars } from './machineTars';
 import { belowTop, findEntry, findName, renamedTar } from './tarSteps';
@@ -90,7 +90,8 @@ export async function readPath(
     path: top + belowTop(rawPath),
     ...owner,
   }));
-  return { ...probe, body };
+  const unknown = owner ? {} : { [UNKNOWN_OWNER_HEADER]: decodeRawName(onMachine) };
+  return { ...probe, headers: { ...probe.headers, ...unknown }, body };
 
   async function hasParent(): Promise<boolean> {
     const parent = `/containers/${helper.id}/archive?path=${escape(posix.dirname(asked))}`;
