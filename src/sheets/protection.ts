@@ -22,7 +22,7 @@ export function protectionSummary(
   protection: readonly Protection[],
   system?: Pick<SystemDefinition, 'capabilities'>,
 ): string {
-  const titles = system?.capabilities.contents?.kindTitles ?? {};
+  const titles = { build: 'build folder', ...system?.capabilities.contents?.kindTitles };
   // It stands for all other objects, so it is no figure.
   const places = protection.filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected');
   const states = ['unprotected', 'protected', 'leftOut'] as const;
@@ -133,7 +133,7 @@ function detailsOf(one: Protection, entries: number): string {
   if (cause === 'unread') return `not read since backup ${backupId}, which is kept for it`;
   if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;
   if (one.isAcknowledged) return NORMAL_TEXTS.get(cause) ?? 'acknowledged';
-  if (state === 'leftOut') return 'excluded';
+  if (state === 'leftOut') return id.startsWith('build/') ? 'the sources of an image' : 'excluded';
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';
   if (amount.tables !== undefined && !amount.isVolatile)

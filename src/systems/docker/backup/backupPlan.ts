@@ -34,6 +34,7 @@ import { engineLookupOf, planContents, readPauseRules, type ContentsPlan } from 
 import { isAutolocked, manifestHead, buildStackFiles } from './manifest';
 import { AUTOLOCK_NOTE, raftNote } from '../swarm/raftState';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
+import { leftOutBuildFolders } from '../compose/files/buildFolders';
 import { planProjectFiles } from '../compose/files/planFiles';
 import type { ContentSizes } from '../data/pause/pauseLimit';
 import type { PauseRules } from '../data/pause/pauseRules';
@@ -65,6 +66,8 @@ export interface BackupPlan extends Pick<
   folders: Manifest['folders'];
   /** The IDs of requested objects that can't be read. */
   incomplete: string[];
+  /** The IDs of the build folders that are left out. */
+  buildFolders: string[];
   /** The places that an unfinished restore has begun to write. */
   marked: string[];
   /** Set if the volumes, folders and dumps go to repositories. */
@@ -161,6 +164,11 @@ export async function planBackup(
     ...chosen.definitions.filter((one) => parts.includes('definitions') || read.has(one)),
     ...folders.folders,
   ]);
+  const builds = leftOutBuildFolders(
+    request.purpose ? [] : cluster.files.buildFolders,
+    definitions,
+  );
+  notes.push(...builds.notes);
   const reason = contents.firstError;
   if (reason !== undefined && isEmptyBackup(definitions, [...read], raft)) throw reason;
   const { stacks, notes: stackNotes } = parts.includes('definitions')
@@ -210,6 +218,7 @@ export async function planBackup(
     rules,
     sizes,
     incomplete: [...out, files].flatMap((one) => one.incomplete),
+    buildFolders: builds.ids,
     marked: [...markedPlaces(cluster.records)],
     folders: chosen.only === undefined ? folders.known : undefined,
     incremental: isIncremental ? incremental : undefined,

@@ -47,7 +47,10 @@ export async function inventoryOf(
   return {
     stored,
     selection: selectionRulesOf(connection),
-    excluded: data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),
+    excluded: [
+      ...data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),
+      ...plan.buildFolders,
+    ],
     databases,
     lacking: [
       ...lacking,

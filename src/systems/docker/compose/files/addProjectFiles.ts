@@ -77,6 +77,7 @@ export async function addProjectFiles(
     files: {
       values: new Map(found.flatMap(({ values }) => [...values])),
       problems: found.flatMap(({ problems }) => problems),
+      buildFolders: found.flatMap(({ buildFolders }) => buildFolders),
     },
   };
 }

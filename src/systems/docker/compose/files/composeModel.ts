@@ -34,6 +34,8 @@ export interface ComposeModel {
   deployLabels: Map<string, Record<string, string | null>>;
   /** Bind mounts, and configs with a `file`. */
   mounts: (DeclaredMount & { service: string })[];
+  /** The build contexts that are folders of the machine. */
+  buildFolders: string[];
   /** The services that have `post_start` hooks. */
   hooked: Set<string>;
   /** Why the model may lack files, as sentences. */
@@ -72,6 +74,8 @@ class ModelReader {
   readonly #deployLabels: ComposeModel['deployLabels'] = new Map();
   /** By `service:target`: a later file replaces the mount at a target. */
   readonly #mounts = new Map<string, ComposeModel['mounts'][number]>();
+  /** By the name of the service. Undefined for an address, or a path with an unknown variable. */
+  readonly #buildFolders = new Map<string, string | undefined>();
   readonly #hooked = new Set<string>();
   /** By `kind/name`. */
   readonly #sources = new Map<string, { isInline: boolean; path: string | undefined }>();
@@ -96,6 +100,7 @@ class ModelReader {
       uses,
       deployLabels: this.#deployLabels,
       mounts,
+      buildFolders: [...new Set(this.#buildFolders.values())].filter((path) => path !== undefined),
       hooked: this.#hooked,
       gaps: [...this.gaps],
     };
@@ -175,6 +180,10 @@ class ModelReader {
       if (this.#mounts.size >= MAX_FILES) this.gaps.add(`It has ${MAX_FILES} mounts or more.`);
       else this.#mounts.set(`${service}:${mount.target}`, { service, ...mount });
     }
+    const { build } = definition;
+    // An override without a context keeps the earlier one.
+    if (build && (build.context !== undefined || !this.#buildFolders.has(service)))
+      this.#buildFolders.set(service, pathOf(build.context ?? '.', base));
     if (definition.post_start.length > 0) this.#hooked.add(service);
     for (const option of definition.security_opt) {
       const profile = SECCOMP_FILE.exec(interpolate(option, base.variables) ?? option)?.[1];

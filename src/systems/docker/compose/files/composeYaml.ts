@@ -40,6 +40,9 @@ const volume = z.union([
 export type ComposeVolume = z.infer<typeof volume>;
 
 const serviceSchema = z.object({
+  build: shortOrLong('context', z.object({ context: text }))
+    .optional()
+    .catch(undefined),
   deploy: z.object({ labels }).optional().catch(undefined),
   env_file: listOf(
     shortOrLong('path', z.object({ path: z.string(), required: z.unknown().optional() })),

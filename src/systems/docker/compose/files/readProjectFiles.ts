@@ -8,6 +8,7 @@ import { isWithin, machinePathOf } from '../../objects/folders/folder';
 import { idleMountsOf, pathMountsOf } from '../../objects/folders/mounts';
 import { isSkippedPath, type MachinePaths } from '../../objects/folders/pathRules';
 import { matchesPatterns } from '../../../shared/pathPatterns';
+import type { BuildFolder } from './buildFolders';
 import { POST_START, readComposeModel } from './composeModel';
 import { unknownMountNotes, withIdleMounts } from './idleServices';
 import { INLINE_FILES, readInlineFiles, RECREATE_COMMAND } from './inlineFiles';
@@ -48,6 +49,7 @@ export interface ProjectFiles {
   /** Values of secrets, by their IDs. */
   values: Map<string, Buffer>;
   problems: FileProblem[];
+  buildFolders: BuildFolder[];
 }
 
 /** Files that are read even if no project has them. */
@@ -76,6 +78,8 @@ export async function readProjectFiles(
     const about = deployment.containers.map(({ id }) => id);
     const notes = [...gapNotes(deployment), ...unknownMountNotes(deployment, users)];
     found.problems.push(...notes.map((note) => ({ about, note })));
+    for (const path of deployment.model.buildFolders)
+      found.buildFolders.push({ node: machine.node, project: deployment.call.project, path });
     for (const container of deployment.containers) {
       const files = await readInlineFiles(
         container,
@@ -116,7 +120,12 @@ async function readFiles(
   deployments: readonly Deployment[],
   { selected, known }: NamedFiles,
 ): Promise<ProjectFiles> {
-  const found: ProjectFiles = { definitions: [], values: new Map(), problems: [] };
+  const found: ProjectFiles = {
+    definitions: [],
+    values: new Map(),
+    problems: [],
+    buildFolders: [],
+  };
   const isExcluded = matchesPatterns(machine.exclude);
   const mounts = [
     ...users.flatMap(pathMountsOf),

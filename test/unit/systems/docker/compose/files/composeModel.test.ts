@@ -34,6 +34,20 @@ const listed = (files: readonly { kind: string; path: string }[]) =>
   files.map(({ kind, path }) => `${kind} ${path.replace('/srv/shop/', '')}`).sort();
 
 describe('the files that a Compose project refers to', () => {
+  it('finds the build folders on the machine', async () => {
+    const { buildFolders, gaps } = await modelOf({
+      'compose.yaml': `services:
+  short: {build: backend}
+  extended: {extends: short, build: {target: test}}
+  long: {build: {context: ../proxy}}
+  remote: {build: 'https://git.example/app.git'}
+  pulled: {image: redis}`,
+    });
+    assert.deepEqual([buildFolders, gaps], [['/srv/shop/backend', '/srv/proxy'], []]);
+    const bare = await modelOf({ 'compose.yaml': 'services: {a: {build: {target: test}}}' });
+    assert.deepEqual(bare.buildFolders, ['/srv/shop']);
+  });
+
   it('finds bind mounts in both forms, mounted configs and seccomp profiles', async () => {
     const { mounts, files, gaps } = await modelOf({
       'compose.yaml': `services:
