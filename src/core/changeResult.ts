@@ -8,6 +8,8 @@ export interface ChangeResult {
   result: 'done' | 'left' | 'conflict' | 'failed' | 'notReached';
   /** With `failed`: the request was sent, so the cluster may have carried it out. */
   isUnknown?: true;
+  /** With `failed`: this restore has made the data visible, so a new plan can show it and replace it. */
+  needsNewPlan?: true;
   /** What was done, or why not. */
   message?: string;
   /** What the check afterwards found: the object differs from the backup, or is not ready. */

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
-import { coreErrors, rewordError } from '../../../core/errors';
+import { coreErrors, rewordError, toErrorInfo } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
@@ -88,12 +88,23 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
     } else if ((finish || goBack) && isHalfRestored(found)) {
       const restores: object[] = [];
       document.restores = restores;
-      const steps = stepsOf(found, finish ? 'finish' : 'back');
-      await runWayOut(
-        cli,
-        { config, cluster, steps, report: (one) => restores.push(one) },
-        options,
-      );
+      const takeWayOut = (all: readonly UnfinishedRestore[]) => {
+        const steps = stepsOf(all, finish ? 'finish' : 'back');
+        return runWayOut(
+          cli,
+          { config, cluster, steps, report: (one) => restores.push(one) },
+          options,
+        );
+      };
+      await takeWayOut(found).catch(async (error: unknown) => {
+        if (!needsNewPlan(error)) throw error;
+        const left = await operations.unfinished({ cluster }, context);
+        if (!isHalfRestored(left)) throw error;
+        out.alert(
+          'A volume is bound again, and still has its files. A plan to replace them follows.',
+        );
+        await takeWayOut(left);
+      });
     } else if (finish || goBack) {
       out.alert(
         `No data of "${name}" is half restored, so nothing is restored. To get the state of a backup, use "cluster-backup restore".`,
@@ -114,6 +125,11 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
   if (mustEnd)
     throw rewordError(coreErrors.restoreUnfinished({ message, next }), () => ({ unfinished }));
   out.text(`${message}\n${out.adviceText(next)}\n`);
+}
+
+function needsNewPlan(error: unknown): boolean {
+  const failed = toErrorInfo(error).changes?.filter(({ result }) => result === 'failed') ?? [];
+  return failed.length > 0 && failed.every((change) => change.needsNewPlan);
 }
 
 async function cleanUp(cli: Cli, cluster: ResolvedCluster, keepsFiles: boolean): Promise<string[]> {

@@ -23,7 +23,7 @@ import { assertFits, NoSpaceError, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 import { startedPlaces } from './startGuard';
 import { Placement, podOf } from './placement';
 import { startOrder } from './spreading';
-import { withWriter, writeFill, writeReloads } from './writeFill';
+import { withWriter, writeFill, writeReloads, UnplannedFilesError } from './writeFill';
 
 const MISSING_CLAIM: PlaceAccess = {
   look: () => Promise.resolve('missing'),
@@ -200,7 +200,11 @@ export class DataWriter implements ClaimData {
   ): Promise<ChangeResult['result']> {
     const outcome = await work().catch((error: unknown) => {
       throwIfCancelled(this.writing.run.context.signal);
-      return { result: 'failed', message: problemText(error) } as const;
+      return {
+        result: 'failed',
+        message: problemText(error),
+        ...(error instanceof UnplannedFilesError && { needsNewPlan: true as const }),
+      } as const;
     });
     for (const { id } of changes.filter(isActiveChange)) this.results.push({ id, ...outcome });
     return outcome.result;

@@ -26,6 +26,9 @@ import { assertIsSavedOwner, savedOwners } from './savedOwners';
 import { assertFits, UNTIL_BOUND } from './space';
 import { FILLING, isHalfFilled } from '../../objects/marks';
 
+/** A claim was bound to a volume whose files the plan could not see. */
+export class UnplannedFilesError extends StepError {}
+
 export async function withWriter<T>(
   run: DataRun,
   fill: Fill,
@@ -135,7 +138,7 @@ async function writeFiles(
   });
   if (!write) {
     if (conflictPolicyOf(choices, fill.content.id) === 'replace')
-      throw new StepError(
+      throw new UnplannedFilesError(
         'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
       );
     replacement.skip(volumeId(fill));
