@@ -18,6 +18,7 @@ import { makeClusterFolder } from './writer';
 
 const takeoverSchema = z.object({
   awaitsRestore: z.boolean(),
+  isTest: z.boolean().optional(),
   refilledFrom: z.array(z.string()).optional(),
   restored: z.string().optional(),
   at: z.iso.datetime().optional(),

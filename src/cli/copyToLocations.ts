@@ -1,4 +1,4 @@
-import { locationText } from '../core/copies/copyAddress';
+import { locationText, writableLocations } from '../core/copies/copyAddress';
 import { coreErrors, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
@@ -37,14 +37,22 @@ export async function copyToLocations<J extends CopyJob>(
 ): Promise<CopyReport[][]> {
   const { context } = cli;
   const operations = await cli.operations();
+  for (const { config, targets } of jobs) {
+    for (const { to } of targets.filter(({ readOnly }) => readOnly))
+      cli.out.note(
+        `Backups of "${config.name}" are not copied to ${locationText(to)}, which has "readOnly" in the configuration.`,
+      );
+  }
   const results = jobs.map((job) => ({ job, reports: new Map<string, CopyReport>() }));
-  const locations = new Set(jobs.flatMap(({ targets }) => targets.map(({ to }) => to)));
+  const locations = new Set(
+    jobs.flatMap(({ targets }) => writableLocations(targets).map(({ to }) => to)),
+  );
   const progress = sharedProgress(locations.size, context.progress);
   const copying = [...locations].map(async (to) => {
     const locationContext = { ...context, progress: progress() };
     let unreachableError: ErrorInfo | undefined;
     for (const { job, reports } of results) {
-      const target = job.targets.find((one) => one.to === to);
+      const target = writableLocations(job.targets).find((one) => one.to === to);
       if (target === undefined) continue;
       // An unreachable location is not tried again, because each attempt could take minutes.
       const report =

@@ -119,7 +119,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'list prod --since 7d',
     'list --label before- --limit 5',
     'list prod --at 2026-12-15T14:00',
-    'list --copies s3://bucket/prefix',
+    'list --copies s3://BUCKET/PREFIX',
   ],
   show: ['show prod', 'show 7f3k2a --contents', 'show ./backup.snap --json'],
   ls: ['ls 7f3k2a kv/config', 'ls prod --live'],

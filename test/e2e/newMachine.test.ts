@@ -54,6 +54,7 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.pick('workspace');
     await workbench.answer('a wrong passphrase', { expect: 'Enter the passphrase of prod' });
     await workbench.answer(PASSPHRASE, { expect: 'That is not the passphrase' });
+    await workbench.pick('Replace the Lost Machine');
     await workbench.pick('Enter the New Address…');
     await workbench.answer(consul.address, { expect: 'Address' });
     await workbench.pick('No token');

@@ -17,20 +17,14 @@ const QUESTION = 'Start the schedule now, and store its secrets in a private fil
  * Offers to run the script of `agent setup` with the secrets that were typed, so that they are not asked for again. Only
  * for the first cluster: another may already have an agent, or need other keys.
  *
- * @param isRecovered a recovery may be a test, whose schedule would write to the real cluster's copies
  * @returns whether the script was run
  */
-export async function offerAgent(
-  cli: Cli,
-  config: ClusterConfig,
-  isRecovered = false,
-): Promise<boolean> {
+export async function offerAgent(cli: Cli, config: ClusterConfig): Promise<boolean> {
   const typed = { ...typedSecretVariables(cli), ...typedKeyVariables(config) };
   if (Object.keys(typed).length === 0) return false;
   const { clusters, problems } = await cli.configuration();
   if (clusters.length + problems.length > 1) return false;
-  if (isRecovered) cli.out.note('\nUnless this is a test, the new machine needs backups too.');
-  if (!(await askYesOrNo(cli, QUESTION, isRecovered ? 'no' : 'yes'))) return false;
+  if (!(await askYesOrNo(cli, QUESTION))) return false;
   const { setupScript } = await import('../agent/units/setupScript');
   const script = await setupScript(cli, parseListenAddress(DEFAULT_LISTEN_ADDRESS));
   const env = { ...cli.terminal.env, ...typed };

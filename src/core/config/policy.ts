@@ -238,4 +238,5 @@ export interface CopyTarget {
   /** Default: that of the policy's `verify`. */
   downloadLimit?: string | undefined;
   lock?: LockSetting | undefined;
+  readOnly?: boolean | undefined;
 }

@@ -57,7 +57,12 @@ export function sortEntry(entry: Fields, system: SystemDefinition, from: string)
       takeMembers(field, members, (name) => ![...HOOK_LISTS, 'rehearse'].includes(name));
     else if (field === 'copies' && Array.isArray(value)) {
       for (const row of value as unknown[]) {
-        const { to, ...rest } = objectSchema.safeParse(row).data ?? { to: row };
+        // Only the user decides whether this machine makes copies.
+        const {
+          to,
+          readOnly: _,
+          ...rest
+        }: Fields = objectSchema.safeParse(row).data ?? { to: row };
         const isOwn = typeof to === 'string' && isSameLocation(to, from);
         if (isOwn && isValid(field, [{ ...rest, to: from }])) sorted.ownLocation = rest;
         else off.push({ path: [field, 0], value: row });

@@ -99,6 +99,12 @@ export const copiesSchema = z
                 'How long copies are kept at this location. Backups younger than its shortest interval are also kept as in the backup folder. Default: as long as in the backup folder.',
               ),
             lock: lockSettingSchema.optional(),
+            readOnly: z
+              .boolean()
+              .optional()
+              .describe(
+                'Restores from this location, but makes, replaces and deletes no copy there. A test of a recovery sets it.',
+              ),
           })
           .superRefine(({ to, lock }, context) => {
             const read = parseCopyAddress(to);
@@ -107,7 +113,7 @@ export const copiesSchema = z
             context.addIssue({ code: 'custom', path: ['lock'], message });
           }),
       ],
-      'Write an address, "s3://bucket/prefix", or {"to": "s3://bucket/prefix", "keep": {"schedules": […]}}',
+      'Write an address, "s3://BUCKET/PREFIX", or {"to": "s3://BUCKET/PREFIX", "keep": {"schedules": […]}}',
     ),
   )
   .describe('Locations to which each backup is copied after it is stored in the backup folder.');

@@ -33,6 +33,13 @@ export function locationsOf({
   return policy?.copies?.map(({ to }) => to) ?? [];
 }
 
+/** Returns the locations at which copies are made, replaced and deleted. */
+export function writableLocations<T extends { to: string; readOnly?: boolean | undefined }>(
+  locations: readonly T[] = [],
+): T[] {
+  return locations.filter(({ readOnly }) => readOnly !== true);
+}
+
 /** Whether a text names a remote location, and not a local file or folder. */
 export function isRemote(text: string): boolean {
   return /^(s3:\/\/|rclone:)/i.test(text);

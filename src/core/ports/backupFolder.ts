@@ -62,6 +62,8 @@ export interface VanishedBackup {
 export interface ClusterTakeover {
   /** Neither a restore nor a manual backup was made since, so the cluster may be empty. */
   awaitsRestore: boolean;
+  /** The recovery was a test, so the other machine still looks after its copies. */
+  isTest?: boolean | undefined;
   /** The IDs of lost backup folders whose backups were downloaded, so that their copies are now ours. */
   refilledFrom?: string[] | undefined;
   /** The ID of the backup whose restore has ended the wait. */

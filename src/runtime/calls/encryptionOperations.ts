@@ -7,7 +7,7 @@ import { openFolderStore } from '../../backupFolder/copies/folderStore';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { rm } from '../../backupFolder/fs/retryingFs';
 import type { CopyTarget } from '../../core/config/policy';
-import { locationText } from '../../core/copies/copyAddress';
+import { locationText, writableLocations } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';
 import { applyEncryption } from '../../core/operations/encrypt/applyEncryption';
 import type {
@@ -98,7 +98,7 @@ async function dependenciesOf(
   }
   return {
     cluster,
-    locations: targets.map(({ to }) => to),
+    locations: writableLocations(targets).map(({ to }) => to),
     encryption,
     decryption,
     encryptor: await loadEncryptor(),

@@ -18,6 +18,7 @@ export interface RecoveredFolder {
   renames: ClusterRename[];
   /** It is saved as the first of the configured `publicKeys`. */
   publicKey: string | undefined;
+  isTest: boolean;
 }
 
 /**
@@ -26,7 +27,13 @@ export interface RecoveredFolder {
  * @throws `config.nameTaken` if the folder has only other backups of that name, `config.notWritten`, `vault.…`
  */
 export async function prepareRecoveredCluster(
-  { config: { name, backupFolder: folder, encryption }, ids, renames, publicKey }: RecoveredFolder,
+  {
+    config: { name, backupFolder: folder, encryption },
+    ids,
+    renames,
+    publicKey,
+    isTest,
+  }: RecoveredFolder,
   { clock, log }: RunContext,
 ): Promise<void> {
   const backupFolder = openBackupFolder(backupFolderOptions(folder, log));
@@ -43,6 +50,7 @@ export async function prepareRecoveredCluster(
   await backupFolder.assertWritable();
   await writeTakeover(join(folder, name), {
     awaitsRestore: true,
+    ...(isTest && { isTest }),
     at: clock.now().toISOString(),
     renames,
   });

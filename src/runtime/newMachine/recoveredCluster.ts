@@ -30,6 +30,8 @@ export interface RecoveryAnswers {
   /** Default: that of the file. */
   backupFolder: string | undefined;
   encryption: EncryptionConfig | undefined;
+  /** The location is then only read. */
+  isTest?: boolean;
 }
 
 /** @throws `core.unknownSystem` */
@@ -72,7 +74,7 @@ export function keyEncryption(file: string, cluster: string, privateKeyFile: str
 export function withRecoveredCluster(
   before: string,
   { at, found: { name }, system, settings, ownLocation, off }: ProposedCluster,
-  { file, connection, backupFolder, encryption }: RecoveryAnswers,
+  { file, connection, backupFolder, encryption, isTest = false }: RecoveryAnswers,
   defaultBackupFolder: string,
 ): { text: string; config: ClusterConfig } {
   const addWith = (copies: unknown[]) => {
@@ -96,6 +98,13 @@ export function withRecoveredCluster(
     });
   };
   const alone = addWith([]);
-  if (!isRemote(at) && samePath(alone.config.backupFolder, at)) return alone;
-  return addWith([Object.keys(ownLocation).length === 0 ? at : { to: at, ...ownLocation }]);
+  if (isRemote(at) || !samePath(alone.config.backupFolder, at)) {
+    const options = { ...ownLocation, ...(isTest && { readOnly: true }) };
+    return addWith([Object.keys(options).length === 0 ? at : { to: at, ...options }]);
+  }
+  if (!isTest) return alone;
+  throw configErrors.invalid({
+    message: `A test writes nothing to ${at}, so that can't be its backup folder.`,
+    next: 'Choose another backup folder. Nothing was written.',
+  });
 }

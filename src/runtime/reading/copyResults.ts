@@ -24,7 +24,7 @@ type Context = Pick<RunContext, 'signal' | 'clock' | 'log'>;
 export async function recordCopyResult(
   source: { backup: BackupFile; copy: string; inFolder?: BackupFile | undefined },
   verification: Verification,
-  backupFolder: Pick<BackupFolder, 'update'>,
+  backupFolder: Pick<BackupFolder, 'update' | 'takeover' | 'id'>,
   context: Context,
 ): Promise<void> {
   const { backup, copy: location, inFolder } = source;
@@ -35,8 +35,18 @@ export async function recordCopyResult(
     await recordCopy(backupFolder, inFolder.manifest.id, location, update, context).catch(warn);
   }
   // The current manifest of a hidden copy is not its own.
-  if (changesResult(backup, verification) && backup.hidden === undefined)
-    await saveInOwnManifest(location, backup, verification, context.signal).catch(warn);
+  if (!changesResult(backup, verification) || backup.hidden !== undefined) return;
+  if (await isReadForTest(backup, backupFolder)) return;
+  await saveInOwnManifest(location, backup, verification, context.signal).catch(warn);
+}
+
+/** Whether a test of a recovery reads another machine's copy. The backup folder may be lost, and then has no record. */
+async function isReadForTest(
+  { manifest }: BackupFile,
+  backupFolder: Pick<BackupFolder, 'takeover' | 'id'>,
+): Promise<boolean> {
+  const takeover = await backupFolder.takeover?.(manifest.cluster).catch(() => undefined);
+  return takeover?.isTest === true && manifest.vault !== (await backupFolder.id?.());
 }
 
 /** Records the damage of a file in a local folder, which may be a backup folder or a location. */

@@ -40,11 +40,13 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   const opened = await openAtLocation(services, listing.at, found, file);
   if (opened === undefined) return;
   const proposed = proposeCluster(listing.at, found, opened.content);
+  const isTest = await askIsTest(services);
+  if (isTest === undefined) return;
   const connection = await askConnection(services, proposed, file);
-  const folder = connection && (await askBackupFolder(services, proposed));
+  const folder = connection && (await askBackupFolder(services, proposed, isTest));
   if (connection === undefined || folder === undefined) return;
   const { encryption } = opened;
-  const answers = { file, connection: connection.fields, encryption, ...folder };
+  const answers = { file, connection: connection.fields, encryption, isTest, ...folder };
   const addTo = (text: string) =>
     withRecoveredCluster(text, proposed, answers, store.folders.backupFolder);
   const { config } = addTo(await readConfigText(file));
@@ -52,7 +54,13 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   if (!(await ui.confirm(recoveryDialog(proposed, config, storedConnection)))) return;
   const ids = found.backups.map(({ id }) => id);
   const { publicKey } = proposed;
-  await client.call('prepareRecoveredCluster', { config, ids, renames: found.renames, publicKey });
+  await client.call('prepareRecoveredCluster', {
+    config,
+    ids,
+    renames: found.renames,
+    publicKey,
+    isTest,
+  });
   // The secrets come first, because the cluster is checked as soon as the file changes.
   const secrets = { ...connection.secrets, ...opened.secrets };
   for (const need of secretNeeds(config, proposed.system)) {
@@ -160,6 +168,24 @@ async function pickFile({ store, ui }: Services): Promise<string | undefined> {
     ?.file;
 }
 
+async function askIsTest({ ui }: Services): Promise<boolean | undefined> {
+  const items = [
+    {
+      icon: 'server',
+      label: 'Replace the Lost Machine',
+      detail: 'New backups are copied to the location.',
+      isTest: false,
+    },
+    {
+      icon: 'beaker',
+      label: 'Only Test the Recovery',
+      detail: 'Nothing is written to the location. Restore into a spare cluster.',
+      isTest: true,
+    },
+  ];
+  return (await ui.pick(items, { title, placeHolder: 'Select a purpose' }))?.isTest;
+}
+
 async function askConnection(
   services: Services,
   { found: { name }, system, stored, connection }: ProposedCluster,
@@ -202,12 +228,16 @@ function isOnThisMachine({ host, ...others }: ProposedCluster['connection']): bo
 }
 
 /** Asks only if the lost machine had a folder of its own choice. */
-async function askBackupFolder({ ui }: Services, { at, found, previousFolder }: ProposedCluster) {
+async function askBackupFolder(
+  { ui }: Services,
+  { at, found, previousFolder }: ProposedCluster,
+  isTest: boolean,
+) {
   if (!found.isBackupFolder && previousFolder === undefined) return { backupFolder: undefined };
   const answer = await ui.input({
     title,
     prompt: 'Enter the folder for new backups, or nothing for the default.',
-    value: found.isBackupFolder ? at : '',
+    value: found.isBackupFolder && !isTest ? at : '',
     placeHolder: previousFolder === undefined ? '' : `It was ${previousFolder}`,
   });
   return answer === undefined ? undefined : { backupFolder: answer.trim() || undefined };

@@ -58,7 +58,7 @@ export function recoveryDialog(
   config: Pick<ClusterConfig, 'encryption' | 'policy' | 'backupFolder'>,
   storedConnection: object,
 ): Confirmation {
-  const { schedules = [] } = config.policy ?? {};
+  const { schedules = [], copies = [] } = config.policy ?? {};
   const count = counted(found.backups.length, 'backup');
   const backups = found.backups.slice(0, MAX_LISTED_BACKUPS).map((one) => {
     const facts = [timeText(one.created), sizeText(one), remarkOf(one, found.restorable)];
@@ -67,7 +67,9 @@ export function recoveryDialog(
   const { policy, ...others } = settings;
   const { schedules: _, ...rules } = { schedules, ...(policy as object | undefined) };
   const summary = applicableEntries([
-    'The restore plan opens next. Nothing is restored yet.',
+    copies.some(({ readOnly }) => readOnly)
+      ? 'The restore plan opens next. The location is only read.'
+      : 'The restore plan opens next. Nothing is restored yet.',
     schedules.length > 0 && `Schedule: ${retentionPolicyText({ schedules }).toLowerCase()}`,
     off.length > 0 && `Off until you turn them on: ${offWords(off)}.`,
   ]);

@@ -40,7 +40,7 @@ export function copyCommand(program: Command, withCli: WithCli): void {
           if (name === undefined) assertAllClustersValid(cli.out, configuration);
           throw cliErrors.usage({
             message: 'No location for copies is configured.',
-            next: 'Add "copies" to the configuration, e.g. ["s3://bucket/prefix"], or use --to.',
+            next: 'Add "copies" to the configuration, e.g. ["s3://BUCKET/PREFIX"], or use --to.',
           });
         }
         const reports = await copyToLocations(cli, jobs, ({ config }, location, report) => {

@@ -9,6 +9,7 @@ const FROM_OPTIONS = [
   'backupFolder',
   'passphraseEnv',
   'privateKey',
+  'test',
   'yes',
 ] as const;
 
@@ -32,6 +33,7 @@ export function initCommand(program: Command, withCli: WithCli): void {
     .option('--backup-folder <folder>', 'with --from: folder for new backups')
     .option('--passphrase-env <name>', 'with --from: environment variable with the passphrase')
     .option('--private-key <file>', 'with --from: file with the OpenPGP private key')
+    .option('--test', 'with --from: only test the recovery, and write nothing to the location')
     .option('--yes', 'with --from: do not ask')
     .action(
       withCli<InitOptions>(async (cli, [name], options) => {

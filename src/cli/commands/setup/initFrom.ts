@@ -4,7 +4,6 @@ import type { ProposedCluster } from '../../../runtime/newMachine/recoveredClust
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
 import { settingName } from '../../../core/config/offSettings';
-import type { ClusterConfig } from '../../../core/config/parse';
 import { hasAddress } from '../../../core/config/recoveredEntry';
 import { rehearsalsOff, withRehearsalsOn } from '../../../core/config/rehearsalsOff';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
@@ -22,16 +21,16 @@ import { expandHome } from '../../../core/util/home';
 import { printable } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { Cli } from '../../cli';
-import { cliErrors, EXIT } from '../../cliErrors';
+import { cliErrors } from '../../cliErrors';
 import { toFields } from '../../init/chooseCluster';
 import { findAtLocation } from '../../init/findAtLocation';
-import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
+import { hasSetupCommand } from '../../init/noteSchedules';
 import { noteSecrets } from '../../init/noteSecrets';
-import { offerAgent } from '../../init/offerAgent';
 import { openAtLocation } from '../../init/openAtLocation';
 import { askSetupQuestions, askText, askYesOrNo } from '../../terminal/questions';
 import type { Fields } from '../../terminal/questions';
 import { absolutePath } from '../../terminal/terminal';
+import { restoreAndProtect } from './restoreAndProtect';
 import { readExistingClusters, withSecretReferences } from './runInit';
 import type { InitOptions } from './runInit';
 
@@ -54,70 +53,28 @@ export async function initFrom(
   const given = isFolder ? localPath(cli, from) : from;
   const { at, clusters: all } = await findAtLocation(cli, given, canAsk(cli, options));
   const chosen = chooseClusters(cli, { at, file, all, taken, name }, options);
+  const test = await askIsTest(cli, at, options);
   const added = [];
   const typed: string[] = [];
   for (const found of chosen) {
     const isWanted = () => askYesOrNo(cli, `Look at "${found.name}"?`);
     if (chosen.length > 1 && canAsk(cli, options) && !(await isWanted())) continue;
-    const cluster = await addFoundCluster(cli, { at, file, typed }, found, options);
+    const cluster = await addFoundCluster(cli, { at, file, typed }, found, { ...options, test });
     if (cluster !== undefined) added.push(cluster);
   }
   if (added.length === 0) throw cliErrors.notConfirmed({ message: 'No cluster was added.' });
   cli.out.document({ file, from: at, clusters: added });
-  const names = added.map(({ cluster }) => cluster);
-  const waiting = new Set(added);
-  try {
-    for (const one of canAsk(cli, options) ? added : []) {
-      const question = `Show the plan to restore "${one.cluster}" now?`;
-      if (one.restorable === undefined || !(await askYesOrNo(cli, question))) continue;
-      await runRestore(cli, backupArgument(one));
-      waiting.delete(one);
-    }
-  } finally {
-    for (const one of waiting) noteRestore(cli, one);
-    const { clusters } = await readExistingClusters(cli);
-    const recovered = clusters.filter((one) => names.includes(one.name));
-    if (waiting.size > 0)
-      await noteSchedules(cli, recovered, 'After the restore, unless it is a test');
-    else if (!(await startSchedule(cli, recovered)))
-      await noteSchedules(cli, recovered, 'Unless this is a test');
-  }
+  await restoreAndProtect(cli, added, { canAsk: canAsk(cli, options), isTest: test });
 }
 
-/** Offers it after a complete restore. @returns whether the setup was run */
-async function startSchedule(cli: Cli, [first]: readonly ClusterConfig[]): Promise<boolean> {
-  if (first === undefined || !hasSetupCommand(first) || cli.outcome.exit !== EXIT.done)
-    return false;
-  return offerAgent(cli, first, true);
-}
-
-interface Added {
-  cluster: string;
-  restorable: string | undefined;
-  isOlder?: boolean;
-}
-
-/** A cluster's name stands for its newest restorable backup. */
-const backupArgument = ({ cluster, restorable, isOlder }: Added) =>
-  (isOlder === true ? restorable : undefined) ?? cluster;
-
-/** Runs the command `restore` in this process, which has the secrets that were typed. */
-async function runRestore(cli: Cli, backup: string): Promise<void> {
-  const file = await cli.configurationFile();
-  const isDefault = file === (await cli.services.folders()).configFile;
-  const argv = ['restore', backup, ...(isDefault ? [] : ['--config', file])];
-  const { createProgram } = await import('../../program');
-  const write = (text: string) => cli.out.text(text);
-  const hooks = { cli: () => ({ ...cli, argv }), writeOut: write, writeErr: write };
-  await (await createProgram(hooks, argv)).parseAsync(argv, { from: 'user' });
-}
-
-function noteRestore({ out }: Cli, added: Added): void {
-  const { cluster, restorable } = added;
-  const command = `cluster-backup ${restorable === undefined ? 'list' : 'restore'} ${backupArgument(added)}`;
-  const text = restorable === undefined ? 'choose a backup of' : 'restore';
-  const part = { text: command, isCommand: true, needs: 'config' } as const;
-  out.text(`${out.adviceText([{ text: `To ${text} "${cluster}", run ` }, part])}.\n`);
+async function askIsTest(cli: Cli, at: string, options: InitOptions): Promise<boolean> {
+  const question = 'Is this only a test of the recovery?';
+  const isTest = options.test ?? (canAsk(cli, options) && (await askYesOrNo(cli, question, 'no')));
+  if (isTest)
+    cli.out.note(
+      `This test writes nothing to ${locationText(at)}. Its restore is real, so connect to a spare cluster.`,
+    );
+  return isTest;
 }
 
 const canAsk = (cli: Cli, { yes }: InitOptions) => cli.interactive && yes !== true;
@@ -190,7 +147,8 @@ async function addFoundCluster(
   const rehearses =
     every !== undefined &&
     (await askYesOrNo(cli, `Rehearse a restore ${every}, as the lost machine did?`));
-  const answers = { file, connection, backupFolder, encryption };
+  const isTest = options.test === true;
+  const answers = { file, connection, backupFolder, encryption, isTest };
   const { backupFolder: defaultFolder } = await cli.services.folders();
   const addTo = (text: string) => withRecoveredCluster(text, proposed, answers, defaultFolder);
   const { config } = addTo((await readConfigText(file))?.text ?? '');
@@ -201,7 +159,7 @@ async function addFoundCluster(
       message: `Adding "${name}" with these settings needs your confirmation.`,
     });
   }
-  const params = { config, ids: backups.map(({ id }) => id), renames, publicKey };
+  const params = { config, ids: backups.map(({ id }) => id), renames, publicKey, isTest };
   await (await cli.operations()).prepareRecoveredCluster(params, cli.context);
   await changeConfigFile(file, (before) => {
     const { text } = addTo(before);
@@ -270,8 +228,10 @@ async function chooseConnection(
   }
   // Enter alone never sends a secret or a file to an address from the location.
   const sendsSecrets = [...system.secretFields, ...system.pathFields].some((f) => f in connection);
+  // During a test, the stored address may still lead to the real cluster.
+  const proposed = sendsSecrets || options.test ? 'no' : 'yes';
   const question = 'Connect as the lost machine did?';
-  if (stored !== undefined && (await askYesOrNo(cli, question, sendsSecrets ? 'no' : 'yes')))
+  if (stored !== undefined && (await askYesOrNo(cli, question, proposed)))
     return { ...connection, ...given };
   const fields = await askSetupQuestions(cli, system.setup ?? [], {});
   return { ...withSecretReferences(name, fields), ...given };
@@ -284,7 +244,7 @@ async function chooseBackupFolder(
   options: InitOptions,
 ): Promise<string | undefined> {
   if (options.backupFolder !== undefined) return localPath(cli, options.backupFolder);
-  if (found.isBackupFolder) return at;
+  if (found.isBackupFolder && !options.test) return at;
   if (previousFolder === undefined || !canAsk(cli, options)) return undefined;
   const question = `Backup folder (it was ${printable(previousFolder)}; empty for the default)`;
   const answer = await askText(cli, question, '', () => undefined);

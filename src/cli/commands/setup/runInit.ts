@@ -40,6 +40,7 @@ export interface InitOptions extends ClusterOptions, DecryptionOptions {
   from?: string;
   sameConnection?: boolean;
   backupFolder?: string;
+  test?: boolean;
   yes?: boolean;
 }
 

@@ -1,3 +1,4 @@
+import { writableLocations } from '../../copies/copyAddress';
 import type { PolicyConfig } from '../../config/policy';
 import { locationsWithoutNewest } from '../../policy/copyDue';
 import type { PolicyBackup } from '../../backups/policyBackup';
@@ -37,7 +38,7 @@ export class NextCopy {
   /** Returns when a location is due. The agent's queue adds its delay after a failure. */
   dueAt(to: string, now: number): number {
     const { policy, backups, isAtRest } = this.facts();
-    if (policy.copies?.some((copy) => copy.to === to) !== true) return Infinity;
+    if (!writableLocations(policy.copies).some((copy) => copy.to === to)) return Infinity;
     const needs = this.needsOf(to, now);
     if (needs.includes('newest')) return now;
     if (!isAtRest) return Infinity;
@@ -72,8 +73,7 @@ export class NextCopy {
 
   /** Whether a location lacks the newest backup, and no attempt to copy it has failed. */
   hasWaitingCopy(now: number): boolean {
-    const { copies = [] } = this.facts().policy;
-    return copies.some(
+    return writableLocations(this.facts().policy.copies).some(
       ({ to }) => this.needsOf(to, now).includes('newest') && !this.lastRun(to)?.failures,
     );
   }

@@ -1,4 +1,5 @@
 import type { CopyTarget } from '../../config/policy';
+import { writableLocations } from '../../copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../../ports';
 import { updateLocation } from './updateLocation';
@@ -11,15 +12,16 @@ import { addFailure } from './runSteps';
  * Copies that the policy no longer keeps are deleted. All locations are updated in parallel, and backups are not
  * blocked.
  *
- * @returns reports in the order of `targets`, or undefined if other processes are copying to all locations
+ * @returns reports in the order of the writable `targets`, or undefined if other processes are copying to all locations
  */
 export async function copyBackups(
   deps: CopyDependencies,
   context: RunContext,
 ): Promise<CopyReport[] | undefined> {
-  const progress = sharedProgress(deps.targets.length, context.progress);
+  const targets = writableLocations(deps.targets);
+  const progress = sharedProgress(targets.length, context.progress);
   const reports = await Promise.all(
-    deps.targets.map(async (target) => {
+    targets.map(async (target) => {
       const report = await copyToLocation(deps, target, { ...context, progress: progress() });
       if (!context.signal.aborted) await deps.onReport?.(report);
       return report;

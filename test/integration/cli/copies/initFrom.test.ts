@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { DeleteObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
@@ -110,6 +110,61 @@ describe('init --from', function () {
     assert.equal(existsSync(trace), false);
   });
 
+  /** The time of a folder also shows a file that was deleted again. */
+  async function timesAtLocation(): Promise<string[]> {
+    const names = ['.', ...(await readdir(location, { recursive: true }))].sort();
+    return Promise.all(
+      names.map(async (name) => `${name} ${(await stat(join(location, name))).mtimeMs}`),
+    );
+  }
+
+  it('writes nothing to the location in a test, until readOnly is removed', async () => {
+    await backedUp({ ...ENCRYPTED, policy: POLICY });
+    const before = await timesAtLocation();
+    const { code, text } = await onTerminal(
+      await machine('new'),
+      `cluster-backup init --from ${location} ${OPEN.join(' ')}`,
+      [
+        [/only a test.*\[no\]/, 'yes'],
+        [/Connect as the lost.*\[no\]/, 'y'],
+        [/Backup folder \(it was/, ''],
+        [/Add "prod" to/, ''],
+        [/Show the plan.*: /, ''],
+        [/to confirm: /, 'prod'],
+      ],
+    );
+    assert.equal(code, 0, text);
+    assert.doesNotMatch(text, /agent setup/);
+    const at = await machine('new');
+    const once = await at.run(['agent', '--once']);
+    assert.equal(once.code, 0, once.err);
+    assert.match(await said(at, 'copy', 'prod'), /not copied to .*"readOnly"/);
+    await at.json(['verify', 'prod', '--copies']);
+    const env = { PASSPHRASE: 'the new passphrase', PASSPHRASE_FORMER: PASSPHRASE };
+    await at.json(['passphrase', 'prod', '--encrypt-again', '--yes'], env);
+    assert.deepEqual(await timesAtLocation(), before);
+
+    await writeFile(at.config, (await readFile(at.config, 'utf8')).replace('"readOnly": true', ''));
+    await at.json(['copy', 'prod']);
+    assert.ok((await backupsIn(location)).length > 1);
+  });
+
+  it('only reads an old backup folder in a test, also if a backup is damaged', async () => {
+    location = (await backedUp({ copies: [] })).backupFolder;
+    const file = join(location, 'prod', (await backupsIn(location)).join());
+    await writeFile(file, (await readFile(file)).reverse());
+    const before = await timesAtLocation();
+    const at = await machine('new');
+    assert.match(
+      await said(at, ...init('--test', '--backup-folder', location)),
+      /can't be its backup folder/,
+    );
+    assert.notEqual((await addTo(at, '--test')).vault, location);
+    assert.equal((await at.run(['restore', 'prod', '--yes'])).code, 3);
+    await create(at);
+    assert.deepEqual(await timesAtLocation(), before);
+  });
+
   it('uses the only location further down', async () => {
     const above = join(folder, 'share');
     await mkdir(above, { recursive: true });
@@ -205,7 +260,7 @@ describe('init --from', function () {
   const create = async (at: CliWorkspace, name = 'prod') =>
     /Backed up "\w+": (\w+)/.exec(await said(at, 'create', name))?.[1] ?? assert.fail('no backup');
 
-  it('lets the user choose after a test of a recovery has copied to the same location', async () => {
+  it('lets the user choose after a second machine has copied to the same location', async () => {
     const old = await backedUp({ ...ENCRYPTED, policy: { manualCount: 7 } });
     const test = await machine('test');
     await addTo(test, ...OPEN);
@@ -291,6 +346,7 @@ describe('init --from', function () {
     assert.match(await said(at, ...init(...OPEN)), older);
     assert.equal(existsSync(at.config), false);
     const { code, text } = await onTerminal(at, `cluster-backup init --from ${location}`, [
+      [/only a test.*: /, ''],
       [/Passphrase of/, PASSPHRASE],
       [/Continue with the older backup/, 'y'],
       [new RegExp(`${id} .*to restore[^]*Connect as the lost`), 'y'],
@@ -298,9 +354,10 @@ describe('init --from', function () {
       [/Add "prod" to/, 'y'],
       [/Show the plan.*: /, 'y'],
       [/to confirm: /, 'prod'],
+      [/Make the first backup.*: /, ''],
     ]);
     assert.equal(code, 0, text);
-    await at.json(['create', 'prod'], { CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: PASSPHRASE });
+    assert.match(text, /Backed up "prod"[^]*was copied to/);
   });
 
   it('asks once for the passphrase of several clusters', async () => {
@@ -316,6 +373,7 @@ describe('init --from', function () {
       [/Backup folder \(it was/, ''],
       [/Add "\w+" to/, 'y'],
     ]);
+    answers.unshift([/only a test.*: /, '']);
     answers.push(...names.map((): Answer => [/Show the plan.*: /, 'no']));
     const line = `cluster-backup init --from ${location}`;
     const { code, text } = await onTerminal(await machine('new'), line, answers);

@@ -17,7 +17,7 @@ const schedules = [
 ];
 const weekly = { every: '1w' };
 
-function recover(fields: object) {
+function recover(fields: object, isTest = false) {
   const backups = [{ id: 'A', created: Date.now(), bytes: 2000 }];
   const found = { name: 'shop', system: 'docker', backups, restorable: 'A' } as ClusterAtLocation;
   const entry = { system: 'docker', host: 'unix:///run/shop.sock', databases: true, ...fields };
@@ -25,7 +25,7 @@ function recover(fields: object) {
   const proposed = proposeCluster('s3://backups/clusters', found, { stored, publicKey: undefined });
   const { connection } = proposed;
   const encryption = { passphrase: { secret: 'shop.passphrase' } };
-  const answers = { file, connection, backupFolder: undefined, encryption };
+  const answers = { file, connection, backupFolder: undefined, encryption, isTest };
   const { text, config } = withRecoveredCluster('', proposed, answers, '/backups');
   return { text, config, dialog: recoveryDialog(proposed, config, connection) };
 }
@@ -43,6 +43,14 @@ describe('a recovery in the editor', () => {
       /rehearsals[^]*Folders: include \/srv\/shop\nVerify: every 30d/,
     );
     assert.doesNotMatch(`${dialog.detail} ${dialog.more}`, /["{}]|drill/);
+  });
+
+  it('only reads the location if the user says that it is a test', () => {
+    const to = 's3://backups/clusters';
+    const { config, dialog } = recover({}, true);
+    assert.deepEqual(config.policy?.copies, [{ to, readOnly: true }]);
+    assert.match(dialog.detail ?? '', /The location is only read/);
+    assert.deepEqual(recover({ copies: [{ to, readOnly: true }] }).config.policy?.copies, [{ to }]);
   });
 
   it('shows all of a stored connection before it can be confirmed', () => {
