@@ -175,6 +175,11 @@ describe('the documentation', () => {
     assert.ok(named > 10);
   });
 
+  it('names no bucket, because anyone could own it', () => {
+    for (const page of [...pages, ...editorPages])
+      assert.deepEqual(matches(read(page), /(?:s3:\/\/|s3:::)([a-z\d][\w.-]*)/g), [], page);
+  });
+
   it('has no broken links to pages or pictures', () => {
     const lost = [...pages, ...editorPages].flatMap((page) =>
       matches(withoutCode(read(page)), /\]\(([^)\s]+)\)/g)

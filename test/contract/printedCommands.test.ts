@@ -9,7 +9,7 @@ const groupsOf = (text: string, pattern: RegExp) =>
   [...text.matchAll(pattern)].map(([, ...groups]) => groups.join(': '));
 
 const KUBERNETES = 'docs/kubernetes-in-cluster.md';
-const PAGES = ['README.md', 'docs/compose-to-bucket.md', 'docs/only-the-bucket.md', KUBERNETES];
+const PAGES = ['README.md', 'docs/guide.md', KUBERNETES];
 
 const NOT_RUN_BY_A_TEST = [
   // These two start the tests, and are their first step.
@@ -46,12 +46,12 @@ describe('The commands of the README and of the pages to copy from', () => {
   it('are only in the blocks that a test runs', () => {
     for (const page of PAGES) {
       const fences = groupsOf(read(page), /^```(.*)\n[^]*?^```$/gm);
-      for (const language of fences) assert.match(language, /^(sh|crontab|ini|jsonc)$/, page);
+      for (const language of fences) assert.match(language, /^(sh|crontab|ini|jsonc|text)$/, page);
     }
     // See guide.test.ts.
     assert.deepEqual(new Set(blockTitlesOf('README.md')), new Set(['Your first backup']));
-    // pagesToCopy.test.ts takes these blocks one by one, and all of only-the-bucket.md at once.
-    assert.equal(blockTitlesOf('docs/compose-to-bucket.md').length, 5);
+    // pagesToCopy.test.ts takes these blocks one by one.
+    assert.equal(blockTitlesOf('docs/guide.md').length, 4);
     const agentTest = read('test/integration/kubernetes/data/agent.test.ts');
     assert.deepEqual(
       new Set(blockTitlesOf(KUBERNETES)),

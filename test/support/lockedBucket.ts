@@ -16,6 +16,8 @@ export interface LockedBucket {
   keys: Record<'agent' | 'upload' | 'recovery', S3Keys>;
 }
 
+const BUCKET = 'locked-backups';
+
 /** Creates the bucket and the keys of docs/ransomware.md, by running its commands as printed. Once for each server. */
 export async function setUpLockedBucket(s3: RunningMinio): Promise<LockedBucket> {
   const keysOf = (id: string) => ({ id: `backup-${id}`, secret: randomBytes(16).toString('hex') });
@@ -29,8 +31,7 @@ export async function setUpLockedBucket(s3: RunningMinio): Promise<LockedBucket>
       RECOVERY_SECRET: keys.recovery.secret,
     },
   );
-  const bucket = 'locked-backups';
-  return { bucket, address: `s3://${bucket}/clusters?endpoint=${s3.endpoint}`, keys };
+  return { bucket: BUCKET, address: `s3://${BUCKET}/clusters?endpoint=${s3.endpoint}`, keys };
 }
 
 /** Lets the agent's key set other locks than the default retention, which is 30 days in compliance mode. */
@@ -52,7 +53,7 @@ async function runSections(
   const login = `${ADMIN_KEYS.id}:${ADMIN_KEYS.secret}`;
   const folder = await temporaryFolder('locked-bucket');
   try {
-    await run('sh', ['-ec', blocks.join('')], {
+    await run('sh', ['-ec', blocks.join('').replaceAll('BUCKET', BUCKET)], {
       cwd: folder.path,
       env: {
         ...plainEnvironment(),

@@ -6,6 +6,7 @@ import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { addConsulHistory } from '../../support/history/consulHistory';
 import { printedIn } from '../../support/printedCommands';
+import { callsIn, safetyBackupIn, sectionOf } from './support/docsCommands';
 import type { Answer } from './support/onTerminal';
 import { PageReader, blocksOf } from './support/pageReader';
 
@@ -48,12 +49,12 @@ describe('The README and the guide, with their commands as printed', () => {
   });
 
   it('lead to a backup by cron, and prove it', async () => {
-    const blocks = await blocksOf('docs/guide.md', {});
-    const [setup = '', ...proof] = blocks('sh');
+    const blocks = await blocksOf('docs/guide.md', { shop: 'prod' });
+    const [, setup = '', proof = ''] = blocks('sh');
     await type(setup);
     assert.equal(await reader.runCron(), '');
     assert.equal((await copies()).length, 2);
-    const shown = await reader.type(exports + proof.join(''));
+    const shown = await reader.type(exports + proof);
     assert.match(shown, /intact[^]*restored and compared[^]*\bRestorable/);
     const status = await type('cluster-backup status prod');
     assert.match(status, /The schedules are run by "agent --once" on \S+, last\s+seen /);
@@ -84,6 +85,14 @@ describe('The README and the guide, with their commands as printed', () => {
     assert.match(await type(diff, [], 1), /~ kv\/app\/config/);
     await type(printedIn('README.md', 'cluster-backup undo prod --at yesterday now'), [CONFIRM]);
     assert.equal(await valueOf('app/config'), 'a value');
+  });
+
+  it('undo a restore of the whole cluster', async () => {
+    await consul.request('PUT', '/v1/kv/app/late', { body: 'newer' });
+    await type('cluster-backup restore prod', [CONFIRM]);
+    const [list = '', , whole = ''] = callsIn(await sectionOf('errors.md', 'Undo a restore'));
+    await type(whole.replace('SAFETY', safetyBackupIn(await type(list))), [CONFIRM]);
+    assert.equal(await valueOf('app/late'), 'newer');
   });
 
   it('prove that a backup restores', async () => {

@@ -5,7 +5,7 @@ import { startMinio } from '../../programs/storage/minio';
 import type { RunningMinio } from '../../programs/storage/minio';
 import { withoutLocalServers } from '../../support/machines/isolation';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { callsIn, runPrinted, safetyBackupIn, sectionOf } from '../cli/support/docsCommands';
 import { onTerminal } from '../cli/support/onTerminal';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { ComposeMachine } from './support/composeMachine';
@@ -14,6 +14,7 @@ const PASSPHRASE = 'a passphrase for tests';
 const SHOP = `services:
   web:
     image: shell:1
+    build: backend
     command: sleep 1000
     stop_grace_period: 0s
     env_file: web.env
@@ -49,6 +50,7 @@ describe('The loss of a machine with a Compose project', function () {
     await machine.write({
       'shop/web.env': 'COLOUR=blue\n',
       'shop/files/a.txt': 'file\n',
+      'shop/backend/Dockerfile': 'FROM shell:1\n',
       'media/b.txt': 'media\n',
     });
     await machine.up('shop', SHOP);
@@ -73,8 +75,9 @@ describe('The loss of a machine with a Compose project', function () {
     const at = await emptyMachine('asked');
     const printed = await printedBelow('New machine');
     assert.equal(printed.length, 2);
-    const line = printed.join(' && ').replace('s3://backups/clusters', bucket);
+    const line = printed.join(' && ').replace('s3://BUCKET/PREFIX', bucket);
     const { code, text } = await onTerminal(at, line, [
+      [/only a test.*: /, ''],
       [/Passphrase of "prod": /, 'a wrong passphrase'],
       [/does not open[^]*Passphrase of "prod": /, PASSPHRASE],
       [/policy\.before[^]*Connect as the lost machine did\? \[yes\]/, ''],
@@ -92,7 +95,7 @@ describe('The loss of a machine with a Compose project', function () {
   it('takes two commands in a script, after which backups go on as before', async () => {
     const at = await emptyMachine('script', { PASSPHRASE });
     await runPrinted(at, await printedBelow('Docker'), {
-      's3://backups/clusters': bucket,
+      's3://BUCKET/PREFIX': bucket,
       'ssh://root@10.0.0.1': machine.engine.host,
     });
     await assertRunning();
@@ -103,5 +106,28 @@ describe('The loss of a machine with a Compose project', function () {
     const media = manifest.folders?.find(({ path }) => path === machine.path('media'));
     assert.ok(media);
     assert.deepEqual([manifest.encryption.kind, media.undecided], ['passphrase', undefined]);
+    assert.match(
+      String(manifest.notes),
+      /build folder \S+\/backend of the project shop is left out/,
+    );
+    assert.match((await at.run(['status', 'prod'])).out, /build\/\S+\/backend +left out/);
+  });
+
+  it('can be tested without a write to the bucket, and a restore is undone as printed', async () => {
+    const at = await emptyMachine('test', { PASSPHRASE });
+    const listBucket = () => s3.mc('ls', '--recursive', '--json', `minio/${s3.bucket}`);
+    const before = await listBucket();
+    await runPrinted(at, await printedBelow('Docker'), {
+      's3://BUCKET/PREFIX': bucket,
+      'ssh://root@10.0.0.1': `${machine.engine.host} --test`,
+    });
+    await assertRunning();
+    await inWeb('echo newer > /data/orders');
+    await at.json(['restore', 'prod', '--conflict', 'replace', '--yes']);
+    await assertRunning();
+    const [list = '', undo = ''] = callsIn(await sectionOf('errors.md', 'Undo a restore'));
+    await runPrinted(at, [undo], { SAFETY: safetyBackupIn(await runPrinted(at, [list])) });
+    assert.equal(await inWeb('cat /data/orders'), 'newer\n');
+    assert.equal(await listBucket(), before);
   });
 });

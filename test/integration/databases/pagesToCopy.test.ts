@@ -9,10 +9,10 @@ import { type RunningMinio, startMinio } from '../../programs/storage/minio';
 import { ADMIN_KEYS } from '../../programs/storage/s3Server';
 import { type ComposeShop, queryShop, startComposeShop } from '../../support/machines/composeShop';
 import { printedIn } from '../../support/printedCommands';
+import { callsIn, sectionOf } from '../cli/support/docsCommands';
 import type { Answer } from '../cli/support/onTerminal';
 import { PageReader, blocksOf } from '../cli/support/pageReader';
 
-const SECRETS = '.config/cluster-backup/secrets';
 const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
 const CONFIRM: Answer = [/to confirm: /, 'shop'];
 const TYPED_PASSPHRASE = 'plum cactus violin orbit ladder';
@@ -20,12 +20,24 @@ const KEYS: Answer[] = [
   [/Access key ID for .*: /, ADMIN_KEYS.id],
   [/Secret access key: /, ADMIN_KEYS.secret],
 ];
-const setupAnswers = (passphrase: string): Answer[] => [
-  [/Passphrase for .*: /, passphrase],
-  [/again: /, passphrase],
+const firstAnswers = (location: string): Answer[] => [
+  [/Select a cluster.*: /, ''],
+  [/Name for the cluster.*: /, 'shop'],
+  [/Encrypt them.*: /, ''],
+  [/every night.*: /, ''],
+  [/Location for copies.*: /, location],
+];
+const NEW_PASSPHRASE: Answer[] = [
+  [/Passphrase for .*: /, TYPED_PASSPHRASE],
+  [/again: /, TYPED_PASSPHRASE],
+];
+const SETUP: Answer[] = [
+  ...NEW_PASSPHRASE,
   [/AWS_ACCESS_KEY_ID.*: /, ADMIN_KEYS.id],
   [/AWS_SECRET_ACCESS_KEY.*: /, ADMIN_KEYS.secret],
 ];
+const KEY_VARIABLES = `AWS_ACCESS_KEY_ID=${ADMIN_KEYS.id} AWS_SECRET_ACCESS_KEY=${ADMIN_KEYS.secret}`;
+const PASSPHRASE_VARIABLE = `CLUSTER_BACKUP_SECRET_SHOP_PASSPHRASE='${TYPED_PASSPHRASE}'`;
 const lastLine = (text: string) => text.trimEnd().split('\n').at(-1) ?? '';
 const ORDERS = 'SELECT count(*) FROM orders';
 
@@ -35,15 +47,12 @@ describe('The README and the pages to copy from, with their commands as printed'
   let top: string;
   let shop: ComposeShop;
   let s3: RunningMinio;
-  let values: Record<string, string>;
-  let passphrase: string;
 
-  /** Stands in for `/var/run/docker.sock`, which is the same path on both machines. */
-  const socket = () => join(top, 'docker.sock');
   async function readerAt(name: string, engine: RunningEngine): Promise<PageReader> {
     const reader = new PageReader(join(top, name), { DOCKER_HOST: engine.host });
     await reader.install({ docker: engine.cli });
-    await reader.type(`ln -sf ${engine.socket} ${socket()}`);
+    // On real machines, the stored path leads to the new engine.
+    if (engine !== shop.engine) await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
     return reader;
   }
   const readmeBucket = () => `s3://${s3.bucket}/readme?endpoint=${s3.endpoint}`;
@@ -56,34 +65,35 @@ describe('The README and the pages to copy from, with their commands as printed'
     s3 = await startMinio();
     stops.push(s3.stop, folder.remove);
     shop = await startComposeShop(noLog, (stop) => stops.unshift(stop));
-    values = {
-      '?region=eu-central-1': `?endpoint=${s3.endpoint}`,
-      '=KEY_ID': `=${ADMIN_KEYS.id}`,
-      '=SECRET_KEY': `=${ADMIN_KEYS.secret}`,
-    };
   });
   after(async () => {
     for (const stop of stops) await stop();
   });
 
   it('lead from a Compose project to a proven backup in a bucket, and restore it', async () => {
-    const own = { ...values, '/var/run/docker.sock': socket() };
-    const blocks = await blocksOf('docs/compose-to-bucket.md', own);
-    const [secrets = '', first = '', setup = '', proof = '', restore = '', ...more] = blocks('sh');
+    const location = `s3://${s3.bucket}/clusters?endpoint=${s3.endpoint}`;
+    const blocks = await blocksOf('docs/guide.md', {
+      's3://BUCKET/PREFIX?region=eu-central-1': location,
+    });
+    const [init = '', setup = '', proof = '', restore = '', ...more] = blocks('sh');
     assert.deepEqual(more, []);
-    const load = first.slice(0, first.indexOf('\n') + 1);
     const reader = await readerAt('old', shop.engine);
 
-    await reader.type(secrets);
-    const stored = await readFile(join(reader.home, SECRETS), 'utf8');
-    passphrase = stored.slice(stored.indexOf('=') + 1).trim();
-    await reader.append(SECRETS, blocks('ini').join(''));
-    await reader.append(CONFIGURATION, blocks('jsonc').join(''));
-    await reader.type(first);
+    const asked = await reader.type(init, [
+      ...firstAnswers(location),
+      ...KEYS,
+      [/now\?.*: /, ''],
+      ...NEW_PASSPHRASE,
+      [/Start the schedule.*: /, 'no'],
+    ]);
+    for (const question of blocks('text')
+      .join('')
+      .match(/^.*?[\])]:/gm) ?? assert.fail())
+      assert.ok(asked.includes(question), `${question}\n${asked}`);
     assert.equal((await copies()).length, 1);
 
     // Cron needs the bucket's keys for the copy, and the passphrase for the backup.
-    await reader.type(load + setup);
+    const load = `${lastLine(await reader.type(setup, SETUP))}\n`;
     assert.equal(await reader.runCron(), '');
     assert.equal((await copies()).length, 2);
 
@@ -103,19 +113,13 @@ describe('The README and the pages to copy from, with their commands as printed'
   it('protect a Compose project with the questions of init', async () => {
     const reader = await readerAt('asked', shop.engine);
     const before = (await copies()).length;
-    printedIn('docs/compose-to-bucket.md', 'cluster-backup init');
     const asked = await reader.type(printedIn('README.md', 'cluster-backup init'), [
-      [/Select a cluster.*: /, ''],
-      [/Name for the cluster.*: /, 'shop'],
-      [/Encrypt them.*: /, ''],
-      [/every night.*: /, ''],
-      [/Location for copies.*: /, readmeBucket()],
+      ...firstAnswers(readmeBucket()),
       [/Access key ID for .*: /, ADMIN_KEYS.id],
       [/Secret access key: /, 'a wrong key'],
       ...KEYS,
       [/now\?.*: /, ''],
-      [/Passphrase for .*: /, TYPED_PASSPHRASE],
-      [/again: /, TYPED_PASSPHRASE],
+      ...NEW_PASSPHRASE,
       [/Backed up "shop"[^]*was copied to[^]*Start the schedule.*: /, ''],
     ]);
     assert.doesNotMatch(asked, /Nothing runs/);
@@ -125,8 +129,7 @@ describe('The README and the pages to copy from, with their commands as printed'
     const status = await reader.type(`${lastLine(asked)}\ncluster-backup status`);
     assert.doesNotMatch(status, /Nothing runs|not known/);
     assert.match(await reader.type('cat $(find ~ -name "*.once")'), /"everyMinutes":15/);
-    const withPassphrase = `CLUSTER_BACKUP_SECRET_SHOP_PASSPHRASE='${TYPED_PASSPHRASE}'`;
-    assert.match(await reader.type(`${withPassphrase} cluster-backup ls shop dump/`), /db/);
+    assert.match(await reader.type(`${PASSPHRASE_VARIABLE} cluster-backup ls shop dump/`), /db/);
   });
 
   it('lead from only the bucket to running data on an empty machine', async () => {
@@ -134,24 +137,36 @@ describe('The README and the pages to copy from, with their commands as printed'
     await shop.engine.stopDaemon();
     for (const lost of [shop.folder, join(top, 'old')]) await rm(lost, { recursive: true });
     // The address has the endpoint, but not the folder: both clusters' locations are further down.
-    const own = { '/clusters?region=eu-central-1': `?endpoint=${s3.endpoint}` };
-    const blocks = await blocksOf('docs/only-the-bucket.md', own);
+    const [init = ''] = callsIn(await sectionOf('disaster-recovery.md', 'New machine'));
+    const [backUp = '', setup = ''] = callsIn(
+      await sectionOf('disaster-recovery.md', 'Protect the new machine'),
+    );
+    const commands = [
+      init.replace('BUCKET/PREFIX', `${s3.bucket}?endpoint=${s3.endpoint}`),
+      'docker ps',
+      `${KEY_VARIABLES} ${PASSPHRASE_VARIABLE} ${backUp.replace('prod', 'shop')}`,
+      setup,
+      'cluster-backup status',
+    ];
     const reader = await readerAt('new', engine);
     const before = (await copies()).length;
 
-    const shown = await reader.type(blocks('sh').join(''), [
+    const shown = await reader.type(commands.join('\n'), [
       ...KEYS,
       [/1 {2}s3:\S+\/clusters\?endpoint=[^]*Select a location.*: /, ''],
-      [/Passphrase of .*: /, passphrase],
+      [/only a test.*: /, ''],
+      [/Passphrase of .*: /, TYPED_PASSPHRASE],
       [/Connect as the lost machine did\?/, ''],
+      [/Rehearse a restore every week.*: /, 'no'],
       [/Add "shop" to/, ''],
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
-      [/Start the schedule.*\[no\]: /, ''],
-      [/Passphrase for .*: /, passphrase],
+      [/Make the first backup.*: /, 'no'],
+      [/Start the schedule.*: /, 'no'],
+      [/Passphrase for .*: /, TYPED_PASSPHRASE],
       [/again: /, 'a typo'],
-      ...setupAnswers(passphrase),
+      ...SETUP,
     ]);
     assert.doesNotMatch(shown, /has no backups/);
     assert.match(shown, /Up .*shop-web-1[^]*\bRestorable/);
@@ -171,10 +186,9 @@ describe('The README and the pages to copy from, with their commands as printed'
         's3://BUCKET/PREFIX?endpoint=https://HOST': readmeBucket(),
       },
     );
-    // On real machines, the stored path leads to the new engine.
-    await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
     const added = await reader.type(init, [
       ...KEYS,
+      [/only a test.*: /, ''],
       [/Passphrase of .*: /, TYPED_PASSPHRASE],
       [/Connect as the lost machine did\?/, ''],
       [/Rehearse a restore every week.*: /, ''],
@@ -191,8 +205,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       CONFIRM,
     ]);
     assert.equal(await queryShop(engine, ORDERS), '1000');
-    const keys = `AWS_ACCESS_KEY_ID=${ADMIN_KEYS.id} AWS_SECRET_ACCESS_KEY=${ADMIN_KEYS.secret}`;
-    const status = await reader.type(`${keys} cluster-backup status`, [], 4);
+    const status = await reader.type(`${KEY_VARIABLES} cluster-backup status`, [], 4);
     assert.match(status, /Nothing runs the schedules/);
     assert.doesNotMatch(status, /off since/);
   });
@@ -200,9 +213,9 @@ describe('The README and the pages to copy from, with their commands as printed'
   it('start the schedule after a recovery, without asking for the secrets again', async () => {
     const engine = await shop.startMachine();
     const reader = await readerAt('again', engine);
-    await reader.type(`ln -sf ${engine.socket} ${shop.engine.socket}`);
     const shown = await reader.type(`cluster-backup init --from "${readmeBucket()}"`, [
       ...KEYS,
+      [/only a test.*: /, ''],
       [/Passphrase of .*: /, TYPED_PASSPHRASE],
       [/Connect as the lost machine did\?/, ''],
       [/Rehearse a restore every week.*: /, 'no'],
@@ -210,7 +223,8 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
-      [/Start the schedule.*: /, 'yes'],
+      [/Make the first backup.*: /, ''],
+      [/Backed up "shop"[^]*Start the schedule.*: /, ''],
     ]);
     assert.doesNotMatch(shown, /Nothing runs/);
     const status = await reader.type(`${lastLine(shown)}\ncluster-backup status`);

@@ -59,7 +59,7 @@ describe('Vault: standbys and printed commands', function () {
     });
     const printed = callsIn(await sectionOf('disaster-recovery.md', 'HashiCorp Vault'));
     await runPrinted(bare, printed, {
-      's3://backups/clusters': dirname(dirname(other.path)),
+      's3://BUCKET/PREFIX': dirname(dirname(other.path)),
       'https://10.0.0.1:8200': address,
     });
     single.token = three.token;

@@ -105,6 +105,7 @@ describe('The day on which an intruder destroys all that the agent can reach', f
     const printed = await runPrinted(
       clean,
       callsIn(await sectionOf('ransomware.md', 'After an attack')),
+      { 'BUCKET/PREFIX': `${locked.bucket}/clusters` },
     );
     assert.equal(printed.match(/Someone has overwritten 2 copies/g)?.length, 2, printed);
     assert.match(printed, /prod: 2 backups downloaded/);

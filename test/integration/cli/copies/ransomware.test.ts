@@ -140,7 +140,7 @@ describe('The page "Protect backups from ransomware"', function () {
     intruder.destroy();
     const clean = await machine('clean', locked.keys.recovery, 'prod');
     const steps = callsIn(await sectionOf(PAGE, 'After an attack'));
-    await runPrinted(clean.at, steps, { 's3://locked-backups/clusters': `'${locked.address}'` });
+    await runPrinted(clean.at, steps, { 's3://BUCKET/PREFIX': `'${locked.address}'` });
     const refilled = (await clean.backupFolder.list('prod')).map(({ manifest }) => manifest.id);
     assert.deepEqual(refilled, [id]);
   });

@@ -48,6 +48,11 @@ export async function runPrinted(
   return stdout + stderr;
 }
 
+/** Returns the ID of the newest safety backup in the output of `list`. */
+export function safetyBackupIn(list: string): string {
+  return /\b([0-9A-Z]{26})\b.*Safety/.exec(list)?.[1] ?? assert.fail(list);
+}
+
 interface Disaster {
   folder: string;
   cluster:
@@ -91,7 +96,7 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   assert.match(early.err, /init\s+--from/);
   const [title, example, address] = exampleFor(cluster);
   await runPrinted(bare, await below(title), {
-    's3://backups/clusters': copies,
+    's3://BUCKET/PREFIX': copies,
     [example]: address,
   });
   await assertRestored();

@@ -28,7 +28,7 @@ const ASSIGNED_USER = 1000680000;
 const PLACEHOLDERS: Values = {
   'registry.example': REGISTRY,
   PATH_OF_CLONE: repositoryRoot,
-  's3://backups/clusters?region=eu-central-1': BUCKET,
+  's3://BUCKET/PREFIX?region=eu-central-1': BUCKET,
   KEY_ID: ADMIN_KEYS.id,
   SECRET_KEY: ADMIN_KEYS.secret,
 };

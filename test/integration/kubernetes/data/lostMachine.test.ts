@@ -110,7 +110,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
     const at = machine('new', { ...readOnly, CLUSTER_BACKUP_CONFIG: '' });
     await mkdir(at.folder);
     await runPrinted(at, callsIn(await sectionOf('disaster-recovery.md', 'Kubernetes')), {
-      's3://backups/clusters': location,
+      's3://BUCKET/PREFIX': location,
       'new-cluster.yaml': cluster.kubeconfig,
     });
     await untilReady(cluster, NAMESPACE, 'deploy/web');

@@ -87,7 +87,7 @@ describe('The examples of databases in the documentation @repeatable', function 
     );
     for (const [title, { service }] of Object.entries(EXAMPLES)) {
       const file = join(folder.path, `${title}.yaml`);
-      await writeFile(file, await exampleAt('swarm.md', title));
+      await writeFile(file, await exampleAt('databases.md', `Example for ${title}`));
       const [stack = ''] = service.split('_');
       await engine.docker(
         'stack',
