@@ -46,7 +46,9 @@ async function isReadForTest(
   backupFolder: Pick<BackupFolder, 'takeover' | 'id'>,
 ): Promise<boolean> {
   const takeover = await backupFolder.takeover?.(manifest.cluster).catch(() => undefined);
-  return takeover?.isTest === true && manifest.vault !== (await backupFolder.id?.());
+  if (takeover?.isTest !== true) return false;
+  // The manifests in an old backup folder do not name it.
+  return manifest.vault === undefined || manifest.vault !== (await backupFolder.id?.());
 }
 
 /** Records the damage of a file in a local folder, which may be a backup folder or a location. */
