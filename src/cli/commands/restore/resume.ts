@@ -128,8 +128,7 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
 }
 
 function needsNewPlan(error: unknown): boolean {
-  const failed = toErrorInfo(error).changes?.filter(({ result }) => result === 'failed') ?? [];
-  return failed.length > 0 && failed.every((change) => change.needsNewPlan);
+  return toErrorInfo(error).changes?.some((change) => change.needsNewPlan) === true;
 }
 
 async function cleanUp(cli: Cli, cluster: ResolvedCluster, keepsFiles: boolean): Promise<string[]> {
