@@ -50,7 +50,7 @@ export async function runPrinted(
 
 /** Returns the ID of the newest safety backup in the output of `list`. */
 export function safetyBackupIn(list: string): string {
-  return /\b([0-9A-Z]{26})\b.*Safety/.exec(list)?.[1] ?? assert.fail(list);
+  return /\b([0-9A-Z]{6,})\b.*Safety/.exec(list)?.[1] ?? assert.fail(list);
 }
 
 interface Disaster {
