@@ -10,6 +10,8 @@ export interface ChangeResult {
   isUnknown?: true;
   /** Replaces these fields of the planned change, because the object was changed after the plan was made. */
   unplanned?: { action: 'create' | 'update'; revertedBy?: 'undo' | 'restore' | 'nothing' };
+  /** With `failed`: this restore has made the data visible, so a new plan can show it and replace it. */
+  needsNewPlan?: true;
   /** What was done, or why not. */
   message?: string;
   /** What the check afterwards found: the object differs from the backup, or is not ready. */
