@@ -39,12 +39,30 @@ const SERVERS = [
 ] as const;
 const STATES = { mariadb: 'logged', mysql: 'paused', mongo: 'paused', etcd: undefined };
 
+/** Keeps a backup from learning that it has the lock, and so from ending it. */
+const HOLD_LOCK = `printf '%s\\n' '#!/bin/sh' 'case $* in *call=session*) ;; *) exec /bin/sh "$@" ;; esac' \\
+  'rm "$0"; /bin/sh "$@" | cat >/tmp/session' >/usr/local/bin/sh && chmod 755 /usr/local/bin/sh`;
+
+async function killUnderLock(site: KubernetesSite, inPod: (script: string) => Promise<string>) {
+  await inPod(HOLD_LOCK);
+  const env = { PATH: process.env['PATH'] ?? '' };
+  const { child, result } = site.cli.start(['create', 'prod'], { env });
+  try {
+    await inPod(`timeout 60 sh -c 'until grep -qs ^locked /tmp/session; do sleep 0.2; done'`);
+  } finally {
+    child.kill('SIGKILL');
+  }
+  const { code, err } = await result;
+  assert.equal(code, null, err);
+}
+
 describe('A busy database in a Kubernetes pod @repeatable', function () {
   this.timeout(900_000);
   useQuickResticKeys();
 
   for (const { name, image, folder, setUp, writer, count } of SERVERS) {
-    it(`comes back from the files of ${image}`, async () => {
+    const isLocked = STATES[name] === 'paused';
+    it(`comes back from the files of ${image}${isLocked ? ', and keeps no lock of a killed backup' : ''}`, async () => {
       const cluster = await sharedKubernetes();
       const namespace = `locked-${name}`;
       const inPod = (script: string) =>
@@ -97,7 +115,9 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
         );
         // Its stop has ended the writer.
         if (name === 'etcd') await inPod('etcdctl put moves/later 1');
+        if (isLocked) await killUnderLock(site, inPod);
         const afterwards = Number(await inPod(count));
+        if (isLocked) await inPod(`[ "$(${count})" -gt ${afterwards + 1} ]`);
         const args = ['restore', id, '--conflict', 'replace', '--yes', '--no-safety-backup'];
         const { code, err } = await site.cli.run(args, { PATH: process.env['PATH'] ?? '' });
         assert.equal(code, 0, err);
