@@ -79,6 +79,8 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
   const done = dryRun ? [] : await cleanUp(cli, cluster, false);
   const document: ResumeDocument = { cluster: name, done };
   const found = await operations.unfinished({ cluster }, context);
+  // Otherwise the question says it.
+  if (keep && (yes || dryRun) && isHalfRestored(found)) out.alert(KEEP_RISK);
   try {
     if (keep && !dryRun && found.length > 0) {
       const question = `${unfinishedText(found)} ${KEEP_RISK} Type the cluster's name to keep the files and start the programs: `;

@@ -1,4 +1,5 @@
 import { messageOf } from '../../errors';
+import type { Manifest } from '../../model';
 import type { RunContext, ClusterDependencies } from '../../ports';
 import { writeIfPossible } from '../optionalWrite';
 
@@ -13,9 +14,7 @@ export async function keepNeededBackups(
 ): Promise<void> {
   const update = async () => {
     for (const { manifest } of await backupFolder.list()) {
-      const isNeeded = [manifest.id, ...(manifest.previousIds ?? [])].some((id) =>
-        ids.includes(id),
-      );
+      const isNeeded = isAmong(manifest, ids);
       if (isNeeded === (manifest.neededBy?.includes(name) ?? false)) continue;
       await backupFolder.update(manifest.id, ({ neededBy = [], ...rest }) => {
         const clusters = [...neededBy.filter((one) => one !== name), ...(isNeeded ? [name] : [])];
@@ -24,7 +23,38 @@ export async function keepNeededBackups(
     }
   };
   const consequence = 'If the restore does not finish, pin its backup and its safety backup.';
-  await writeIfPossible(update(), consequence, log).catch((error: unknown) =>
+  await warnIfFailed(update(), consequence, log);
+}
+
+/**
+ * Pins the backups of a restore that the user gives up. Later backups contain the mix that it has left, and a database
+ * that lacks only some rows does not count as a loss.
+ *
+ * @returns messages about what was done
+ */
+export async function pinNeededBackups(
+  { backupFolder }: Pick<ClusterDependencies, 'backupFolder'>,
+  ids: readonly string[],
+  { log }: Pick<RunContext, 'log'>,
+): Promise<string[]> {
+  const messages: string[] = [];
+  const update = async () => {
+    for (const { manifest } of await backupFolder.list()) {
+      if (manifest.pin || manifest.halfRestored || !isAmong(manifest, ids)) continue;
+      await backupFolder.update(manifest.id, (stored) => ({ ...stored, pin: true }));
+      messages.push(`Backup ${manifest.id} was pinned. Unpin it when you have checked the data.`);
+    }
+  };
+  await warnIfFailed(update(), 'Pin the backup of the restore, and its safety backup.', log);
+  return messages;
+}
+
+function isAmong({ id, previousIds = [] }: Manifest, ids: readonly string[]): boolean {
+  return [id, ...previousIds].some((known) => ids.includes(known));
+}
+
+async function warnIfFailed(writing: Promise<void>, consequence: string, log: RunContext['log']) {
+  await writeIfPossible(writing, consequence, log).catch((error: unknown) =>
     log.warn(`${messageOf(error)} ${consequence}`),
   );
 }

@@ -1,7 +1,7 @@
 import { capitalised } from '../../../text/figures';
 import type { DataSite, RunContext, ClusterDependencies } from '../../ports';
 import type { UnfinishedRestore } from '../../restoreRecord';
-import { keepNeededBackups } from './neededBackups';
+import { keepNeededBackups, pinNeededBackups } from './neededBackups';
 import { backupsOf, Records } from './records';
 import { unfinishedOf } from './waysOut';
 
@@ -29,12 +29,14 @@ export async function resumeRestores(
 ): Promise<string[]> {
   const interrupted = await site.runs.interrupted();
   const records = await Records.read(site, context.signal);
+  const messages = keepsFiles
+    ? await pinNeededBackups(cluster, backupsOf(records.all), context)
+    : [];
   for (const record of records.all) {
     if (keepsFiles) await records.save({ ...record, marks: [], hasEnded: true });
     // Tells other machines that it has ended.
     else if (interrupted.includes(record.id)) await records.save(record);
   }
-  const messages: string[] = [];
   const failed = new Set<string>();
   for (const { id } of records.all.filter(({ hasEnded }) => hasEnded)) {
     const { released, problems } = await records.release(id, context);

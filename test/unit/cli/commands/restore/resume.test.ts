@@ -50,6 +50,11 @@ describe('resume with an unfinished restore', () => {
     assert.match(err, /No safety backup has an earlier state/);
   });
 
+  it('warns of an empty database also if --keep asks nothing', async () => {
+    for (const flags of ['--keep --dry-run', '--keep --yes --quiet'])
+      assert.match((await resume(flags)).err, /a database can start empty/, flags);
+  });
+
   it('changes nothing in a dry run, without a confirmation, or with two ways', async () => {
     const codes = {
       '--finish --dry-run': 0,
