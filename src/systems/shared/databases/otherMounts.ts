@@ -1,11 +1,12 @@
 /** A temporary server has its own sockets, devices and temporary files. */
 const OWN_FOLDERS = ['/tmp', '/var/tmp', '/run', '/var/run', '/dev', '/proc', '/sys'];
+export const SECRETS_FOLDER = '/run/secrets';
 
 const isWithin = (path: string, folder: string) => `${path}/`.startsWith(`${folder}/`);
 
 /**
- * Selects the mounts of a server that its load gets too, only to read them. A dump may need their dictionaries or
- * libraries.
+ * Selects the mounts of a server that its load gets too, only to read them. A dump may need their dictionaries,
+ * libraries or keys.
  *
  * @param dataTarget where the place with the data folder is mounted
  */
@@ -14,7 +15,9 @@ export function otherMounts<Mount extends { target: string }>(
   dataTarget: string,
 ): Mount[] {
   const apart = mounts.filter(({ target }) =>
-    [dataTarget, ...OWN_FOLDERS].every((own) => !isWithin(target, own) && !isWithin(own, target)),
+    [dataTarget, ...(isWithin(target, SECRETS_FOLDER) ? [] : OWN_FOLDERS)].every(
+      (own) => !isWithin(target, own) && !isWithin(own, target),
+    ),
   );
   // No mount point can be created in a mount that is read-only.
   return apart.filter(

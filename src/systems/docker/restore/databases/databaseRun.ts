@@ -88,7 +88,7 @@ export class DatabaseRun {
     const { saved, live } = ownersOf(dump, this.run.planning);
     const isRestored = this.run.active.some(({ id }) => id === saved?.id);
     const owner = isRestored ? saved : (live ?? saved);
-    const found = owner && serverIn(owner, dump);
+    const found = owner && serverIn(owner, dump, this.run.planning);
     const isAsSaved = found === undefined || (owner === saved && owner?.kind === 'service');
     return {
       image: isAsSaved ? dump.database.image : found.image,

@@ -18,6 +18,7 @@ import type { DataMount } from '../../data/databases/dataMounts';
 import { PathReader } from '../../data/folders/pathReader';
 import { callEngine } from '../../engine/callEngine';
 import { isLog } from '../../../shared/databases/record';
+import { SECRETS_MOUNT, type ServiceFile, writeServiceFiles } from './serviceFiles';
 
 /** Where a dump is loaded. */
 export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWriting'> {
@@ -27,7 +28,7 @@ export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWritin
   /** The container's own value of `Server.folderVariable`. */
   Env: string[];
   /** All that the server's own container mounts. */
-  mounts: readonly DataMount[];
+  mounts: readonly (DataMount | ServiceFile)[];
 }
 
 /**
@@ -48,9 +49,12 @@ export function loadSink(
   const load = async () => {
     const { host, mount, Env, only, beforeWriting, ...server } = await open();
     const wanted = isLog(dump.database) ? [] : otherMounts(server.mounts, mount.target);
-    const others = await existingMounts(host, wanted, context.signal);
+    const files = wanted.filter((other) => 'content' in other);
+    const stores = wanted.flatMap((other) => ('content' in other ? [] : other));
+    const others = await existingMounts(host, stores, context.signal);
     const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
-    const mounts = [{ ...mount, writable: true }, ...others, ...scratch];
+    const secrets = files.some(({ isSecret }) => isSecret) ? [SECRETS_MOUNT] : [];
+    const mounts = [{ ...mount, writable: true }, ...others, ...scratch, ...secrets];
     const request = {
       server: dump.database,
       dump: { chunks: input, bytes: total },
@@ -59,9 +63,10 @@ export function loadSink(
       beforeWriting,
       isLenient: isLenient(choices),
     };
-    return withDatabaseContainer(host, { mounts, Env }, context.signal, (container) =>
-      restoreDatabase(container, request, context),
-    );
+    return withDatabaseContainer(host, { mounts, Env }, context.signal, async (container) => {
+      await writeServiceFiles(container, files, context.signal);
+      return restoreDatabase(container, request, context);
+    });
   };
   const outcome = load()
     .catch(asError)

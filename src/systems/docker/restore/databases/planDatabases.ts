@@ -55,7 +55,7 @@ export function locate(dump: DatabaseDump, planning: Planning) {
   const { live, node } = ownersOf(dump, planning);
   const whole = `Restore it with ${dump.database.place} instead.`;
   if (live === undefined) return `${dump.service} does not exist. ${whole}`;
-  const { mount, ...server } = serverIn(live, dump);
+  const { mount, ...server } = serverIn(live, dump, planning);
   const name = mount && ('volume' in mount ? mount.volume : mount.folder.slice(1));
   const kind = mount && 'volume' in mount ? 'volume' : 'folder';
   const id = definitionId(kind, name ?? '', node);

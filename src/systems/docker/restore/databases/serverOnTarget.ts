@@ -6,6 +6,7 @@ import type { DatabaseImage } from '../../data/databases/databaseContainer';
 import { dataMountsOf } from '../../data/databases/dataMounts';
 import { projectServiceOf } from '../../data/dumps/dumpOwners';
 import { recordedImage } from '../../images/imageRecord';
+import { serviceFilesOf } from './serviceFiles';
 
 const CONTAINER_SPEC = ['Spec', 'TaskTemplate', 'ContainerSpec'];
 
@@ -27,7 +28,8 @@ export function ownersOf({ service, database }: DatabaseDump, planning: Planning
 }
 
 /** Says how a container or a service runs a database. It may have another version than the backup. */
-export function serverIn({ kind, value }: Definition, { database }: DatabaseDump) {
+export function serverIn(owner: Definition, { database }: DatabaseDump, planning: Planning) {
+  const { kind, value } = owner;
   const isService = kind === 'service';
   const prefix = `${database.folderVariable ?? ''}=`;
   const Env = listAt(value, ...(isService ? CONTAINER_SPEC : ['Config']), 'Env')
@@ -40,7 +42,7 @@ export function serverIn({ kind, value }: Definition, { database }: DatabaseDump
   return {
     image,
     Env,
-    mounts: dataMountsOf(value, 'read'),
+    mounts: [...dataMountsOf(value, 'read'), ...serviceFilesOf(owner, planning)],
     mount: mountWith(dataMountsOf(value), folder),
   };
 }
