@@ -31,7 +31,7 @@ export interface DatabaseContainer extends Omit<ServerPod, 'user'> {
   envFrom: Json[];
   /** It has an empty volume at `SCRATCH_MOUNT`. */
   hasScratch?: boolean;
-  /** The server's mounts of ConfigMaps, Secrets and images, each with a volume of its own. */
+  /** The server's mounts of ConfigMaps, Secrets, images and shared claims, each with a volume of its own. */
   otherMounts?: { volume: JsonObject; mount: JsonObject }[];
 }
 

@@ -9,11 +9,13 @@ import type { Cluster } from '../../cluster/cluster';
 import { workloadNamesOf } from '../../data/dumps';
 import type { DatabaseRequest } from '../../data/helper/databasePod';
 import { asSaved } from '../../data/helper/helperPod';
-import { wantedClaims } from '../../data/site/claimUsers';
+import { wantedClaims, type ClaimName } from '../../data/site/claimUsers';
 import { findWorkloads } from '../../data/site/workloads';
 import { mountsOf, serverPodOf } from '../../objects/containers';
 import type { KubernetesObject } from '../../objects/object';
-import { controllerOf, containersOf, podSpecOf } from '../../objects/pods';
+import { claimsOf, controllerOf, containersOf, podSpecOf } from '../../objects/pods';
+import { CLAIM_RESOURCE, CLAIMS } from '../../objects/known';
+import { isBound } from '../../data/chosenClaims';
 import { isWritten } from '../step';
 import type { Step } from '../step';
 import { otherMounts } from '../../../shared/databases/otherMounts';
@@ -59,6 +61,7 @@ export async function serverOnTarget(
         {};
       if (target === undefined || path === undefined) continue;
       const { user, pullSecrets, ...pod } = serverPodOf(owner, container);
+      const own = { namespace, claim, ...defined(mount), target };
       return {
         ...saved,
         ...defined(mount),
@@ -71,7 +74,7 @@ export async function serverOnTarget(
           // Those of a service account are only in the pod.
           pullSecrets: [...new Set([...pullSecrets, ...dump.pod.pullSecrets])],
           mount: { target, path },
-          otherMounts: isLog(database) ? [] : otherMountsOf(owner, container, target),
+          otherMounts: isLog(database) ? [] : await otherMountsOf(cluster, owner, container, own),
         },
       };
     }
@@ -79,25 +82,56 @@ export async function serverOnTarget(
   return saved;
 }
 
-/** Other claims are left out, because they may be in use, or bound to another node. */
-function otherMountsOf(owner: KubernetesObject, container: JsonObject, dataTarget: string) {
+/** @param data the claim with the data folder, and where it is mounted */
+async function otherMountsOf(
+  cluster: Cluster,
+  owner: KubernetesObject,
+  container: JsonObject,
+  data: ClaimName & { target: string },
+) {
   const volumes = listAt(podSpecOf(owner), 'volumes');
+  const unused = await sharedClaimsOf(cluster, owner, data);
   const mounts = listAt(container, 'volumeMounts').flatMap((own, index) => {
+    if (textAt(own, 'subPathExpr')) return [];
     const found = objectAt(
       volumes.find((volume) => textAt(volume, 'name') === textAt(own, 'name')),
     );
-    const type = ['configMap', 'secret', 'image'].find((key) => key in found);
-    if (type === undefined || textAt(own, 'subPathExpr')) return [];
+    const claimName = textAt(found, 'persistentVolumeClaim', 'claimName') ?? '';
+    // A pod may not start with a claim in two volumes, or with a missing subPath that it can't create.
+    const source =
+      !textAt(own, 'subPath') && unused.delete(claimName)
+        ? { persistentVolumeClaim: { claimName, readOnly: true } }
+        : objectSourceOf(found);
+    if (source === undefined) return [];
     const name = `server-${index}`;
-    // An operator may create it only later.
-    const source = { ...objectAt(found, type), ...(type !== 'image' && { optional: true }) };
     return {
       target: posix.resolve('/', textAt(own, 'mountPath') ?? ''),
-      volume: { name, [type]: source },
+      volume: { name, ...source },
       mount: { ...pickKeys(objectAt(own), 'mountPath', 'subPath'), name, readOnly: true },
     };
   });
-  return otherMounts(mounts, dataTarget);
+  return otherMounts(mounts, data.target);
+}
+
+function objectSourceOf(volume: JsonObject): JsonObject | undefined {
+  const type = ['configMap', 'secret', 'image'].find((key) => key in volume);
+  if (type === undefined) return undefined;
+  // An operator may create it only later.
+  return { [type]: { ...objectAt(volume, type), ...(type !== 'image' && { optional: true }) } };
+}
+
+/** Lists the server's other claims that many nodes can mount. Any other could keep the load from starting. */
+async function sharedClaimsOf(cluster: Cluster, owner: KubernetesObject, data: ClaimName) {
+  const shared = new Set<string>();
+  for (const name of claimsOf(owner).filter((claim) => claim !== data.claim)) {
+    const ref = { resource: CLAIMS, namespace: data.namespace, name };
+    const live = await cluster.get({ resource: CLAIM_RESOURCE, ref });
+    const modes = listAt(live, 'spec', 'accessModes');
+    const isShared = modes.includes('ReadWriteMany') || modes.includes('ReadOnlyMany');
+    if (isShared && isBound(live) && !textAt(live, 'metadata', 'deletionTimestamp'))
+      shared.add(name);
+  }
+  return shared;
 }
 
 /** Gives a container the variable for the data folder as the server has it. Without one, the image decides. */

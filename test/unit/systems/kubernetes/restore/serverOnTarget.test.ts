@@ -29,11 +29,25 @@ const dump: DatabaseDump = {
   },
 };
 
+const claimWith = (mode: string, phase = 'Bound') => ({
+  spec: { accessModes: [mode] },
+  status: { phase },
+});
+const CLAIMS: Record<string, object | undefined> = {
+  shared: claimWith('ReadWriteMany'),
+  attached: claimWith('ReadWriteOnce'),
+  pending: claimWith('ReadOnlyMany', 'Pending'),
+  missing: undefined,
+};
+
 function statefulSet(container: object, volume = 'data'): KubernetesObject {
   const volumeMounts = [{ name: volume, mountPath: '/var/lib/postgresql/', subPath: 'pg' }];
   const spec = {
     imagePullSecrets: [{ name: 'own' }],
-    volumes: [{ name: 'words', configMap: { name: 'words' } }],
+    volumes: [
+      { name: 'words', configMap: { name: 'words' } },
+      ...Object.keys(CLAIMS).map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+    ],
     containers: [{ name: 'main', image: 'postgres:18', volumeMounts, ...container }],
   };
   const volumeClaimTemplates = [{ metadata: { name: volume } }];
@@ -46,6 +60,7 @@ function statefulSet(container: object, volume = 'data'): KubernetesObject {
 
 function podFor(live: KubernetesObject[], steps: object[] = [], followsServer = false) {
   const cluster = {
+    get: ({ ref }: Step) => Promise.resolve(CLAIMS[ref.name]),
     list: ({ kind }: { kind: string }) => Promise.resolve(kind === 'StatefulSet' ? live : []),
   };
   return serverOnTarget(cluster as unknown as Cluster, steps as Step[], dump, followsServer);
@@ -91,6 +106,20 @@ describe('The pod that loads a dump', () => {
     assert.deepEqual(
       database.otherMounts?.map(({ mount }) => mount),
       [{ name: 'server-1', mountPath: '/usr/share/words', readOnly: true }],
+    );
+  });
+
+  it('reads only those other claims that cannot keep it from starting', async () => {
+    const volumeMounts = [
+      { name: 'data', mountPath: FOLDER },
+      { name: 'shared', mountPath: '/part', subPath: 'part' },
+      ...Object.keys(CLAIMS).map((name) => ({ name, mountPath: `/${name}` })),
+      { name: 'shared', mountPath: '/again' },
+    ];
+    const { database } = await podFor([statefulSet({ volumeMounts })]);
+    assert.deepEqual(
+      database.otherMounts?.map(({ volume }) => volume),
+      [{ name: 'server-2', persistentVolumeClaim: { claimName: 'shared', readOnly: true } }],
     );
   });
 
