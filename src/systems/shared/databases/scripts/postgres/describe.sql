@@ -10,9 +10,10 @@ SELECT unnest(ARRAY['setting.encoding', 'setting.collate', 'setting.ctype']),
 SELECT 'setting.checksums', current_setting('data_checksums');
 SELECT 'setting.libraries', current_setting('shared_preload_libraries');
 -- All that the user has set, except what ties a server to its machine or to other servers. Categories are translated.
+-- A replica does not start with fewer connections or workers than its primary.
 SET lc_messages = 'C';
 SELECT 'setting.conf', format('%s = ''%s''', name, replace(replace(setting, E'\\', E'\\\\'), '''', ''''''))
   FROM pg_settings WHERE source IN ('configuration file', 'command line') AND name !~* 'password|secret|token'
   AND name !~* 'passphrase|conninfo' AND setting !~* 'password *=|://[^/]*@|[\r\n]'
   AND (category !~ '^(File Locations|Connections|Resource Usage|Write-Ahead Log|Replication|Reporting|Statistics)'
-    OR name IN ('max_connections', 'max_stack_depth'));
+    OR name IN ('max_connections', 'max_stack_depth', 'max_worker_processes'));
