@@ -2,6 +2,7 @@ import { shellScript } from '../../../text/script';
 import { TarReader } from '../tar/tarReader';
 import type { DatabaseType, DumpScanner } from './databaseType';
 import { LOG_TYPES } from './record';
+import runMariadbBackup from './scripts/mysql/runMariadbBackup.sh';
 import unpackCopy from './scripts/mysql/unpackCopy.sh';
 import unpackFiles from './scripts/unpackFiles.sh';
 import unpackLog from './scripts/postgres/unpackLog.sh';
@@ -29,6 +30,6 @@ export const mariadbCopy: DatabaseType = {
   id: LOG_TYPES.mariadb,
   title: 'MariaDB',
   processes: [],
-  script: shellScript([unpackFiles, unpackCopy]),
+  script: shellScript([unpackFiles, runMariadbBackup, unpackCopy]),
   scanner: () => ({ push: () => undefined, finish: () => ({ databases: [], tables: [] }) }),
 };

@@ -4,6 +4,7 @@ import { mysqlFamilyScript } from './mysqlFamily';
 import { mysqlScanner } from './mysqlScanner';
 import backup from './scripts/mysql/backup.sh';
 import mariadbBackup from './scripts/mysql/mariadbBackup.sh';
+import runMariadbBackup from './scripts/mysql/runMariadbBackup.sh';
 import describe from './scripts/mysql/describeMariadb.sql';
 import functions from './scripts/mysql/mariadb.sh';
 
@@ -12,7 +13,7 @@ export const mariadb: DatabaseType = {
   title: 'MariaDB',
   processes: ['mariadbd', 'mysqld'],
   script: mysqlFamilyScript(functions, describe),
-  backupScript: shellScript([backup, mariadbBackup]),
+  backupScript: shellScript([backup, runMariadbBackup, mariadbBackup]),
   hasLock: true,
   scanner: mysqlScanner,
 };
