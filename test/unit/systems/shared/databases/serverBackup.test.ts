@@ -141,6 +141,7 @@ describe('The backup of a database server', () => {
       files: 1,
       bytes: 8192,
       tables: 1,
+      rows: 0,
       place: SERVER_PLACE,
     });
     assert.deepEqual(['database/db/mysql/old', 'database/other/mysql/shop'].map(isUnread), [
