@@ -2,8 +2,10 @@ import type { PlanLine, PlannedChange } from '../../../core/plan';
 import { blocker } from '../../../core/planLines';
 import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
+import { markedPlaces } from '../../../core/restoreRecord';
 import { listText } from '../../../text/figures';
 import { isDataPath, pathInPlace } from '../../shared/databases/dataFiles';
+import { dumpInsteadLines } from '../../shared/databases/dumpInstead';
 import { loadLine } from '../../shared/databases/loadLine';
 import { chooseStreams } from '../../shared/databases/loadPlan';
 import { isLog, isLogOf } from '../../shared/databases/record';
@@ -11,7 +13,7 @@ import { textAt } from '../../shared/jsonValues';
 import { type Definition, serversOf, type DatabaseDump, databaseDumpsOf } from '../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from './model';
 import type { Decision, PlanInput, Planning, RestoreSource } from './model';
-import { linkedPlaceLines, serverFileLines } from '../../shared/databases/linkedPlaces';
+import { linkedPlaceLines, serverFileLines, hasFilesIn } from '../../shared/databases/linkedPlaces';
 
 /* What a plan says about volumes and folders whose databases need a dump or a log. */
 
@@ -23,22 +25,25 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
     return cannotRestore(BLOCKER_CODES.inUse, reason);
   }
   const dumps = loads.flatMap(({ id, database }) => (isLog(database) ? [] : id));
-  if (dumps.length === 0) return decision;
+  const sized = { ...decision };
+  // The place's own content lacks the files that these streams stand for.
+  for (const load of loads)
+    if (sized.bytes !== undefined && !load.database.hasFiles)
+      sized.bytes += source.dumps.get(load.id)?.bytes ?? 0;
+  if (dumps.length === 0) return sized;
   const loaded = `Its database is loaded from ${listText(dumps)}.`;
-  return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
+  return { ...sized, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
 /** Lists what is loaded into a place. */
 export function loadsInto(
   place: string,
   changes: readonly PlannedChange[],
-  { source, target }: Pick<PlanInput, 'source' | 'target'>,
+  { source, target, choices }: Pick<PlanInput, 'source' | 'target' | 'choices'>,
 ): DatabaseDump[] {
   const usual = source.contents.get(place)?.loads ?? [];
-  const dumps = databaseDumpsOf(source.manifest).filter(
-    ({ id, database }) => database.place === place && !source.dumps.get(id)?.refused,
-  );
-  return chooseStreams(usual, dumps, ({ service }) => {
+  const dumps = intactDumpsOf(source).filter(({ database }) => hasFilesIn(database, place));
+  return chooseStreams({ place, usual, dumps }, choices, ({ service }) => {
     const isOwner = ({ kind, name }: { kind: string; name: string }) =>
       name === service && (kind === 'container' || kind === 'service');
     const kept = changes.some((change) => isOwner(change) && isActiveChange(change))
@@ -49,6 +54,15 @@ export function loadsInto(
       textAt(kept, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image')
     );
   });
+}
+
+function intactDumpsOf({ manifest, dumps }: RestoreSource): DatabaseDump[] {
+  return databaseDumpsOf(manifest).filter(({ id }) => !dumps.get(id)?.refused);
+}
+
+/** As `DatabaseRestore.fallback`. */
+export function fallbackOf(load: DatabaseDump, source: RestoreSource): string | undefined {
+  return intactDumpsOf(source).find(({ id }) => isLogOf(load.id, id))?.id;
 }
 
 /** Blocks a restore of single files that has those of a running server, which only work with its log. */
@@ -83,9 +97,13 @@ export function loadNotices(changes: readonly PlannedChange[], input: PlanInput)
     ...server,
     isLoaded: loads.includes(server),
   }));
+  const logs = loads.filter(({ database }) => isLog(database));
+  const marked = markedPlaces(input.target.records ?? []);
+  const retried = logs.filter(({ database }) => marked.has(database.place));
   return [
     ...linkedPlaceLines(servers, changes),
-    ...serverFileLines(servers, changes),
+    ...serverFileLines([...servers, ...logs], changes),
+    ...dumpInsteadLines(retried.flatMap((log) => fallbackOf(log, input.source) ?? [])),
     ...(names.length === 0 ? [] : [loadLine(names, input.choices)]),
   ];
 }

@@ -19,6 +19,7 @@ import { DataRun, interruptedWork } from '../data/dataRun';
 import { DataSelection } from './data/dataSelection';
 import { markFilledClaims, planData, replacedData, placesOf } from './data/planData';
 import type { DataPlan } from './data/planData';
+import { fallbackLines } from './data/planDatabases';
 import { verifyData } from './data/verifyData';
 import { DataWriter, linkWorkloads } from './data/writeData';
 import { guardStarts } from './data/startGuard';
@@ -144,6 +145,7 @@ export function objectRestore(
           interruptedWarning(await interruptedWork(connections), connections.name),
           ...patches.lines(steps),
           ...dataItems,
+          ...fallbackLines(fills, written.records),
           ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),
         ),
         changes,

@@ -15,6 +15,10 @@ export function linkedPlacesOf(
   return others.size === 0 ? {} : { linkedPlaces: [...others] };
 }
 
+export function hasFilesIn(server: StoredDatabase, place: string): boolean {
+  return server.place === place || server.linkedPlaces?.includes(place) === true;
+}
+
 /** A server in a backup, with the ID of its dump. */
 export interface RestoredServer {
   id: string;
@@ -23,7 +27,7 @@ export interface RestoredServer {
   isLoaded?: boolean;
 }
 
-/** Says what the servers lack or need that a plan restores from their files. */
+/** Says what the servers lack or need that a plan restores from their files. @param servers and their logs */
 export function serverFileLines(
   servers: readonly RestoredServer[],
   changes: readonly PlannedChange[],

@@ -1,10 +1,12 @@
 /* What the plans of all cluster types decide and say about loads. A type only finds the server and its users. */
 import { posix } from 'node:path';
+import type { RestoreChoices } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { info } from '../../../core/planLines';
 import type { Place } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { isOtherMajorVersion } from './dataFiles';
+import { wantsDumpInstead } from './dumpInstead';
 import { type StoredDatabase, isLogOf } from './record';
 
 /** A dump or a log in a backup. */
@@ -14,23 +16,28 @@ interface Stream {
 }
 
 /**
- * Lists what is loaded into a place after its files. A server of another major version gets its dump instead of its log.
+ * Lists what is loaded into a place after its files. A server gets its dump instead of its log if it has another major
+ * version, or if the user says so.
  *
- * @param usual what the backup has recorded for the place
- * @param dumps those of the servers in the place
+ * @param stored.usual what the backup has recorded for the place
+ * @param stored.dumps those of the servers with files in the place
  * @param imageOf returns the image that will run on the place, unless it is known to be that of the backup
  */
 export function chooseStreams<Load extends Stream>(
-  usual: readonly Load[],
-  dumps: readonly Load[],
+  { place, usual, dumps }: { place: string; usual: readonly Load[]; dumps: readonly Load[] },
+  choices: RestoreChoices,
   imageOf: (dump: Load) => string | undefined,
 ): Load[] {
-  const upgrades = dumps.filter(
+  const instead = dumps.filter(
     (dump) =>
       !usual.some(({ id }) => id === dump.id) &&
-      isOtherMajorVersion(dump.database, imageOf(dump) ?? ''),
+      (wantsDumpInstead(choices, dump.id) ||
+        isOtherMajorVersion(dump.database, imageOf(dump) ?? '')),
   );
-  return [...upgrades, ...usual.filter((load) => !upgrades.some(({ id }) => isLogOf(load.id, id)))];
+  return [
+    ...instead.filter(({ database }) => database.place === place),
+    ...usual.filter((load) => !instead.some(({ id }) => isLogOf(load.id, id))),
+  ];
 }
 
 /** Says what a load does to an existing server. @param target the name that a single database gets */

@@ -1,13 +1,12 @@
 import { hasCode, rewordError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { dumpInsteadHint } from './dumpInstead';
 import { LENIENT_HINT } from './loadLine';
-import { type Server, isLog } from './record';
+import type { Server } from './record';
 import { TemporaryServer, type DumpStream, type TemporaryContainer } from './temporaryServer';
 
 /** Where a container needs a temporary volume to restore single databases. */
 export const SCRATCH_MOUNT = '/cluster-backup-scratch';
-const DUMP_HINT =
-  'If this fails again, keep the files (repair --keep), which starts the server without its data. Then restore only its dump (--only dump/…).';
 
 export interface DatabaseRestore {
   server: Server;
@@ -17,6 +16,8 @@ export interface DatabaseRestore {
   /** The databases that replace those with the name `target`. Default: the whole server is replaced. */
   only?: readonly { database: string; target: string }[] | undefined;
   isLenient: boolean;
+  /** For a log: the ID of the dump that could be loaded instead. */
+  fallback?: string | undefined;
   /** Called before the first change to the server's files. */
   beforeWriting?: (() => Promise<void>) | undefined;
 }
@@ -29,7 +30,7 @@ export interface DatabaseRestore {
  */
 export async function restoreDatabase(
   container: TemporaryContainer,
-  { server, dump, within, only, isLenient, beforeWriting }: DatabaseRestore,
+  { server, dump, within, only, isLenient, fallback, beforeWriting }: DatabaseRestore,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string> {
   const real = await TemporaryServer.in(container, server, { within }, signal);
@@ -40,8 +41,9 @@ export async function restoreDatabase(
   if (only === undefined) await beforeWriting?.();
   const ignored = await loaded.load(dump, isLenient).catch((error: unknown) => {
     const isOfDump = !isLenient && hasCode(error, 'database.loadFailed');
-    if (!isOfDump && !(isLog(server) && hasCode(error, 'database.failed'))) throw error;
-    const hint = isOfDump ? LENIENT_HINT : DUMP_HINT;
+    const isOfLog = fallback !== undefined && hasCode(error, 'database.failed');
+    if (!isOfDump && !isOfLog) throw error;
+    const hint = isOfLog ? dumpInsteadHint(fallback) : LENIENT_HINT;
     throw rewordError(error, ({ message }) => ({
       message: `${message.replace(/\.?$/, '.')} ${hint}`,
     }));

@@ -101,8 +101,8 @@ export class ServerBackup {
       // The image looks at this file before it starts the server, and not every copy has it.
       const files = this.database.files.filter((name) => !name.endsWith('_upgrade_info'));
       const record = logRecord(log ? LOG_TYPES.postgres : LOG_TYPES.mariadb, this.database, files);
+      if (this.database.settings['binlog']) record.warnings = [NO_BINARY_LOGS];
       this.copy = new DatabaseStream(this, LOG_ENDINGS.withFiles, record, outputOf('copy_files'));
-      if (this.database.settings['binlog']) this.database.warnings = [NO_BINARY_LOGS];
     } else if (log && !isPausedAnyway)
       this.#protocol = new PostgresBackup(access, this.database, log, context);
     this.logs = (this.#protocol?.parts ?? []).map(
@@ -196,17 +196,23 @@ export function streamFailures(outcomes: readonly ServerOutcome[]) {
   const missing = new Map<string, Error>();
   const warnings: string[] = [];
   for (const { server, state } of outcomes) {
-    const instead =
-      state === 'dumped'
-        ? 'A restore loads the dump instead.'
-        : "A restore uses the server's files, so it does not need this.";
     for (const { id, failure } of server.streams) {
       if (failure === undefined) continue;
       if (state === 'live') missing.set(id, failure);
-      else warnings.push(`${id} has failed. ${failure.message} ${instead}`);
+      else
+        warnings.push(
+          `${id} has failed. ${failure.message} ${insteadText(state, id === server.id)}`,
+        );
     }
   }
   return { missing, warnings };
+}
+
+function insteadText(state: ServerOutcome['state'], isDump: boolean): string {
+  if (state === 'dumped') return 'A restore loads the dump instead.';
+  return isDump
+    ? "A restore uses the server's files, so it does not need this."
+    : "The server's files were read in a pause instead.";
 }
 
 /** Returns the IDs of the streams that a restore loads into the places. */

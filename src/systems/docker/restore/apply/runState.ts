@@ -91,9 +91,8 @@ export class RunState {
 
   /** The dumps that a place still waits for. */
   unloadedIn(place: string): DatabaseDump[] {
-    return loadsInto(place, this.active, { source: this.source, target: this.live.target }).filter(
-      ({ id }) => !this.loaded.has(id),
-    );
+    const input = { source: this.source, target: this.live.target, choices: this.request.choices };
+    return loadsInto(place, this.active, input).filter(({ id }) => !this.loaded.has(id));
   }
 
   /** Reports to the core the places whose changes are done. */

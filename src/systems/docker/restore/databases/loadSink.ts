@@ -7,6 +7,7 @@ import { restoreDatabase, SCRATCH_MOUNT } from '../../../shared/databases/restor
 import type { DatabaseRestore } from '../../../shared/databases/restoreDatabase';
 import type { DatabaseDump } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
+import { fallbackOf } from '../../changes/loads';
 import type { RestoreSource } from '../../changes/model';
 import { assertContentUnchanged } from '../../changes/source';
 import { withDatabaseContainer } from '../../data/databases/databaseContainer';
@@ -61,6 +62,7 @@ export function loadSink(
       within: mount.target,
       only,
       beforeWriting,
+      fallback: fallbackOf(dump, source),
       isLenient: isLenient(choices),
     };
     return withDatabaseContainer(host, { mounts, Env }, context.signal, async (container) => {

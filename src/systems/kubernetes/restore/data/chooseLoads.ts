@@ -1,3 +1,5 @@
+import type { RestoreChoices } from '../../../../core/model';
+import { hasFilesIn } from '../../../shared/databases/linkedPlaces';
 import { chooseStreams } from '../../../shared/databases/loadPlan';
 import { isLogOf } from '../../../shared/databases/record';
 import {
@@ -16,6 +18,7 @@ import { serverOnTarget } from './serverOnTarget';
 
 interface Target {
   cluster: Cluster;
+  choices: RestoreChoices;
   steps: readonly Step[];
   /** Returns the namespace that one of the backup goes to. */
   targetOf: (namespace: string) => string;
@@ -25,8 +28,11 @@ interface Target {
 export async function chooseLoads(
   stored: StoredData,
   place: string,
-  { cluster, steps, targetOf }: Target,
+  { cluster, choices, steps, targetOf }: Target,
 ): Promise<DatabaseLoad[]> {
+  const portable = databaseDumpsOf(stored).filter(
+    ({ database }) => hasFilesIn(database, place) && database.hasFiles,
+  );
   const loadOf = async (saved: DatabaseDump) => {
     const dump = { ...saved, namespace: targetOf(saved.namespace) };
     return {
@@ -35,15 +41,11 @@ export async function chooseLoads(
       dump,
       request: await serverOnTarget(cluster, steps, dump, false),
       content: contentOf(stored, saved),
+      fallback: portable.map(dumpId).find((id) => isLogOf(dumpId(saved), id)),
       server: serversOf(stored).find((server) => isLogOf(dumpId(saved), dumpId(server))),
     };
   };
-  const portable = databaseDumpsOf(stored).filter(
-    ({ database }) => database.place === place && database.hasFiles,
-  );
-  return chooseStreams(
-    await Promise.all(loadsOf(stored, place).map(loadOf)),
-    await Promise.all(portable.map(loadOf)),
-    ({ request }) => request.database.image,
-  );
+  const usual = await Promise.all(loadsOf(stored, place).map(loadOf));
+  const dumps = await Promise.all(portable.map(loadOf));
+  return chooseStreams({ place, usual, dumps }, choices, ({ request }) => request.database.image);
 }

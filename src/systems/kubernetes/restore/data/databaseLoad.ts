@@ -28,7 +28,7 @@ export async function runLoads(
   { node, beforeWriting }: { node?: string | undefined; beforeWriting?: () => Promise<void> },
 ): Promise<Pick<ChangeResult, 'message' | 'problem'>> {
   const problems: string[] = [];
-  for (const { dump, content, request, only } of loads) {
+  for (const { dump, content, request, only, fallback } of loads) {
     // A claim may allow only one pod.
     await run.helpers.take(volumeId(request))?.stop();
     const restore = {
@@ -36,6 +36,7 @@ export async function runLoads(
       dump: { chunks: dumpBytes(data, content, run.context), bytes: content.bytes },
       within: request.database.mount.target,
       only,
+      fallback,
       beforeWriting,
       isLenient: isLenient(choices),
     };

@@ -20,7 +20,7 @@ import type { DatabaseRequest } from '../../data/helper/databasePod';
 import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
 
 /** Loads a dump into a claim whose server is stopped. */
-export interface DatabaseLoad extends Pick<DatabaseRestore, 'only'> {
+export interface DatabaseLoad extends Pick<DatabaseRestore, 'only' | 'fallback'> {
   /** In the namespace that it goes to. */
   dump: DatabaseDump;
   content: DataContent;

@@ -4,6 +4,7 @@ import { applicableLines, info, warning } from '../../../../core/planLines';
 import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
 import type { Place, PlannedData } from '../../../../core/ports';
+import { isLog } from '../../../shared/databases/record';
 import { pathOf } from '../../objects/paths';
 import { newNamespaces } from '../choices';
 import { CLAIMS } from '../../objects/known';
@@ -88,6 +89,7 @@ export async function planData(
     fills.push({
       databases: await chooseLoads(stored, content.id, {
         cluster: planning.cluster,
+        choices: planning.choices,
         steps,
         targetOf,
       }),
@@ -147,11 +149,16 @@ export async function planData(
       databases.some(({ content }) => content.id === dumpId(server)),
     ),
   }));
+  const logs = active
+    .flatMap(({ databases }) => databases)
+    .flatMap(({ content: { id }, dump: { database } }) =>
+      isLog(database) ? { id, database } : [],
+    );
   const written = [...fills, ...reloads].flatMap(({ changes }) => changes);
   const items = [
     ...linesOf(stored, active, reloads, unloaded.map(dumpId).map(changeOf)),
     ...linkedPlaceLines(servers, written),
-    ...serverFileLines(servers, written),
+    ...serverFileLines([...servers, ...logs], written),
     ...databaseLines(active, reloads.filter(isActive), planning.choices),
   ];
   return { fills, reloads, loads, replicas, items };

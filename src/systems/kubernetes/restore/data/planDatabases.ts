@@ -4,7 +4,8 @@ import type { PlanLine, PlannedChange } from '../../../../core/plan';
 import { applicableLines } from '../../../../core/planLines';
 import type { Place } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
-import type { User } from '../../../../core/restoreRecord';
+import { type User, type RestoreRecord, markedPlaces } from '../../../../core/restoreRecord';
+import { dumpInsteadLines } from '../../../shared/databases/dumpInstead';
 import { loadLine } from '../../../shared/databases/loadLine';
 import { loadReason, placeOfLoad, singleDatabaseLine } from '../../../shared/databases/loadPlan';
 import { isLog } from '../../../shared/databases/record';
@@ -112,4 +113,14 @@ export function databaseLines(
     only ? [] : dump.contents.databases.map((name) => `${content.id}/${name}`),
   );
   return applicableLines(names.length > 0 && loadLine(names, choices), singleDatabaseLine(alone));
+}
+
+export function fallbackLines(
+  fills: readonly Fill[],
+  records: readonly RestoreRecord[],
+): PlanLine[] {
+  const marked = markedPlaces(records);
+  const retried = fills.filter((fill) => isActive(fill) && marked.has(volumeId(fill)));
+  const loads = retried.flatMap(({ databases }) => databases);
+  return dumpInsteadLines(loads.flatMap(({ fallback }) => fallback ?? []));
 }
