@@ -21,6 +21,7 @@ import { DataRun, interruptedWork } from '../data/dataRun';
 import { DataSelection } from './data/dataSelection';
 import { markFilledClaims, planData, replacedData, placesOf } from './data/planData';
 import type { DataPlan } from './data/planData';
+import { fallbackLines } from './data/planDatabases';
 import { verifyData } from './data/verifyData';
 import { DataWriter, linkWorkloads } from './data/writeData';
 import { guardStarts, unknownMarkLines } from './data/startGuard';
@@ -146,6 +147,7 @@ export function objectRestore(
           ...patches.lines(steps),
           ...dataItems,
           ...unknownMarkLines(steps),
+          ...fallbackLines(fills, written.records),
           ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),
         ),
         changes,
