@@ -4,6 +4,7 @@ import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import { countActions, destructiveChanges, destructiveLines } from '../../core/restoreChoices';
 import { applicableEntries } from '../../core/sheet';
+import { serverNameOf } from '../../sheets/databases';
 import { wordsOf } from '../../sheets/planWords';
 import {
   restoreEffectParts,
@@ -20,7 +21,11 @@ const MAX_NAMES = 2;
 
 /** @param only what the user has selected, if that is not the whole backup */
 export function restoreDialog(plan: AnyPlan, backup: string, only: readonly ItemSelector[] = []) {
-  const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => id);
+  const databases = 'databases' in plan ? plan.databases : [];
+  const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => {
+    const database = databases.find(({ place }) => place === id);
+    return database ? `${id} with the database ${serverNameOf(database.id)}` : id;
+  });
   const message = isHostedPlan(plan)
     ? `Restore "${plan.cluster}" from ${backup}?`
     : restoreQuestion(plan);

@@ -71,7 +71,7 @@ export async function confirmAndRestore(
     const result = await services.policyStatus.whileRestoring(entry, running);
     void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
     if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
-    if (isRecovery) {
+    if (isRecovery && !entry.config.copies?.some(({ readOnly }) => readOnly)) {
       void runCommand(services, commands.restoreBackup, async () => {
         await services.store.refreshBackups();
         await offerProtection(services, entry);

@@ -39,7 +39,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
               {list(paths.slice(first))}
               {total > paths.length && (
                 <p class="muted">
-                  {countText(total - paths.length)} are not listed: "cluster-backup diff" lists all.
+                  {countText(total - paths.length)} more are not listed.
                 </p>
               )}
             </details>

@@ -49,7 +49,9 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
       hint: 'Updates the plan. Nothing is changed until you confirm',
     },
   ];
-  if (!plan.possible) return { ...verdict, actions };
+  // The title says that already.
+  const isConflictOnly = verdict.tone === 'info' && canReplaceAll(plan);
+  if (!plan.possible) return { ...verdict, ...(isConflictOnly && { facts: [] }), actions };
   const sentences = [...restore.restoreEffects(plan), restore.safetyBackupText(plan)];
   const otherDangers = restore
     .dangersOf(items)

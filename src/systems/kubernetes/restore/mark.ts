@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { textAt } from '../../shared/jsonValues';
+import { textAt, listAt, objectAt } from '../../shared/jsonValues';
 import { pathOf } from '../objects/paths';
 import type { Step } from './step';
 import { MARK, REPLACED } from '../objects/marks';
@@ -36,4 +36,13 @@ export function isUnfinished(step: Step): boolean {
 /** Whether this run creates the object, or an interrupted one has. Any other object has a newer status than the backup. */
 export function isNew(step: Step): boolean {
   return step.live === undefined || liveMark(step) === markOf(step);
+}
+
+/** Whether a person or a program other than we and the control plane has set one of its values. */
+export function hasOtherWriter({ live }: Step): boolean {
+  return listAt(live, 'metadata', 'managedFields').some(
+    (entry) =>
+      !/^(cluster-backup|kube-|k3s)/.test(textAt(entry, 'manager') ?? '') &&
+      Object.keys(objectAt(entry, 'fieldsV1')).some((field) => field !== 'f:metadata' && field !== 'f:status'),
+  );
 }

@@ -43,7 +43,8 @@ export class DatabaseStream {
     context.progress({ phase });
     const type = databaseTypeOf(this.database);
     let done = 0;
-    for await (const chunk of scannedDump(
+    try {
+ for await (const chunk of scannedDump(
       type,
       this.open(context),
       (all) => (this.contents = all),
@@ -51,6 +52,11 @@ export class DatabaseStream {
       context.progress({ phase, done: (done += chunk.length), unit: 'bytes' });
       yield chunk;
     }
+ } catch (error) {
+ // A second try would come after the files, whose moment must be the later one.
+ if (this.ending === LOG_ENDINGS.withFiles) this.failure = asError(error);
+ throw error;
+ }
   }
 }
 

@@ -179,9 +179,8 @@ describe('Restoring among existing Kubernetes objects', () => {
         };
       },
       pathOf: (name) => `namespace/${NAME}/configmaps/${name}`,
-      // An object with the mark of an interrupted restore would only be finished, and not be written again.
       write: (name, word) =>
-        change(`configmaps/${name}`, { metadata: { annotations: null }, data: { word } }),
+        change(`configmaps/${name}`, { data: { word } }),
       read: async (name) =>
         textAt(await test.cluster.get(url(`configmaps/${name}`)), 'data', 'word'),
     };

@@ -72,7 +72,7 @@ export async function applyDatabases(
           if (typeof outcome === 'string') {
             results.done(id, 'Loaded.');
             results.addProblem(id, ignoredErrorsProblem(outcome));
-          } else results.failed(id, outcome.message);
+          } else results.writeFailed(id, outcome);
         }
       },
     );

@@ -4,6 +4,7 @@ import type { PlannedChange } from '../../../../core/plan';
 import type { PlaceAccess } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
+import { failedWrite } from '../../../shared/objects/outcomes';
 import { pathOf } from '../../objects/paths';
 import { isClaimOf } from '../resources/volumes';
 import { isWritten, refuse } from '../step';
@@ -201,7 +202,7 @@ export class DataWriter implements ClaimData {
     const outcome = await work().catch((error: unknown) => {
       throwIfCancelled(this.writing.run.context.signal);
       return {
-        result: 'failed',
+        ...failedWrite(error),
         message: problemText(error),
         ...(error instanceof UnplannedFilesError && { needsNewPlan: true as const }),
       } as const;
