@@ -178,7 +178,7 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.hideNotifications();
     await configure(prodWith({ address: 'unix:///nobody/consul.sock' }));
     await (await workbench.row(VIEW, /^Not reachable.*nobody/)).click();
-    await workbench.answerNotification('nobody', 'Open Configuration');
+    await workbench.answerNotification('Check that the cluster is running', 'Open Configuration');
     await workbench.page.locator('.tab.active', { hasText: 'cluster-backup.jsonc' }).waitFor();
     await workbench.inlineAction(
       VIEW,

@@ -73,10 +73,12 @@ describe('A person with Kubernetes @repeatable', function () {
   it('compares a changed object', async () => {
     const data = { colour: 'green' };
     await cluster.request('PATCH', '/api/v1/namespaces/shop/configmaps/settings', { data });
-    const backup = workbench.quickPickItem(/single objects/);
-    await workbench.contextMenu(VIEW, /^settings/, 'Compare with Backup…', backup);
-    await backup.click();
-    await editorWith(/colour:\sgreen/).waitFor();
+    await workbench.contextMenu(
+      VIEW,
+      /^settings/,
+      'Compare with Backup…',
+      editorWith(/colour:\sgreen/),
+    );
     await editorWith(/colour:\sblue/).waitFor();
   });
 

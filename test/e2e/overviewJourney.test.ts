@@ -103,7 +103,7 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('button', { name: 'Refill from Copies…' }).first().click();
     await workbench.answerDialog('Download');
     await page()
-      .getByRole('heading', { name: /^Restorable from backup/ })
+      .getByRole('heading', { name: /^Restorable from the backup/ })
       .waitFor();
   });
 

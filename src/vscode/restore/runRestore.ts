@@ -15,6 +15,7 @@ import { restoreChecksText } from '../../sheets/restore';
 import { restoredMessage } from '../../sheets/restoreOutcome';
 import { waysAdvice } from '../../sheets/unfinished';
 import { spanText } from '../../text/figures';
+import { copyTargets } from '../store/copyLocations';
 import { offerProtection } from './offerProtection';
 import type { ConfirmedPlan } from './planSession';
 import { revealPlan } from './restorePlanPanel';
@@ -71,7 +72,7 @@ export async function confirmAndRestore(
     const result = await services.policyStatus.whileRestoring(entry, running);
     void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
     if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
-    if (isRecovery && !entry.config.copies?.some(({ readOnly }) => readOnly)) {
+    if (isRecovery && !copyTargets(entry).some(({ readOnly }) => readOnly)) {
       void runCommand(services, commands.restoreBackup, async () => {
         await services.store.refreshBackups();
         await offerProtection(services, entry);

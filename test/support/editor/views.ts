@@ -172,12 +172,29 @@ export class Views extends Questions {
     call: () => Promise<void>,
     expected: Locator,
   ): Promise<void> {
-    const question = this.page.getByPlaceholder(/^Select a cluster\b|a part of its path$/);
+    const question = this.page.getByPlaceholder(
+      /^Select (a cluster\b|a backup to|an object to)|a part of its path$/,
+    );
     for (let attempt = 1; ; attempt++) {
       await call();
       // Only one of the two appears, and the expected one may be inside a webview's frame.
       await Promise.any([expected, question].map((one) => one.first().waitFor()));
       if (!(await question.isVisible())) return;
+      // The command may ask for a backup even with its row.
+      const asksForBackup = (await question.getAttribute('placeholder'))?.startsWith(
+        'Select a backup',
+      );
+      if (
+        asksForBackup &&
+        (await expected
+          .first()
+          .waitFor({ timeout: 20_000 })
+          .then(
+            () => true,
+            () => false,
+          ))
+      )
+        return;
       assert.ok(attempt < 5, `${title} is called without its row again and again`);
       await this.page.keyboard.press('Escape');
       await question.waitFor({ state: 'hidden' });

@@ -153,7 +153,10 @@ describe('Clusters in the editor @repeatable', function () {
     services.ui = ui;
     await vscode.commands.executeCommand(tree.getTreeItem(row).command?.command ?? '', row);
     await until('the error is shown again', () => ui.told.length === 2);
-    assert.match(ui.told[1] ?? '', /nobody.*\[Try Again\] \[Open Configuration\] \[Details\]$/);
+    assert.match(
+      ui.told[1] ?? '',
+      /Check that .*\[Try Again\] \[Open Configuration\] \[Details\]$/,
+    );
 
     await consul.request('PUT', '/v1/kv/kept', { body: 'x' });
     const correctAndRetry = async () => {
