@@ -59,10 +59,8 @@ describe('A person who restores single keys of Consul @repeatable', function () 
     await consul.request('PUT', `/v1/kv/${CHANGED_KEY}`, { body: 'a mistake' });
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
     await workbench.runCommand('View: Close All Editors');
-    const now = workbench.quickPickItem('prod now');
+    const now = workbench.page.getByRole('tab', { name: /before-upgrade ↔ prod now/ });
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Compare Backups (Diff)…', now);
-    await workbench.page.keyboard.press('Enter');
-    await workbench.page.getByRole('tab', { name: /before-upgrade ↔ prod now/ }).waitFor();
     await restoreThis().click();
     await workbench.quickPickItem(CHANGED_KEY).waitFor();
     await workbench.screenshot('consul-restore-from-list');
@@ -143,10 +141,10 @@ describe('A person who restores single keys of Consul @repeatable', function () 
     await now.getByText('written after the backup').waitFor();
     await workbench.page.getByRole('tab', { name: /Restore plan/ }).click();
     await frame.getByRole('button', { name: 'Choose Another Cluster…' }).click();
-    await workbench.pick('alpha');
     await frame
       .getByRole('heading', { level: 2, name: /backup of another cluster, "prod"/ })
       .waitFor();
+    await workbench.screenshotsInThemes('consul-other-cluster');
     assert.equal(await workbench.page.getByRole('tab', { name: /Restore plan/ }).count(), 1);
   });
 

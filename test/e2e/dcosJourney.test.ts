@@ -115,9 +115,8 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
       VIEW,
       /^web/,
       'Compare with Backup…',
-      workbench.quickPickItem('friday'),
+      workbench.page.locator('.monaco-diff-editor'),
     );
-    await workbench.pick('friday');
     const diff = workbench.page.locator('.monaco-diff-editor');
     await diff.getByText('shop/web:1.5.0').first().waitFor();
     await diff.getByText('shop/web:1.4.2').first().waitFor();

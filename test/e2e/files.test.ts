@@ -179,7 +179,7 @@ describe('A person with backup files and no cluster @repeatable', function () {
         headings.slice(0, 3).map((text) => text.trim()),
         ['Verified', 'Metadata', 'Protection'],
       );
-      assert.match(headings.join(), /Contents[^]*Technical details/);
+      assert.match(headings.join(), /Contents[^]*Details/);
     });
 
     it('reopens it in the text editor, and stays there', async () => {

@@ -181,9 +181,8 @@ export class Views extends Questions {
       await Promise.any([expected, question].map((one) => one.first().waitFor()));
       if (!(await question.isVisible())) return;
       // The command may ask for a backup even with its row.
-      const asksForBackup = (await question.getAttribute('placeholder'))?.startsWith(
-        'Select a backup',
-      );
+      const placeholder = (await question.getAttribute('placeholder')) ?? '';
+      const asksForBackup = /^Select a backup (?!to compare$)/.test(placeholder);
       if (
         asksForBackup &&
         (await expected
