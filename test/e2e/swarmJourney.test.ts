@@ -116,9 +116,8 @@ describe('A person with a Docker swarm @repeatable', function () {
   it('changes a service and compares the backup with it', async () => {
     const { docker } = shop.engine;
     await docker('service', 'update', '--detach', '--env-add', 'COLOUR=blue', 'shop_web');
-    const backup = workbench.quickPickItem('before-change');
-    await workbench.contextMenu(VIEW, /^shop_web/, 'Compare with Backup…', backup);
-    await workbench.pick('before-change');
+    const diff = workbench.page.locator('.monaco-diff-editor');
+    await workbench.contextMenu(VIEW, /^shop_web/, 'Compare with Backup…', diff);
     await workbench.page
       .locator('.tab', { hasText: /shop_web: backup of .* ↔ prod now/ })
       .waitFor();
@@ -154,7 +153,6 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByRole('button', { name: 'Restore…' }).first().click();
     await page().getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
     await page().getByRole('button', { name: 'Choose Another Cluster…' }).click();
-    await workbench.pick('next');
     await page().getByRole('heading', { name: 'Restore plan: next' }).waitFor();
     await page().getByRole('heading', { name: 'This restore is not possible' }).waitFor();
     assert.ok(await page().getByRole('button', { name: 'Restore…' }).isDisabled());

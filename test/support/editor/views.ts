@@ -173,7 +173,7 @@ export class Views extends Questions {
     expected: Locator,
   ): Promise<void> {
     const question = this.page.getByPlaceholder(
-      /^Select (a cluster\b|a backup to|an object to)|a part of its path$/,
+      /^Select (a cluster\b|a backup|an object to)|a part of its path$/,
     );
     for (let attempt = 1; ; attempt++) {
       await call();
@@ -182,7 +182,7 @@ export class Views extends Questions {
       if (!(await question.isVisible())) return;
       // The command may ask for a backup even with its row.
       const placeholder = (await question.getAttribute('placeholder')) ?? '';
-      const asksForBackup = /^Select a backup (?!to compare$)/.test(placeholder);
+      const asksForBackup = /^Select a backup(?! to compare$)/.test(placeholder);
       if (
         asksForBackup &&
         (await expected

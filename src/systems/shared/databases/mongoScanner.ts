@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 /* The format follows common/archive/spec.md of mongodb/mongo-tools. */
 import { ByteReader, type Reading } from './byteReader';
 import type { DumpScanner } from './databaseType';
@@ -53,8 +53,10 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
     return fieldsOf(yield* reader.bytes(length - 4));
   }
   const keyOf = (fields: Map<string, string>) => `${fields.get('db')}\t${fields.get('collection')}`;
+  // Without the field, nothing shows that two dumps are equal.
   const sign = (fields: Map<string, string>, field: string) => {
-    if (fields.get('db')) found.signatures.push(`${keyOf(fields)}\t${fields.get(field)}`);
+    if (fields.get('db'))
+      found.signatures.push(`${keyOf(fields)}\t${fields.get(field) ?? randomUUID()}`);
   };
 
   if ((yield* size()) !== MAGIC || (yield* header(yield* size())) === undefined) return;

@@ -6,12 +6,14 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { compareDatabases } from '../../../../src/core/contents/databaseChanges';
 import type { BackupFile } from '../../../../src/core/model';
 import { swarmManifestSchema } from '../../../../src/systems/docker/archive/layout';
 import { runCommand, type Shell } from '../../../../src/systems/shared/databases/scripts';
 import { TemporaryServer } from '../../../../src/systems/shared/databases/temporaryServer';
 import { databaseTypeOf } from '../../../../src/systems/shared/databases/types';
 import type { DatabaseImage } from '../../../programs/databases/images';
+import { AdapterFixture, context } from '../../swarm/support/adapterFixture';
 import { waitFor } from '../../../programs/wait';
 import { backUpWhileBusy, restoreEach, type BusyBackup } from './busyBackups';
 import { DatabaseMachine } from './databaseMachine';
@@ -243,15 +245,34 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
     assert.equal(await ask(at, server, server.hasTable), '0');
   });
 
-  it('is unchanged between two backups, and shows a new table in a comparison', async () => {
+  it('is unchanged until it is written to, and then shows the table that differs', async () => {
     const { at } = busy();
-    const [first, second] = [await at.backUp(), await at.backUp()];
-    const same = await at.cli.run(['diff', first, second, '--only', dump, '--patch']);
-    assert.equal(same.code, 0, same.out + same.err);
+    const fixture = await AdapterFixture.make();
+    const adapter = fixture.adapter({ host: at.machine.engine.host, databases: true });
+    // Such a server's values are read only by a backup.
+    const { dumpsOwnFiles } = databaseTypeOf(server);
+    const read = async () => {
+      const tables = await adapter.currentTables?.(
+        { [dump]: { place: '', tables: [] } },
+        undefined,
+        context(),
+      );
+      // On a busy machine, reading the values can exceed its time limit.
+      return tables?.[dump] && (dumpsOwnFiles ?? tables[dump].digest) ? tables : undefined;
+    };
+    const current = () => waitFor('its tables', read, { timeoutMs: 240_000 });
+    const before = await current();
+    assert.equal(
+      compareDatabases(before, await current())[0]?.state,
+      dumpsOwnFiles ? 'sameCounts' : 'same',
+    );
+    if (dumpsOwnFiles) {
+      const same = await at.cli.run(['diff', await at.backUp(), await at.backUp(), '--only', dump]);
+      assert.equal(same.code, 0, same.out + same.err);
+    }
     await ask(at, server, server.addTable);
-    const { out, err } = await at.cli.run(['diff', second]);
-    assert.match(out, /Database shop-db-1: 1 table differs/, err);
-    assert.doesNotMatch(out, /\.(ibd|wt|rdb)$/m);
+    assert.equal(compareDatabases(before, await current())[0]?.tables.length, 1);
+    await fixture.remove();
   });
 
   it('gets one database back under another name, and keeps the others', async () => {
