@@ -1,4 +1,5 @@
 import type { DatabaseChange, TableChange } from '../core/contents/databaseChanges';
+import type { PlannedChange } from '../core/plan';
 import type { RowCount } from '../core/ports';
 import { type Notice, type Section, applicableEntries } from '../core/sheet';
 import { countText, counted } from '../text/figures';
@@ -34,6 +35,8 @@ export function tableChangeLines(
   const nameOf = tableNamer(tables);
   const lines = tables.slice(0, limit).map((table) => {
     const { before, after } = table;
+    if (after && table.hasOtherValues)
+      return `${nameOf(table)}: ${rowCountText(after)}, other values ${later}`;
     const missing = state !== 'unknown' && 'missing';
     const was = before ? rowCountText(before) : missing;
     const is = after && (before ? aboutText(after) + countText(after.rows) : rowCountText(after));
@@ -56,7 +59,9 @@ export function databaseTitle({ id, state, tables }: DatabaseChange, isOver = fa
     same: 'unchanged',
     sameCounts: 'about the same number of rows; their values were not compared',
     changed:
-      tables.length > 0 ? differ : 'the same number of rows, but other values or definitions',
+      tables.length > 0
+        ? differ
+        : `definitions, counters or values ${isOver ? 'were restored' : 'differ'}`,
     unknown: counted(tables.length, 'table'),
   };
   return `Database ${serverNameOf(id)}: ${texts[state]}`;
@@ -76,7 +81,15 @@ export function databasesSection(
       database.state === 'unknown' && !isOver
         ? 'It is not running, or could not be read.'
         : undefined,
-    groups: [{ lines: tableChangeLines(database, isOver ? RESULT_SIDES : PLAN_SIDES, limit) }],
+    groups: [
+      {
+        lines: tableChangeLines(
+          withDeletedFirst(database),
+          isOver ? RESULT_SIDES : PLAN_SIDES,
+          limit,
+        ),
+      },
+    ],
   }));
   return notices && { id: 'databases', title: 'Tables and rows', notices };
 }
@@ -87,6 +100,29 @@ export function tablesText(database: DatabaseChange, side: 'before' | 'after'): 
   if (tables.length === 0) return side === 'after' ? `${databaseTitle(database)}\n` : '';
   const nameOf = tableNamer(tables);
   return tables
-    .map((table) => (table[side] ? `${nameOf(table)}: ${rowCountText(table[side])}\n` : ''))
+    .map((table) =>
+      table[side]
+        ? `${nameOf(table)}: ${rowCountText(table[side])}${table.hasOtherValues && side === 'after' ? ', other values' : ''}\n`
+        : '',
+    )
     .join('');
+}
+
+function withDeletedFirst(database: DatabaseChange): DatabaseChange {
+  return {
+    ...database,
+    tables: database.tables.toSorted((a, b) => Number(!!a.after) - Number(!!b.after)),
+  };
+}
+
+/** Names the tables that these changes of a plan delete. */
+export function deletedTables(
+  databases: readonly DatabaseChange[],
+  active: readonly PlannedChange[],
+): string[] {
+  return databases
+    .filter(({ id, place }) =>
+      active.some((change) => change.id === place || `${change.id}/`.startsWith(`${id}/`)),
+    )
+    .flatMap(({ tables }) => tables.filter(({ after }) => !after).map(tableNamer(tables)));
 }

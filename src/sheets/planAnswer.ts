@@ -6,6 +6,7 @@ import { countActions, isActiveChange } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Fact } from '../core/sheet';
 import { counted, countText, pluralOf } from '../text/figures';
+import { deletedTables } from './databaseChanges';
 import { targetText } from './restoreChanges';
 
 const MAX_NAMES = 3;
@@ -73,6 +74,11 @@ export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = 
   return [
     ['Restores', names(renamed)],
     ...(isUndoPlan(plan) || plan.changes ? objectFacts(active, names) : wholeFacts(plan, names)),
+    [
+      'Deletes tables',
+      names('databases' in plan ? deletedTables(plan.databases, active) : []),
+      { tone: 'warning' },
+    ],
     ['Stops', names([...stops])],
     ['Restarts', names([...restarts])],
     ['To decide', decisionsText(plan), { tone: 'warning' }],

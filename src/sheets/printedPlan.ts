@@ -194,11 +194,12 @@ export function resultForms(
     databases,
   }: Partial<Omit<RestoreResult, 'changes'>> & { changes?: ChangeResult[] | undefined },
   verdict?: Notice,
+  titles?: Readonly<Record<string, string>>,
 ): SheetForms {
   const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
   const results = changes?.map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
   const sheet = (section: Section | undefined): Partial<Sheet> => ({
-    tables: [checksTable(checks)],
+    tables: [checksTable(checks, titles)],
     sections: [
       section,
       databasesSection(databases, true),

@@ -337,9 +337,12 @@ export function answerFact(
   return [title.replace(/[?:]$/, ''), option?.label ?? value];
 }
 
-export function checksTable(checks: readonly RestoreCheck[]): Table {
+export function checksTable(
+  checks: readonly RestoreCheck[],
+  titles: Readonly<Record<string, string>> = {},
+): Table {
   const rows = checks.map((one) => ({
-    cells: [one.name, one.expected, one.found ?? 'not counted'],
+    cells: [titles[one.name] ?? one.name, one.expected, one.found ?? 'not counted'],
   }));
   return countsTable('', ['Checked', 'Expected', 'Found'], rows);
 }

@@ -118,7 +118,8 @@ export function isCovered(coverage: readonly CoverageRule[] | undefined, path: s
 }
 
 function applies({ prefix, depth, patterns, server }: CoverageRule, path: string): boolean {
-  if (server?.part === 'dump') return path === prefix;
+  // A data folder whose files are left to a dump is stored as an empty one.
+  if (server && (path === prefix || server.part === 'dump')) return path === prefix;
   return (
     path.startsWith(prefix) &&
     path.split('/').length >= depth &&

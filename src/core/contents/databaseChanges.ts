@@ -11,6 +11,8 @@ export interface TableChange {
   name: string;
   before?: RowCount;
   after?: RowCount;
+  /** It has the same number of rows. */
+  hasOtherValues?: true;
 }
 
 /** How a database server differs between two states. */
@@ -50,15 +52,22 @@ function stateOf(was: Side, is: Side, tables: readonly TableChange[]): DatabaseC
   if (was === undefined || is === undefined) return 'unknown';
   if (tables.length > 0) return 'changed';
   if (was.digest === undefined || is.digest === undefined) return 'sameCounts';
-  return was.digest === is.digest ? 'same' : 'changed';
+  if (was.digest !== is.digest) return 'changed';
+  return (was.isPartial ?? is.isPartial) ? 'sameCounts' : 'same';
 }
 
 function tableChanges(was: Side, is: Side): TableChange[] {
   const byKey = new Map<string, TableChange>();
+  const checksums = new Map<string, string | undefined>();
+  const rewritten = new Set<TableChange>();
   const add = (side: 'before' | 'after', server: Side) => {
-    for (const { database, name, rows, isEstimate } of server?.tables ?? []) {
+    for (const { database, name, rows, isEstimate, checksum } of server?.tables ?? []) {
       const key = `${database}\t${name}`;
-      byKey.set(key, { ...byKey.get(key), database, name, [side]: defined({ rows, isEstimate }) });
+      const change = { ...byKey.get(key), database, name, [side]: defined({ rows, isEstimate }) };
+      byKey.set(key, change);
+      if (checksum !== undefined && checksum !== (checksums.get(key) ?? checksum))
+        rewritten.add(change);
+      checksums.set(key, checksum);
     }
   };
   add('before', was);
@@ -71,7 +80,11 @@ function tableChanges(was: Side, is: Side): TableChange[] {
   };
   const sizeOf = ({ before, after }: TableChange) =>
     Math.abs((before?.rows ?? -1) - (after?.rows ?? -1));
-  return [...byKey.values()].filter(differs).sort((a, b) => sizeOf(b) - sizeOf(a));
+  for (const change of rewritten)
+    if (change.before?.rows === change.after?.rows) change.hasOtherValues = true;
+  return [...byKey.values()]
+    .filter((change) => differs(change) || rewritten.has(change))
+    .sort((a, b) => sizeOf(b) - sizeOf(a));
 }
 
 /** Lists the tables that have vanished or shrunk, as `diff --json` prints them: the greatest loss first. */

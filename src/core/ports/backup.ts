@@ -3,7 +3,7 @@ import type { BackupChoices, Manifest } from '../model';
 import type { PlanLine } from '../plan';
 import type { EncryptionRequest } from './encryption';
 import type { Repositories } from './repositories';
-import type { SnapshotReport } from './snapshot';
+import type { SnapshotReport, TablesByServer } from './snapshot';
 import type { Standstill } from './places';
 import type { FoundInventory, DatabaseEntry } from '../inventory';
 
@@ -20,6 +20,8 @@ export interface BackupRequest extends BackupChoices {
   repositories?: Repositories | undefined;
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
   purpose?: 'safety' | 'comparison';
+  /** A safety backup stores these, and reports them as its `tables`. */
+  countedTables?: TablesByServer;
   /** Set for the safety backup of data. Each of its places that is not stored completely is `incomplete`. */
   standstill?: Standstill;
   /** Call it before anything is started or stopped in the cluster. @throws if this cluster may not be backed up */

@@ -22,18 +22,28 @@ export interface DumpTables {
 
 export interface RowCount {
   rows: number;
-  isEstimate?: true;
+  isEstimate?: true | undefined;
 }
 
 /** A database server as people see it, in a backup or now. */
 export interface ServerTables {
   /** The ID of the place that has its files. */
   place: string;
-  tables: (RowCount & { database: string; name: string; bytes: number })[];
+  tables: (RowCount & {
+    database: string;
+    name: string;
+    bytes: number;
+    /** Differs if a value does. */
+    checksum?: string | undefined;
+    /** A restore of the server's files empties it. */
+    isUnlogged?: true | undefined;
+  })[];
   /** The number of further, smaller tables. */
   unlisted?: number | undefined;
-  /** Equal for servers with the same definitions and rows. Absent unless all of them were read. */
+  /** Of the definitions and rows in its dump. */
   digest?: string | undefined;
+  /** The server has data that its dump lacks, so equal digests prove nothing. */
+  isPartial?: true | undefined;
   /** Equal if all else in the place is, such as the settings. Absent unless all of that was read. */
   otherFiles?: string | undefined;
 }

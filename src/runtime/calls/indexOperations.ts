@@ -38,7 +38,11 @@ export function createIndexOperations({ options }: Runtime) {
       const [before = '', after = ''] = ids;
       const compared = await table.compare(before, after, context.signal);
       // The index has no tables.
-      const tablesOf = async (side: ComparedSide, id: string, other?: TablesByServer) => {
+      const hasServers = table.backups.some(
+        ({ id, coverage }) => ids.includes(id) && coverage?.some(({ server }) => server),
+      );
+      if (!hasServers) return compared;
+      const tablesOf = async (side: ComparedSide, other?: TablesByServer) => {
         if ('cluster' in side)
           return (
             other &&
@@ -46,13 +50,10 @@ export function createIndexOperations({ options }: Runtime) {
               readCurrentTables(deps, other, context),
             )
           );
-        const { coverage = [] } = table.backups.find((backup) => backup.id === id) ?? {};
-        return coverage.some(({ server }) => server)
-          ? (await backupTables(side, context)).tables
-          : undefined;
+        return (await backupTables(side, context)).tables;
       };
-      const earlier = await tablesOf(p.before, before);
-      return withDatabases(compared, earlier, await tablesOf(p.after, after, earlier));
+      const earlier = await tablesOf(p.before);
+      return withDatabases(compared, earlier, await tablesOf(p.after, earlier));
     },
 
     /**

@@ -77,7 +77,7 @@ export function backupTreeRow(
         backup.undated && 'age not known',
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
-        changes && changesText(changes),
+        !backup.safety && changes && changesText(changes),
         incrementalSizeText(backup.files[0].manifest),
       ],
     },

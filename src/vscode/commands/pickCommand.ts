@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as vscode from 'vscode';
 import { TONE_ICONS } from '../../core/sheet';
 import type { CommandId } from '../../ids';
@@ -5,11 +6,15 @@ import { sortWorstFirst } from '../../sheets/clusterState';
 import type { Services } from '../services';
 import { fixesOf } from '../ui/fixes';
 import type { ClusterEntry } from '../store/clusterStore';
+import { withStatusBarProgress } from '../ui/progress';
 import type { PickItem } from '../ui/quickPickItems';
 import type { ClusterArgument } from './choose';
 import { commandsOf } from './commandGroups';
 import type { COMMAND_GROUPS } from './commandGroups';
 import { ADD_CLUSTER, showAdvice } from './filters';
+
+/** A cluster that does not respond must not keep the list closed. */
+const MAX_CHECK_MS = 3000;
 
 type Item = PickItem & { command: CommandId; argument?: object | undefined };
 
@@ -23,6 +28,14 @@ export async function pickCommand(
   if (group === 'repair' && entries.length === 0) {
     showAdvice(services, { text: 'No cluster is configured yet.', next: ADD_CLUSTER });
     return;
+  }
+  if (group === 'repair') {
+    const checks = Promise.allSettled(
+      entries.map((cluster) => services.store.refreshHealth(cluster)),
+    );
+    await withStatusBarProgress('Looking for problems', () =>
+      Promise.race([checks, sleep(MAX_CHECK_MS)]),
+    );
   }
   const fixes = group === 'repair' ? fixItems(services, entries) : undefined;
   const items: Item[] = [

@@ -142,7 +142,7 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
     hint: 'Edit the schedule and the retention',
     action: { command: commands.editPolicy, argument: { entry } },
   });
-  if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
+  if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Edit schedule');
   if (state.next !== undefined) {
     const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
     if (state.needsEditor) return fact(`Next backup due ${time}, if VS Code is open`);

@@ -11,7 +11,7 @@ import { defined } from '../../core/util/defined';
 import { commands, views } from '../../ids';
 import { sortWorstFirst } from '../../sheets/clusterState';
 import type { ClusterArgument } from '../commands/choose';
-import { pageHtml, pageOptions } from '../ui/webviewPage';
+import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupMarks } from './backupMarks';
@@ -64,6 +64,7 @@ class OverviewPanel {
   ) {
     const { context, store, policyStatus, hosted, changes, healthChecks } = services;
     const { webview } = panel;
+    panel.iconPath = tabIcon(context.extensionUri, 'overview');
     const update = () => {
       this.#timer ??= setTimeout(() => this.#post(), UPDATE_DELAY_MS);
     };

@@ -53,7 +53,7 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-/** A restore is confirmed once, so its losses and its first warning are shown even if they need more lines. */
+/** A restore is confirmed once, so its effect, its losses and its first warning are shown even if they need more lines. */
 function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan): DialogText {
   const dangers = new Set([
     ...losses,
@@ -67,6 +67,7 @@ function dialog(message: string, summary: string[], losses: string[], plan: AnyP
     ...losses,
     ...[...dangers].filter((line) => !losses.includes(line)).slice(0, 1),
     ...byWeight.slice(0, 1),
+    ...summary.slice(-1),
   ];
   const fitting = [...new Set(mustRead)];
   for (const line of byWeight)

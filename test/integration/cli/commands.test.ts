@@ -319,7 +319,7 @@ describe('The command line against a real Consul', function () {
       OLD: MASTER,
     });
     assert.equal(code, 0, err);
-    assert.match(out, /^KVS +\d+ +\d+$/m);
+    assert.match(out, /^Keys +\d+ +\d+$/m);
     assert.ok(!(out + err).includes(SecretID) && !(out + err).includes(MASTER));
   });
 

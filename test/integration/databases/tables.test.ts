@@ -32,7 +32,7 @@ describe('A database as tables and rows', () => {
 
   it('has changed if a value has', async () => {
     await sql(`UPDATE customers SET column1 = 'Eve'`);
-    assert.match((await plan()).text, /the same number of rows, but other values/);
+    assert.match((await plan()).text, /customers: 2 rows, other values in the backup/);
   });
 
   it('shows deleted rows in a comparison, a plan and a result, and none of its files', async () => {
@@ -45,6 +45,21 @@ describe('A database as tables and rows', () => {
       await shop.at.restore(backup, '--conflict', 'replace'),
       /orders: 500 rows now, 1,000 in the backup[^]*orders: 500 rows before, 1,000 restored/,
     );
+  });
+
+  it('has its tables in the safety backup, so that the way back shows them too', async () => {
+    const [safety = ''] = /\b0\w{25}\b/.exec((await run('list', '--json')).text) ?? [];
+    const { text } = await run('restore', safety, '--to', 'shop', '--dry-run');
+    assert.match(text, /orders: 1,000 rows now, about 500 in the backup/);
+  });
+
+  it('is not unchanged if a restore would lose rows that no dump shows', async () => {
+    await sql(
+      'CREATE UNLOGGED TABLE carts AS SELECT 1; CREATE MATERIALIZED VIEW luck AS SELECT random()',
+    );
+    backup = await shop.at.backUp();
+    await sql('REFRESH MATERIALIZED VIEW luck');
+    assert.match((await plan()).text, /has a conflict[^]*carts: 1 row now, 0 in the backup/);
   });
 
   it('is not scanned if it is large', async () => {

@@ -132,7 +132,9 @@ export async function confirmAndRestore(
   // The safety backup of a way out has half-restored files.
   const revert = step ? undefined : system && revertOf(plan, result, system.capabilities);
   const next = stepAfterRestore(plan.cluster, result, revert);
-  out.fitted(resultForms(plan, result, { ...restoredNotice(plan, result), ...next }));
+  out.fitted(
+    resultForms(plan, result, { ...restoredNotice(plan, result), ...next }, system?.countTitles),
+  );
   if (result.changes?.some(({ problem }) => problem)) cli.outcome.exit = EXIT.incomplete;
   if (!step) warnOfSkippedObjects(cli, plan);
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);

@@ -38,7 +38,8 @@ import { backupsOf } from '../../backups/backup';
 import { listedDatabases } from '../../manifest';
 import { joinedNeeds } from '../../restoreNeeds';
 
-export interface BackupOptions extends BackupChoices, ClusterCheckOptions {
+export interface BackupOptions
+  extends BackupChoices, ClusterCheckOptions, Pick<BackupRequest, 'countedTables'> {
   standstill?: Standstill | undefined;
 }
 
@@ -109,6 +110,7 @@ export async function backUpLocked(
       knownDatabases,
       purpose,
       standstill: options.standstill,
+      countedTables: options.countedTables,
     });
     const openSource = () => deps.adapter.backup?.({ ...request, checkCluster, ...known }, context);
     return streamToBackupFolder(

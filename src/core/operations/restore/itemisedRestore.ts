@@ -9,7 +9,7 @@ import {
   isClusterBackupError,
   toErrorInfo,
 } from '../../errors';
-import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
+import type { ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
   ItemisedAdapter,
@@ -20,6 +20,7 @@ import type {
   ClusterDependencies,
 } from '../../ports';
 import { notableResults, isActiveChange } from '../../restoreChoices';
+import type { BackupOptions } from '../backup/backup';
 import { assertRestorable, assertSameClusterId, outdatedPlanError } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
@@ -32,6 +33,7 @@ import {
   replacedDatabases,
   unplannedTables,
   withoutFalseConflicts,
+  countedTablesOf,
 } from './plannedDatabases';
 import type { Replaced } from './replaced';
 import { overwrittenObjects } from './revert';
@@ -128,7 +130,10 @@ export async function prepareItemisedRestore(
     });
     return crashes ? withCrashes(result, crashes) : result;
   };
-  return { safety: { scope: now.safety }, run };
+  return {
+    safety: { scope: now.safety, ...defined({ countedTables: countedTablesOf(countedRows) }) },
+    run,
+  };
 }
 
 function withNotReached(
@@ -217,7 +222,7 @@ function assertRestoreComplete(
 /** A restore whose plan was made again under the lock, and has not changed. */
 export interface PreparedRestore {
   /** What the safety backup contains, and how it is made. */
-  safety: BackupChoices;
+  safety: BackupOptions;
   /** Calls `save` for the safety backup, and then changes the cluster. */
   run(save: MakeSafetyBackup | undefined): Promise<RestoreResult>;
 }

@@ -303,11 +303,12 @@ async function planBySystem(
   const lines = await dataLines(deps, plan, request);
   const planned = { content, changes: plan.changes };
   const countedRows = await countReplacedRows(deps, planned, known?.countedRows, context);
+  const changes = withoutFalseConflicts(plan.changes, content, countedRows);
   return {
     ...plan,
     items: [...lines, ...plan.items],
-    changes: withoutFalseConflicts(plan.changes, content, countedRows),
-    ...replacedDatabases(planned, countedRows),
+    changes,
+    ...replacedDatabases({ content, changes }, countedRows),
     ...defined({ countedRows }),
   };
 }

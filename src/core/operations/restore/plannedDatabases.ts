@@ -62,11 +62,25 @@ export function replacedDatabases(
   { content: { tables: saved = {} }, changes = [] }: Planned,
   counted: RestorePlan['countedRows'],
 ): Pick<RestorePlan, 'databases'> {
-  const written = changes.filter(({ action }) => action !== 'leave' && action !== 'cannot');
-  const databases = compareDatabases(
-    serversIn(counted?.tables ?? {}, saved, written),
-    serversIn(saved, saved, written),
+  const written = changes.filter(
+    ({ action, code }) => code === SAME_DATABASE || (action !== 'leave' && action !== 'cannot'),
   );
+  const restored = serversIn(saved, saved, written);
+  for (const [id, server] of Object.entries(restored)) {
+    if (
+      !written.some(
+        (change) => change.id === server.place && change.chosen && change.action !== 'leave',
+      )
+    )
+      continue;
+    restored[id] = {
+      ...server,
+      tables: server.tables.map((table) =>
+        table.isUnlogged ? { ...table, rows: 0, checksum: undefined } : table,
+      ),
+    };
+  }
+  const databases = compareDatabases(serversIn(counted?.tables ?? {}, saved, written), restored);
   return databases.length === 0 ? {} : { databases };
 }
 
@@ -76,11 +90,13 @@ export function withoutFalseConflicts(
   { tables: saved = {} }: SnapshotReport,
   counted: RestorePlan['countedRows'],
 ): PlannedChange[] {
-  const unchanged = Object.entries(saved).flatMap(([id, { place, digest, otherFiles }]) => {
-    const now = counted?.tables[id];
-    const isSame = now?.place === place && now.digest === digest && now.otherFiles === otherFiles;
-    return isSame && digest && otherFiles ? place : [];
-  });
+  const unchanged = Object.entries(saved).flatMap(
+    ([id, { place, digest, otherFiles, isPartial }]) => {
+      const now = counted?.tables[id];
+      const isSame = now?.place === place && now.digest === digest && now.otherFiles === otherFiles;
+      return isSame && !isPartial && !now.isPartial && digest && otherFiles ? place : [];
+    },
+  );
   const reason =
     'Its database has the same rows and settings as in the backup. If its files are damaged, choose to replace it.';
   return changes.map((change) => {
@@ -104,4 +120,19 @@ export function unplannedTables(plan: RestorePlan, now: readonly DatabaseChange[
     );
   const planned = new Set(deletedIn(plan.databases ?? []));
   return deletedIn(now).filter((table) => !planned.has(table));
+}
+
+/** For the safety backup, which reads stopped servers. They may have been written to since. */
+export function countedTablesOf(counted: RestorePlan['countedRows']): TablesByServer | undefined {
+  const servers = Object.entries(counted?.tables ?? {}).map(
+    ([id, { place, tables, unlisted }]): [string, ServerTables] => [
+      id,
+      {
+        place,
+        unlisted,
+        tables: tables.map((table) => ({ ...table, isEstimate: true, isUnlogged: undefined })),
+      },
+    ],
+  );
+  return servers.length === 0 ? undefined : Object.fromEntries(servers);
 }

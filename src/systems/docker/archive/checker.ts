@@ -114,7 +114,7 @@ class ReportFacts {
     return {
       format: 'swarm',
       ...(manifest !== undefined && manifest.version > 1 && { manifestVersion: manifest.version }),
-      ...defined({ incremental: reader.summary?.incremental }),
+      ...defined({ incremental: reader.summary?.incremental, tables: manifest?.countedTables }),
       identity:
         manifest === undefined
           ? {}

@@ -5,6 +5,7 @@ import {
   dumpContentsSchema,
   storedDatabaseSchema,
   type StoredDatabase,
+  countedTablesSchema,
 } from '../../shared/databases/record';
 
 /*
@@ -303,6 +304,7 @@ export const swarmManifestSchema = z.object({
   mode: z.enum(['live', 'consistent', 'cold']),
   parts: z.array(z.enum(['definitions', 'secrets', 'volumes', 'dumps', 'images', 'raft'])),
   only: z.array(z.object({ kind: text, name: text })).optional(),
+  countedTables: countedTablesSchema.optional(),
   /** How many definitions of each kind follow. */
   definitions: z.partialRecord(z.enum(DEFINITION_KINDS), count),
   /** IDs of the secrets whose values follow. */
@@ -408,6 +410,7 @@ export function serversWithContents(manifest: SwarmManifest, summary: SwarmSumma
     id,
     database,
     contents: summary?.databases?.[id],
+    isLoaded: summary?.loads?.includes(id) ?? !database.hasFiles,
   }));
 }
 

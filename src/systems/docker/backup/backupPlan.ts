@@ -202,7 +202,7 @@ export async function planBackup(
       version: versionFor({ repositories: isIncremental, largeImages, orderedDumps }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
-      ...defined({ only: chosen.only }),
+      ...defined({ only: chosen.only, countedTables: request.countedTables }),
       definitions: countByKind(definitions),
       ...contents.manifest,
       ...((orderedDumps || folders.folders.length > 0 || groups !== contents.groups) && { order }),

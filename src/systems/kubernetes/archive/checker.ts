@@ -53,6 +53,7 @@ export class KubernetesChecker implements SnapshotChecker {
       ...(header?.version === DATABASES_VERSION && { manifestVersion: 6 }),
       ...(header?.version === SELECTIVE_VERSION && { manifestVersion: 7 }),
       ...(header?.version === FORMAT_VERSION && { manifestVersion: 9 }),
+      ...defined({ tables: summary?.countedTables }),
       ...(serversOf(summary?.data).length > 0 && {
         databases: Object.fromEntries(dumps.map((one) => [dumpId(one), one.contents])),
         tables: tablesByServer(readServersOf(summary?.data)),

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { countedTablesSchema } from '../../shared/databases/record';
 import { identitySchema } from '../api/identity';
 import { storedDataSchema } from './storedData';
 import { resourceSchema } from '../objects/resource';
@@ -81,6 +82,7 @@ export const headerSchema = z.object({
 export const summarySchema = z.object({
   gaps: z.array(gapSchema),
   data: storedDataSchema.optional(),
+  countedTables: countedTablesSchema.optional(),
   /** As in the manifest, so that the file alone says it too. */
   halfRestored: z.array(z.string()).min(1).optional(),
   /** Of all earlier files, each after its `checksumLine`. */

@@ -132,6 +132,7 @@ export function readServersOf(data: StoredData | undefined) {
   return serversOf(data).map((server) => ({
     id: dumpId(server),
     database: server.database,
+    isLoaded: !server.database.hasFiles,
     contents: data?.servers?.includes(server) ? undefined : server.contents,
   }));
 }

@@ -229,7 +229,12 @@ async function readInto(
     gaps.push(...(await wanted.save(header.selection, context)));
     for (const { id } of wanted.data?.incremental.contents ?? []) unsaved?.delete(id);
     const { data, halfRestored } = wanted;
-    return { gaps, data, ...(halfRestored.length > 0 && { halfRestored }) };
+    return {
+      gaps,
+      data,
+      ...defined({ countedTables: request.countedTables }),
+      ...(halfRestored.length > 0 && { halfRestored }),
+    };
   };
   await writeArchive(header, fill, (chunk) => {
     size += chunk.length;

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { textAt, listAt, objectAt } from '../../shared/jsonValues';
+import { textAt } from '../../shared/jsonValues';
+import { isSame } from '../cluster/differences';
 import { pathOf } from '../objects/paths';
 import type { Step } from './step';
-import { MARK, REPLACED } from '../objects/marks';
+import { MARK, REPLACED, isHeld } from '../objects/marks';
 
 const WITH_REVISIONS = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
 
@@ -38,11 +39,11 @@ export function isNew(step: Step): boolean {
   return step.live === undefined || liveMark(step) === markOf(step);
 }
 
-/** Whether a person or a program other than we and the control plane has set one of its values. */
-export function hasOtherWriter({ live }: Step): boolean {
-  return listAt(live, 'metadata', 'managedFields').some(
-    (entry) =>
-      !/^(cluster-backup|kube-|k3s)/.test(textAt(entry, 'manager') ?? '') &&
-      Object.keys(objectAt(entry, 'fieldsV1')).some((field) => field !== 'f:metadata' && field !== 'f:status'),
-  );
+/** The first write of these differs from the backup on purpose, or the cluster completes it. */
+const WRITTEN_IN_STAGES = /^(persistentvolume(claim)?s|resourcequotas|(cron)?jobs\.batch|pods)$/;
+
+/** Whether an unfinished object no longer has the values that the restore has written. */
+export function isEditedSince({ ref, live, wanted }: Step): boolean {
+  if (live === undefined || isHeld(live) || WRITTEN_IN_STAGES.test(ref.resource)) return false;
+  return !isSame(ref, live, { ...wanted, metadata: live.metadata });
 }

@@ -1,4 +1,4 @@
-import type { DumpContents } from './record';
+import type { DumpContents, Table } from './record';
 
 /** Reads a dump while it streams by, in constant memory. */
 export interface DumpScanner {
@@ -8,6 +8,8 @@ export interface DumpScanner {
   finish(): DumpContents | undefined;
   /** Equal for two complete dumps of the same data. Call it once, at the end. */
   digest?(): string;
+  /** Of the rows of each table that `finish` returns. */
+  checksums?: ReadonlyMap<Table, number | string | undefined>;
 }
 
 /** A database server. It knows neither Docker nor Kubernetes, and the vendor's programs do its work. */

@@ -19,7 +19,14 @@ export async function* scannedDump(
   const contents = scanner.finish();
   if (contents === undefined)
     throw databaseErrors.dumpCut({ message: `The dump of ${type.title} is not complete.` });
-  onContents({ ...withLargestTables(contents), ...defined({ digest: scanner.digest?.() }) });
+  const tables = contents.tables.map((table) => ({
+    ...table,
+    ...defined({ checksum: scanner.checksums?.get(table)?.toString() }),
+  }));
+  onContents({
+    ...withLargestTables({ ...contents, tables }),
+    ...defined({ digest: scanner.digest?.() }),
+  });
 }
 
 /** Shortens the list of tables, so that it can be stored. */

@@ -16,13 +16,19 @@ interface Found {
   views: Set<string>;
   /** The definition and the checksum of each collection. Their order differs between dumps. */
   signatures: string[];
+  checksums: Map<Table, string | undefined>;
   /** The position after the end of the last collection. */
   end?: number;
 }
 
 /** An archive announces its collections, and marks the end of each. */
 export function mongoScanner(): DumpScanner {
-  const found: Found = { tables: new Map(), views: new Set(), signatures: [] };
+  const found: Found = {
+    tables: new Map(),
+    views: new Set(),
+    signatures: [],
+    checksums: new Map(),
+  };
   const reader = new ByteReader((from) => parse(from, found));
   let total = 0;
   return {
@@ -40,6 +46,7 @@ export function mongoScanner(): DumpScanner {
       const isEstimate = all.some(({ database }) => database === '');
       return { databases: [...databases], tables, ...(isEstimate && { isEstimate }) };
     },
+    checksums: found.checksums,
     digest: () => createHash('sha256').update(found.signatures.sort().join('\n')).digest('base64'),
   };
 }
@@ -81,6 +88,7 @@ function* parse(reader: ByteReader, found: Found): Reading<void> {
     }
     if (fields.get('EOF') !== '01') continue;
     sign(fields, 'CRC');
+    found.checksums.set(table, fields.get('CRC'));
     open--;
   }
   found.end = reader.position;

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import type { DumpScanner } from './databaseType';
 import { lineScanner } from './lines';
 import type { Table } from './record';
@@ -17,6 +18,7 @@ const [LINE_FEED, QUOTE, OPEN, CAPITAL_U, BACKSLASH, TICK] = Buffer.from("\n'(U\
 export function mysqlScanner(): DumpScanner {
   const databases = new Set<string>();
   const tables: Table[] = [];
+  const checksums = new Map<Table, number>();
   let database = '';
   let isAnnounced = false;
   let isComplete = false;
@@ -32,10 +34,11 @@ export function mysqlScanner(): DumpScanner {
     if (name === undefined) return;
     const table = { database, name: nameOf(name), rows: 0, bytes: 0 };
     tables.push(table);
-    rows = rowCounter(table);
+    rows = rowCounter(table, checksums);
     isAnnounced = false;
   });
   return withTextDigest({
+    checksums,
     push(chunk) {
       for (let at = 0; at < chunk.length;) {
         if (rows !== undefined) {
@@ -54,7 +57,10 @@ export function mysqlScanner(): DumpScanner {
 }
 
 /** A row begins with a parenthesis outside of quotes. So does a list of columns, but a quoted name follows that. */
-function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
+function rowCounter(
+  table: Table,
+  checksums: Map<Table, number>,
+): (chunk: Buffer, start: number) => number {
   const state = { quote: 0, previous: LINE_FEED, lineAt: 0 };
   return (chunk, start) => {
     let { quote, previous } = state;
@@ -74,6 +80,7 @@ function rowCounter(table: Table): (chunk: Buffer, start: number) => number {
     }
     Object.assign(state, { quote, previous });
     table.bytes += at - start;
+    if (at > start) checksums.set(table, crc32(chunk.subarray(start, at), checksums.get(table)));
     if (table.bytes - state.lineAt > MAX_STATEMENT_BYTES) {
       throw databaseErrors.failed({
         message: 'A row has over 1 GiB in the dump, so no server could load it.',

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { shellScript, withoutComments } from '../../../text/script';
 import type { DatabaseType, DumpScanner } from './databaseType';
 import { lineScanner } from './lines';
@@ -35,9 +36,18 @@ function scanner(): DumpScanner {
   let table: Table | undefined;
   let isInRows = false;
   let isComplete = false;
+  let isPartial = false;
+  const checksums = new Map<Table, number>();
+  let chunk: Buffer = Buffer.alloc(0);
+  /** Where the last line has ended and the rows have begun, counted from the start of the chunk. */
+  let [lineEnd, rowsStart] = [0, 0];
+  const sumRows = (of: Table, end: number) =>
+    checksums.set(of, crc32(chunk.subarray(Math.max(0, rowsStart), end), checksums.get(of)));
   const lines = lineScanner((bytes, start, end, length) => {
+    lineEnd += length;
     if (isInRows && table !== undefined) {
       if (length === 3 && bytes[start] === BACKSLASH && bytes[start + 1] === 0x2e) {
+        sumRows(table, lineEnd);
         tables.push(table);
         table = undefined;
         isInRows = false;
@@ -48,6 +58,7 @@ function scanner(): DumpScanner {
       return;
     }
     isComplete = false;
+    rowsStart = lineEnd;
     // A name can have line feeds, and a long list of columns is not passed on to its end.
     if (table !== undefined)
       isInRows =
@@ -55,16 +66,27 @@ function scanner(): DumpScanner {
     if (bytes[start] !== DASH) return;
     const line = bytes.toString('utf8', start, end).replaceAll('\t', ' ');
     isComplete = line === LAST_LINE;
+    isPartial ||= line.includes('; Type: MATERIALIZED VIEW DATA; ');
     if (line.startsWith(DATABASE_LINE)) databases.push(line.slice(DATABASE_LINE.length));
     const [, name, schema] = TABLE_LINE.exec(line) ?? [];
     if (name === undefined) return;
     table = { database: databases.at(-1) ?? '', name: `${schema}.${name}`, rows: 0, bytes: 0 };
   });
   return {
-    push: (chunk) => lines.push(chunk),
+    checksums,
+    push(next) {
+      lines.push((chunk = next));
+      if (isInRows && table !== undefined && rowsStart < chunk.length) sumRows(table, chunk.length);
+      lineEnd -= chunk.length;
+      rowsStart -= chunk.length;
+    },
     finish: () =>
       isComplete && lines.isAtLineStart
-        ? { databases: databases.filter((name) => name !== 'template1'), tables }
+        ? {
+            databases: databases.filter((name) => name !== 'template1'),
+            tables,
+            ...(isPartial && { isPartial }),
+          }
         : undefined,
   };
 }

@@ -29,7 +29,14 @@ export const serverSchema = z.object({
   loadScript: z.string().optional(),
 });
 
-const tableSchema = z.object({ database: text, name: text, rows: count, bytes: count });
+const tableSchema = z.object({
+  database: text,
+  name: text,
+  rows: count,
+  bytes: count,
+  checksum: text.optional(),
+  isUnlogged: z.literal(true).optional(),
+});
 
 /** What a complete dump contains. */
 export const dumpContentsSchema = z.object({
@@ -43,7 +50,19 @@ export const dumpContentsSchema = z.object({
   isEstimate: z.boolean().optional(),
   /** See `DumpScanner`. */
   digest: text.optional(),
+  /** It has data that a load computes again, such as a materialized view. */
+  isPartial: z.literal(true).optional(),
 });
+
+/** What the restore that has made a safety backup had counted just before. */
+export const countedTablesSchema = z.record(
+  text,
+  z.object({
+    place: text,
+    tables: z.array(tableSchema.extend({ isEstimate: z.literal(true).optional() })),
+    unlisted: count.optional(),
+  }),
+);
 
 export const storedDatabaseSchema = serverSchema.extend({
   image: z.object({ name: text, id: text.optional(), digests: z.array(text).optional() }),

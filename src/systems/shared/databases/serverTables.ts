@@ -11,6 +11,8 @@ interface ReadServer {
   database: StoredDatabase;
   /** Of its dump, if that is complete. */
   contents: DumpContents | undefined;
+  /** A restore of its place loads that dump. */
+  isLoaded?: boolean;
 }
 
 const keyOf = ({ database, name }: Table) => `${database}\t${name}`;
@@ -24,20 +26,27 @@ export function tablesByServer(servers: readonly ReadServer[]): TablesByServer {
 function tablesOf({
   database: { place, catalog, caveat, otherFiles },
   contents,
+  isLoaded,
 }: ReadServer): ServerTables {
-  const dumped = contents?.tables ?? [];
+  const unlogged = new Set(
+    catalog?.tables.filter(({ isUnlogged }) => isUnlogged && !isLoaded).map(keyOf),
+  );
+  const dumped = (contents?.tables ?? []).map((table) =>
+    unlogged.has(keyOf(table)) ? { ...table, isUnlogged: true as const } : table,
+  );
   const keys = new Set(dumped.map(keyOf));
   const omitted = contents?.unlisted
     ? []
     : (catalog?.tables.filter((table) => !keys.has(keyOf(table))) ?? []);
   const estimated = (tables: Table[]) =>
     tables.map((table) => ({ ...table, isEstimate: true as const }));
-  const isComplete = caveat === undefined && omitted.length === 0;
+  const isComplete = caveat === undefined && omitted.length === 0 && !contents?.isPartial;
   return {
     place,
     tables: [...(contents?.isEstimate ? estimated(dumped) : dumped), ...estimated(omitted)],
     ...defined({ unlisted: (contents ?? catalog)?.unlisted, otherFiles }),
-    ...(isComplete && defined({ digest: contents?.digest })),
+    ...defined({ digest: contents?.digest }),
+    ...(!isComplete && { isPartial: true }),
   };
 }
 

@@ -4,6 +4,7 @@ import type { TablesByServer } from '../../../../src/core/ports';
 import { PLAN_SIDES, tableChangeLines } from '../../../../src/sheets/databaseChanges';
 import { startedText } from '../../../../src/sheets/databases';
 import { withTextDigest } from '../../../../src/systems/shared/databases/textDigest';
+import { databaseTypeOf } from '../../../../src/systems/shared/databases/types';
 
 const server = (rows: Record<string, number>, more = {}, ofEach = {}) => ({
   'dump/db/postgres': {
@@ -83,4 +84,27 @@ describe('The text about a started database', () => {
       'shop-db: started from this backup in 14 s, 41 tables, 1.2 million rows',
     );
   });
+});
+
+describe('The checksum of a table in a dump', () => {
+  const dumps = {
+    postgres: (row: string) =>
+      `-- Data for Name: t; Type: TABLE DATA; Schema: s; Owner: o\nCOPY t FROM stdin;\n${row}\n\\.\n\n`,
+    mysql: (row: string) =>
+      `-- Dumping data for table \`t\`\nLOCK TABLES \`t\` WRITE;\nINSERT ('${row}');\nUNLOCK TABLES;\n`,
+  };
+  for (const [type, dumpOf] of Object.entries(dumps)) {
+    it(`of ${type} depends only on its rows`, () => {
+      const checksumsOf = (rows: string[], size: number) => {
+        const bytes = Buffer.from(rows.map(dumpOf).join(''));
+        const scanner = databaseTypeOf({ type }).scanner();
+        for (let at = 0; at < bytes.length; at += size) scanner.push(bytes.subarray(at, at + size));
+        return [...(scanner.checksums?.values() ?? [])];
+      };
+      const [first, second] = checksumsOf(['Ada', 'Eve'], 1000);
+      assert.notEqual(first, second);
+      for (let size = 1; size < 100; size++)
+        assert.deepEqual(checksumsOf(['Eve', 'Ada'], size), [second, first]);
+    });
+  }
 });

@@ -169,7 +169,7 @@ describe('a cluster in the overview', () => {
     const stopped = summaryOf([backup()], policy, { observed: { runners } }, { policyStatus });
     assert.deepEqual(
       [stopped.label, stopped.facts[1], stopped.buttons],
-      ['At risk · schedules off', 'Schedules off', [['Run Schedules', commands.startSchedules]]],
+      ['At risk · schedules off', 'Edit schedule', [['Run Schedules', commands.startSchedules]]],
     );
     const unknown = summaryOf([backup()], policy, {}, { policyStatus, isRunnerUnknown: true });
     assert.equal(
@@ -201,7 +201,7 @@ describe('a cluster in the overview', () => {
       {},
       { idle: {}, policyStatus: { lines: [], next: 1 } },
     );
-    assert.equal(facts[0], 'Schedules off');
+    assert.equal(facts[0], 'Edit schedule');
     assert.deepEqual(buttons, [
       ['Back Up Now', commands.createBackup],
       ['Run Schedules', commands.startSchedules],

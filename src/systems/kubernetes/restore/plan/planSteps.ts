@@ -10,7 +10,7 @@ import { NAMESPACES } from '../../cluster/survey';
 import type { KubernetesClient } from '../../connection/client';
 import { Cluster, isBeingDeleted, Refusal, orRefusal } from '../../cluster/cluster';
 import { isSame } from '../../cluster/differences';
-import { isNew, isUnfinished, hasOtherWriter } from '../mark';
+import { isNew, isUnfinished, isEditedSince } from '../mark';
 import { inStages } from '../order';
 import { adaptSecret, isEmptyAccount } from '../resources/accounts';
 import { guardClaims } from '../resources/claimGuard';
@@ -207,7 +207,7 @@ function decide(step: Step, planning: Planning): void {
   if (isWritten(step)) return;
   if (live === undefined) {
     step.action = 'create';
-  } else if (isUnfinished(step) && !(isReplaced(step, planning) && hasOtherWriter(step) && !isSame(ref, live, wanted))) {
+  } else if (isUnfinished(step) && !(isReplaced(step, planning) && isEditedSince(step))) {
     step.action = 'finish';
     note(step, 'An interrupted restore has written it, and this one finishes it.');
   } else if (step.isDependency === true || isSame(ref, live, wanted)) {

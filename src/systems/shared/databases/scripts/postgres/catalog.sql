@@ -2,7 +2,8 @@
 -- It takes no lock, so it never waits for a migration. It needs a superuser.
 SELECT 'database', translate(current_database(), E'\t', ' ') WHERE current_database() <> 'template1';
 SELECT 'table', translate(current_database(), E'\t', ' '), translate(nspname || '.' || relname, E'\t\r\n', '   '),
-  pg_stat_get_live_tuples(c.oid), greatest(relpages::bigint * 8192, (pg_stat_file(pg_relation_filepath(c.oid), true)).size)
+  pg_stat_get_live_tuples(c.oid), greatest(relpages::bigint * 8192, (pg_stat_file(pg_relation_filepath(c.oid), true)).size),
+  relpersistence
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema');
 SELECT 'warning', format('Unlogged tables of %s, such as %s, come back empty, as after a crash. To get their rows, restore the dump.',
