@@ -15,7 +15,7 @@ import {
 } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';
 import { withLocalTimes } from '../../text/localTime';
-import { type DialogText, MAX_DIALOG_LINES, dialogLines } from '../ui/messages/dialog';
+import type { DialogText } from '../ui/messages/dialog';
 
 const MAX_NAMES = 2;
 
@@ -53,28 +53,11 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
   ]);
 }
 
-/** A restore is confirmed once, so its effect, its losses and its first warning are shown even if they need more lines. */
+/** A restore is confirmed once, so only its further warnings are left to the details. */
 function dialog(message: string, summary: string[], losses: string[], plan: AnyPlan): DialogText {
-  const dangers = new Set([
-    ...losses,
-    ...dangersOf(plan.items).map((title) => `${withLocalTimes(title)}.`),
-  ]);
-  const safety = safetyBackupText(plan);
-  const byWeight = plan.safetyBackup
-    ? [...dangers, safety, ...summary]
-    : [safety, ...dangers, ...summary];
-  const mustRead = [
-    ...losses,
-    ...[...dangers].filter((line) => !losses.includes(line)).slice(0, 1),
-    ...byWeight.slice(0, 1),
-    ...summary.slice(-1),
-  ];
-  const fitting = [...new Set(mustRead)];
-  for (const line of byWeight)
-    if (!fitting.includes(line) && dialogLines(message, ...fitting, line) <= MAX_DIALOG_LINES)
-      fitting.push(line);
-  const all = [...summary, ...dangers, safety];
-  const shown = all.filter((line) => fitting.includes(line));
-  const more = all.filter((line) => !shown.includes(line)).join('\n\n');
-  return { message, detail: shown.join('\n'), more: more || undefined };
+  const [first, ...further] = dangersOf(plan.items)
+    .map((title) => `${withLocalTimes(title)}.`)
+    .filter((line) => !losses.includes(line));
+  const shown = applicableEntries([...summary, ...new Set(losses), first, safetyBackupText(plan)]);
+  return { message, detail: shown.join('\n'), more: further.join('\n\n') || undefined };
 }

@@ -15,7 +15,7 @@ export function notificationBreach(text: string, code?: string): string | undefi
 export function dialogBreach(text: string): string | undefined {
   const lines = dialogLines(text);
   // The one dialog of a restore names all its losses.
-  const limit = /^(Restore|Replace everything|Undo) /.test(text) ? 10 : MAX_DIALOG_LINES;
+  const limit = /^(Restore|Replace everything|Undo) /.test(text) ? 14 : MAX_DIALOG_LINES;
   return lines > limit ? `A dialog has ${lines} lines: ${text}` : undefined;
 }
 
