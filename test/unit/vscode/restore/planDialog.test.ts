@@ -6,30 +6,24 @@ import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 const replaced = (id: string) => change(id, { action: 'update', destructive: true });
 
 describe('the dialog before a restore', () => {
-  it('has what is lost, the warning and the safety backup in four lines', () => {
+  it('has the effect, what is lost, the warning and the safety backup', () => {
     const items = [{ severity: 'warning', code: 'x.old', title: 'The backup is old' } as const];
     const plan = itemisedPlan([change('kv/new'), replaced('kv/a')], { items });
     const { message, detail = '', more } = restoreDialog(plan, 'nightly');
     assert.deepEqual(`${message}\n${detail}`.split('\n'), [
       'Restore into cluster "prod"?',
+      'From nightly: create 1 object, change 1 object.',
       'Existing data is lost from kv/a.',
       'The backup is old.',
       'A safety backup is made first.',
     ]);
-    assert.equal(more, 'From nightly: create 1 object, change 1 object.');
+    assert.equal(more, undefined);
   });
 
-  it('names what is selected, and prefers that to the counts', () => {
+  it('names what is selected', () => {
     const only = [{ kind: 'kv', name: 'app/' }];
     const created = restoreDialog(itemisedPlan([change('kv/app/a')]), 'nightly', only);
     assert.match(created.detail ?? '', /^Selected: kv\/app\/\.\nFrom nightly: create 1 object/);
-    const { detail = '', more = '' } = restoreDialog(
-      itemisedPlan([replaced('kv/app/a')]),
-      'nightly',
-      only,
-    );
-    assert.match(detail, /^Selected: kv\/app\/\.\nExisting data is lost/);
-    assert.match(more, /^From nightly/);
   });
 
   it('says how many of the chosen objects are not restored', () => {
@@ -43,7 +37,7 @@ describe('the dialog before a restore', () => {
     const loss = { ...old, code: 'x.loss', title: 'Tasks are killed', destructive: true };
     const detailOf = (...items: (typeof old | typeof loss)[]) =>
       restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly').detail ?? '';
-    assert.match(detailOf(old, loss), /^Tasks are killed\.\nThe backup is old\./);
+    assert.match(detailOf(old, loss), /\nTasks are killed\.\nThe backup is old\./);
     assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
   });
 
@@ -52,15 +46,14 @@ describe('the dialog before a restore', () => {
       ({ severity: 'warning', code: title, title, destructive: true }) as const;
     const items = [loss('All data is replaced'), loss('A backup is deleted too. '.repeat(5))];
     const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly');
-    assert.match(detail, /^All data is replaced\.\nA backup is deleted too/);
+    assert.match(detail, /\nAll data is replaced\.\nA backup is deleted too/);
   });
 
   it('keeps the loss and the missing safety backup in view if the names are long', () => {
     const id = `kv/${'long/'.repeat(10)}end`;
     const plan = itemisedPlan([replaced(id)], { safetyBackup: false });
-    const { detail = '', more = '' } = restoreDialog(plan, 'nightly');
-    assert.match(detail, /^Existing data is lost from .*end\.\nNo safety backup/);
-    assert.match(more, /From nightly/);
+    const { detail = '' } = restoreDialog(plan, 'nightly');
+    assert.match(detail, /\nExisting data is lost from .*end\.\nNo safety backup/);
   });
 });
 
