@@ -28,7 +28,7 @@ function tableNamer(tables: readonly TableChange[]): (table: TableChange) => str
 
 /** Returns one line for each table, such as `orders: 500 rows now, 1,240 in the backup`. */
 export function tableChangeLines(
-  { state, tables, unlisted }: DatabaseChange,
+  { state, tables, unlisted, isPartial }: DatabaseChange,
   [earlier, later]: Sides,
   limit = MAX_LISTED_TABLES,
 ): string[] {
@@ -47,6 +47,7 @@ export function tableChangeLines(
     ...lines,
     tables.length > limit && `and ${counted(tables.length - limit, 'more table')}`,
     unlisted !== undefined && `${counted(unlisted, 'small table')} not compared`,
+    isPartial && 'not compared: what a dump lacks, such as the rows of materialized views',
   ]);
 }
 
@@ -84,7 +85,7 @@ export function databasesSection(
     groups: [
       {
         lines: tableChangeLines(
-          withDeletedFirst(database),
+          withLossesFirst(database),
           isOver ? RESULT_SIDES : PLAN_SIDES,
           limit,
         ),
@@ -108,10 +109,12 @@ export function tablesText(database: DatabaseChange, side: 'before' | 'after'): 
     .join('');
 }
 
-function withDeletedFirst(database: DatabaseChange): DatabaseChange {
+function withLossesFirst(database: DatabaseChange): DatabaseChange {
+  const rankOf = ({ before, after }: TableChange) =>
+    !after ? 0 : after.rows < (before?.rows ?? 0) ? 1 : 2;
   return {
     ...database,
-    tables: database.tables.toSorted((a, b) => Number(!!a.after) - Number(!!b.after)),
+    tables: database.tables.toSorted((a, b) => rankOf(a) - rankOf(b)),
   };
 }
 

@@ -26,6 +26,8 @@ export interface DatabaseChange {
   tables: TableChange[];
   /** The number of small tables that were not compared. */
   unlisted?: number;
+  /** As in `ServerTables`. */
+  isPartial?: true;
 }
 
 export function compareDatabases(
@@ -42,6 +44,7 @@ export function compareDatabases(
       state: stateOf(was, is, tables),
       tables,
       ...(unlisted > 0 && { unlisted }),
+      ...(was?.digest && is?.digest && defined({ isPartial: was.isPartial ?? is.isPartial })),
     };
   });
 }

@@ -59,7 +59,10 @@ describe('A database as tables and rows', () => {
     );
     backup = await shop.at.backUp();
     await sql('REFRESH MATERIALIZED VIEW luck');
-    assert.match((await plan()).text, /has a conflict[^]*carts: 1 row now, 0 in the backup/);
+    assert.match(
+      (await plan()).text,
+      /has a conflict[^]*carts: 1 row now, 0 in the backup[^]*materialized/,
+    );
   });
 
   it('is not scanned if it is large', async () => {
