@@ -1,5 +1,4 @@
 import type { Advice } from './advice';
-import type { DatabaseChange } from './contents/databaseChanges';
 import type {
   DifferenceCounts,
   BackupFile,
@@ -11,9 +10,8 @@ import type {
   ItemSelector,
   RestoreChoices,
 } from './model';
-import type { TablesByServer } from './ports';
 import type { ProgressUpdate } from './ports/run';
-import type { SnapshotReport } from './ports/snapshot';
+import type { DatabaseChange, TablesByServer, SnapshotReport } from './ports/snapshot';
 
 /** A `blocker` stops the restore, a `warning` must be read, and `info` is only shown. */
 export type PlanSeverity = 'info' | 'warning' | 'blocker';

@@ -1,6 +1,5 @@
-import type { DatabaseChange, TableChange } from '../core/contents/databaseChanges';
 import type { PlannedChange } from '../core/plan';
-import type { RowCount } from '../core/ports';
+import type { RowCount, DatabaseChange, TableChange } from '../core/ports';
 import { type Notice, type Section, applicableEntries } from '../core/sheet';
 import { countText, counted } from '../text/figures';
 import { serverNameOf } from './databases';

@@ -1,6 +1,5 @@
 import { throwIfCancelled } from '../errors';
-import type { ContentsQuery, ContentsObject, CoverageRule } from '../ports';
-import type { DatabaseChange } from './databaseChanges';
+import type { ContentsQuery, ContentsObject, CoverageRule, DatabaseChange } from '../ports';
 import { isSameVersion, lacksValue } from './fingerprint';
 import type { Fingerprints } from './fingerprint';
 import { comparePaths } from './pathIndex';

@@ -1,34 +1,9 @@
-import type { RowCount, ServerTables, TablesByServer } from '../ports';
+import type { ServerTables, TablesByServer, DatabaseChange, TableChange } from '../ports';
 import { defined } from '../util/defined';
 import type { Comparison, Difference } from './compare';
 
 /** Estimates count as different only if one is below this fraction of the other. */
 const ESTIMATE_TOLERANCE = 0.9;
-
-/** A side is absent if it lacks the table. */
-export interface TableChange {
-  database: string;
-  name: string;
-  before?: RowCount;
-  after?: RowCount;
-  /** It has the same number of rows. */
-  hasOtherValues?: true;
-}
-
-/** How a database server differs between two states. */
-export interface DatabaseChange {
-  /** The ID of its dump. */
-  id: string;
-  place: string;
-  /** `sameCounts`: the rows were only counted, so their values may differ. `unknown`: one side was not read. */
-  state: 'same' | 'changed' | 'sameCounts' | 'unknown';
-  /** Those that differ, the greatest difference first. If the state is unknown, those of the side that was read. */
-  tables: TableChange[];
-  /** The number of small tables that were not compared. */
-  unlisted?: number;
-  /** As in `ServerTables`. */
-  isPartial?: true;
-}
 
 export function compareDatabases(
   before: TablesByServer = {},

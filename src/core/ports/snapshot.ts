@@ -51,6 +51,31 @@ export interface ServerTables {
 /** By the ID of each server's dump, also if it has none. */
 export type TablesByServer = Record<string, ServerTables>;
 
+/** A side is absent if it lacks the table. */
+export interface TableChange {
+  database: string;
+  name: string;
+  before?: RowCount;
+  after?: RowCount;
+  /** It has the same number of rows. */
+  hasOtherValues?: true;
+}
+
+/** How a database server differs between two states. */
+export interface DatabaseChange {
+  /** The ID of its dump. */
+  id: string;
+  place: string;
+  /** `sameCounts`: the rows were only counted, so their values may differ. `unknown`: one side was not read. */
+  state: 'same' | 'changed' | 'sameCounts' | 'unknown';
+  /** Those that differ, the greatest difference first. If the state is unknown, those of the side that was read. */
+  tables: TableChange[];
+  /** The number of small tables that were not compared. */
+  unlisted?: number;
+  /** As in `ServerTables`. */
+  isPartial?: true;
+}
+
 /** The contents of a snapshot, as far as it could be read. */
 export interface SnapshotReport {
   /** Format id, e.g. `consul`. */

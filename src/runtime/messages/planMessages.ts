@@ -1,8 +1,8 @@
-import type { DatabaseChange } from '../../core/contents/databaseChanges';
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
 import type { Replaced } from '../../core/operations/restore/replaced';
 import type { Revert } from '../../core/operations/restore/revert';
 import type { AnyPlan, PlanLine } from '../../core/plan';
+import type { DatabaseChange } from '../../core/ports';
 import type { UnfinishedRestore } from '../../core/restoreRecord';
 
 /** A way out of an unfinished restore. `keep` accepts the files as they are, and releases the programs. */

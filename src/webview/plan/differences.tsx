@@ -38,9 +38,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
               <summary>{countText(total - first)} more</summary>
               {list(paths.slice(first))}
               {total > paths.length && (
-                <p class="muted">
-                  {countText(total - paths.length)} more are not listed.
-                </p>
+                <p class="muted">{countText(total - paths.length)} more are not listed.</p>
               )}
             </details>
           )}

@@ -1,6 +1,5 @@
 import type { Readable } from 'node:stream';
 import { truncatedListText } from '../../../text/figures';
-import type { DatabaseChange } from '../../contents/databaseChanges';
 import { defined } from '../../util/defined';
 import {
   coreErrors,
@@ -18,6 +17,7 @@ import type {
   Replacement,
   Standstill,
   ClusterDependencies,
+  DatabaseChange,
 } from '../../ports';
 import { notableResults, isActiveChange } from '../../restoreChoices';
 import type { BackupOptions } from '../backup/backup';

@@ -1,4 +1,4 @@
-import { type DatabaseChange, compareDatabases } from '../../contents/databaseChanges';
+import { compareDatabases } from '../../contents/databaseChanges';
 import {
   CONTENT_DIFFERENCE,
   type PlannedChange,
@@ -11,6 +11,7 @@ import type {
   ServerTables,
   SnapshotReport,
   TablesByServer,
+  DatabaseChange,
 } from '../../ports';
 import { readCurrentTables } from '../currentTables';
 

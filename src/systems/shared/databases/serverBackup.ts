@@ -44,19 +44,19 @@ export class DatabaseStream {
     const type = databaseTypeOf(this.database);
     let done = 0;
     try {
- for await (const chunk of scannedDump(
-      type,
-      this.open(context),
-      (all) => (this.contents = all),
-    )) {
-      context.progress({ phase, done: (done += chunk.length), unit: 'bytes' });
-      yield chunk;
+      for await (const chunk of scannedDump(
+        type,
+        this.open(context),
+        (all) => (this.contents = all),
+      )) {
+        context.progress({ phase, done: (done += chunk.length), unit: 'bytes' });
+        yield chunk;
+      }
+    } catch (error) {
+      // A second try would come after the files, whose moment must be the later one.
+      if (this.ending === LOG_ENDINGS.withFiles) this.failure = asError(error);
+      throw error;
     }
- } catch (error) {
- // A second try would come after the files, whose moment must be the later one.
- if (this.ending === LOG_ENDINGS.withFiles) this.failure = asError(error);
- throw error;
- }
   }
 }
 

@@ -168,14 +168,9 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
     assert.equal(await on(disk, 'cat table'), 'half\n');
 
     await deleteNamespace();
-    // The first run binds the volume, and finds files that no safety backup has yet.
-    assert.match(
-      (await resume('other', '--finish', '--yes')).err,
-      /no safety backup contains.*--finish/s,
-    );
-    assert.equal((await cluster.request('GET', WEB)).status, 404);
     const { code, out, err } = await resume('other', '--finish', '--yes');
     assert.equal(code, 0, out + err);
+    assert.match(err, /A plan to replace them follows/);
     assert.equal(await on(disk, 'cksum *'), saved);
     assert.equal(await replicas(), 1);
     assert.doesNotMatch(

@@ -179,8 +179,7 @@ describe('Restoring among existing Kubernetes objects', () => {
         };
       },
       pathOf: (name) => `namespace/${NAME}/configmaps/${name}`,
-      write: (name, word) =>
-        change(`configmaps/${name}`, { data: { word } }),
+      write: (name, word) => change(`configmaps/${name}`, { data: { word } }),
       read: async (name) =>
         textAt(await test.cluster.get(url(`configmaps/${name}`)), 'data', 'word'),
     };
