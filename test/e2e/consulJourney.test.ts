@@ -62,9 +62,6 @@ describe('A person who restores single keys of Consul @repeatable', function () 
     const now = workbench.page.getByRole('tab', { name: /before-upgrade ↔ prod now/ });
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Compare Backups (Diff)…', now);
     await restoreThis().click();
-    await workbench.quickPickItem(CHANGED_KEY).waitFor();
-    await workbench.screenshot('consul-restore-from-list');
-    await workbench.pick(CHANGED_KEY);
     const frame = workbench.customEditorFrame();
     await frame.getByRole('row', { name: /item-0.*Update/s }).waitFor();
     assert.equal(await restoreThis().count(), 0);
