@@ -44,7 +44,7 @@ describe('An earlier state of a database', () => {
         `Database shop-db-1: 3 tables differ
   orders: 1,000 rows before, 10 after
   customers: 2 rows before, missing after
-  visits: missing before, 2 rows after\n`,
+  visits: 1 row before, 2 after\n`,
       );
     }
   });
