@@ -10,7 +10,7 @@ import { tablesByServer } from './serverTables';
 /** A larger server is not read. Its own estimates are used. */
 const MAX_READ_BYTES = 32e6;
 /** A dump waits for any lock, such as that of a migration. */
-const MAX_READ_MS = 15_000;
+const MAX_READ_MS = 30_000;
 
 /** Returns the tables that running servers have now. It changes nothing. */
 export async function currentTables(
