@@ -148,7 +148,8 @@ describe('A person with the packaged extension @repeatable', function () {
   });
 
   it('reverts the restore, and has the later key again', async () => {
-    await workbench.answerNotification('Restored "prod"', 'Revert Restore…');
+    // The notification has this button too, but may have closed by now.
+    await page().getByRole('button', { name: 'Revert Restore…' }).click();
     await page().getByRole('heading', { name: 'Created: 3 keys' }).waitFor();
     await page().getByRole('button', { name: 'Restore…', exact: true }).click();
     await workbench.answerDialog('Restore prod');
