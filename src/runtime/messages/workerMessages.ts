@@ -5,7 +5,9 @@ import type { BucketKeys } from '../../core/copies/bucketKeys';
 /** From the caller to the operations process. */
 export type WorkerRequest =
   /** Always the first message. */
-  | { type: 'start'; options: OperationsOptions }
+  { type: 'start'; options: OperationsOptions } | CallerMessage;
+
+export type CallerMessage =
   | {
       type: 'call';
       id: number;
@@ -15,11 +17,17 @@ export type WorkerRequest =
       asks: string[];
       /** The caller answers `askKey`. */
       hasKeys: boolean;
-      bucketKeys?: BucketKeys | undefined;
+      /** These are as in `CallOptions`. */
+      own?: boolean;
+      workId?: string;
+      bucketKeys?: BucketKeys;
+      variables?: Record<string, string>;
     }
   | { type: 'cancel'; id: number }
   /** A requested callback has finished or failed. */
   | { type: 'answer'; ask: number; error?: ErrorInfo; value?: unknown };
+
+export type CallMessage = Extract<CallerMessage, { type: 'call' }>;
 
 /** From the operations process to the caller. */
 export type WorkerReply =

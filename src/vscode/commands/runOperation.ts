@@ -1,5 +1,6 @@
 import { ulid } from 'ulid';
 import type { Operations, ActivityParams } from '../../runtime/operations';
+import type { ParamsOf, ResultOf } from '../../runtime/workers/caller';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import type { ProgressHandle } from '../ui/progress';
 import { progressText, RateMeter } from '../ui/progressText';
@@ -33,8 +34,8 @@ type LongMethod =
   | 'planHostedRehearsal'
   | 'planHostedRemove'
   | 'planPrune';
-type Params<M extends LongMethod> = Parameters<Operations[M]>[0];
-type Result<M extends LongMethod> = Awaited<ReturnType<Operations[M]>>;
+type Params<M extends LongMethod> = ParamsOf<Operations[M]>;
+type Result<M extends LongMethod> = ResultOf<Operations[M]>;
 
 /**
  * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
@@ -102,6 +103,7 @@ async function runTracked<M extends LongMethod>(
   try {
     return await client.call(method, { ...params, activityId } as unknown as Params<M>, {
       own: true,
+      workId: activityId,
       askKey,
       signal: abort.signal,
       progress: (update) => {

@@ -10,7 +10,7 @@ import type {
   ShownError,
 } from '../../runtime/messages/fileMessages';
 import { backupSourceOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import type { CallOptions } from '../../runtime/workers/operationsClient';
+import type { CallOptions } from '../../runtime/workers/caller';
 import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';

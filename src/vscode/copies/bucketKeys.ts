@@ -2,7 +2,7 @@ import { bucketIdOf } from '../../core/copies/bucketKeys';
 import type { AccessKeys } from '../../core/copies/bucketKeys';
 import { locationText } from '../../core/copies/copyAddress';
 import { commands } from '../../ids';
-import type { CallOptions } from '../../runtime/workers/operationsClient';
+import type { CallOptions } from '../../runtime/workers/caller';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import type { Services } from '../services';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import type { CallOptions } from '../../runtime/workers/operationsClient';
+import type { CallOptions } from '../../runtime/workers/caller';
 import { coreErrors } from '../../core/errors';
 import type { DecryptionSecrets, TextForm } from '../../core/ports';
 import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';

@@ -4,7 +4,8 @@ import type { IndexLocation, UnreadBackup } from '../../runtime/indexing/cluster
 import { NOW, VERSIONS_PER_PAGE } from '../../runtime/messages/historyMessages';
 import type { CurrentVersion, ShownHistory } from '../../runtime/messages/historyMessages';
 import type { ReadVersion } from '../../runtime/calls/historyOperations';
-import type { CallOptions, OperationsClient } from '../../runtime/workers/operationsClient';
+import type { CallOptions } from '../../runtime/workers/caller';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import { isSameVersion, lacksValue } from '../../core/contents/fingerprint';
 import { versionBefore } from '../../core/history/objectHistory';
 import type { ObjectVersion } from '../../core/history/objectHistory';
