@@ -19,6 +19,7 @@ import type { AnyRestorePlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/backups/hostedPolicy';
 import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
+import { createActivityOperations } from './calls/activityOperations';
 import { SourceComparison } from './calls/sourceComparison';
 import { openFolderOrCopies } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
@@ -126,6 +127,7 @@ export function createOperations(options: OperationsOptions) {
     ...createPolicyOperations(runtime),
     ...createUndoOperations(runtime),
     ...createVerdictOperations(runtime),
+    ...createActivityOperations(runtime),
     findClustersAt,
     openClusterAt,
     prepareRecoveredCluster,

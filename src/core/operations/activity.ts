@@ -55,6 +55,8 @@ export type NewActivity = Pick<
 
 export interface ActivityWriter {
   readonly id: string;
+  /** Aborted when another process cancels the activity. */
+  readonly cancelled?: AbortSignal;
   log(level: 'debug' | 'info' | 'warn' | 'error', message: string): void;
   /** Saved at most a few times per second. */
   progress(update: ProgressUpdate): void;
@@ -140,9 +142,12 @@ export async function recordActivity<T>(
     writer.progress(update);
     context.progress(update);
   };
+  const signal = writer.cancelled
+    ? AbortSignal.any([context.signal, writer.cancelled])
+    : context.signal;
   try {
     const result = await run(
-      { ...context, log, progress, ...(context.askKey && { askKey }) },
+      { ...context, signal, log, progress, ...(context.askKey && { askKey }) },
       writer.id,
     );
     const id = backupId?.(result);

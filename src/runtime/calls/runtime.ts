@@ -87,5 +87,5 @@ export function createRuntime(options: OperationsOptions) {
     return { ...deps, format, ...defined({ decryption }) };
   }
 
-  return { options, record, onCluster, asActivity, threaded };
+  return { options, activities, record, onCluster, asActivity, threaded };
 }

@@ -9,6 +9,7 @@ import type { Clock } from '../../core/ports';
 import type { ActivityLine } from './activityLines';
 import { messageText } from '../../text/escape';
 import { FileLimitError, withFileTimeout } from '../../backupFolder/fs/smallFile';
+import { watchCancelRequest } from './cancelRequests';
 
 /** The limit for one activity. It is a little less than is shown of a log, so that the result fits too. */
 const MAX_LOG_BYTES = 15 * 1024 ** 2;
@@ -59,8 +60,14 @@ export async function startActivityWriter(
     const message = 'This log has reached 15 MiB. From here on, only the result is recorded.';
     void write({ event: 'log', at: now(), level: 'warn', message });
   };
+  const cancellation = new AbortController();
+  const stopWatching = watchCancelRequest(folder, id, (by) => {
+    writeUpToLimit({ event: 'log', at: now(), level: 'info', message: `Cancelled by ${by}.` });
+    cancellation.abort();
+  });
   return {
     id,
+    cancelled: cancellation.signal,
     log: (level, message) =>
       writeUpToLimit({ event: 'log', at: now(), level, message: messageText(message) }),
     progress: (update) => {
@@ -71,6 +78,7 @@ export async function startActivityWriter(
     async finish(end) {
       ended = true;
       heartbeat.stop();
+      stopWatching();
       await write({
         event: 'end',
         at: now(),
