@@ -51,6 +51,9 @@ export function agentCommand(program: Command, withCli: WithCli): void {
     .command('setup')
     .description('print a script for "| sh" that asks for the secrets, and sets up systemd or cron')
     .action(withCli((cli) => printSetupScript(cli, agent.opts<InheritedOptions>())));
+  agent
+    .command('connect', { hidden: true })
+    .action(withCli(async (cli) => (await import('../../servers/serve')).serve(cli)));
   unitCommand(agent, withCli);
   agent
     .command('alerts')

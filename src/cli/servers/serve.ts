@@ -1,0 +1,46 @@
+import { dirname, join } from 'node:path';
+import { locationsOf } from '../../core/copies/copyAddress';
+import { homeFolder } from '../../core/util/home';
+import { VERSION } from '../../core/version';
+import { serveConnection } from '../../runtime/servers/serveConnection';
+import { programFile } from '../agent/programFile';
+import type { Cli } from '../cli';
+import { EXIT } from '../cliErrors';
+import { forceExit } from '../exit';
+
+/** `agent connect`: the server's side of a connection, on standard input and output. */
+export async function serve(cli: Cli): Promise<void> {
+  const { services, terminal } = cli;
+  // The end of the login must not cancel the work.
+  services.onHangUp(() => undefined);
+  const configFile = await cli.configurationFile();
+  const parsed = await services.readConfig(configFile, cli.context.log).then(
+    (found) => found ?? { clusters: [], problems: [] },
+    () => undefined,
+  );
+  const clusters =
+    parsed?.problems.length === 0
+      ? parsed.clusters.map((cluster) => ({
+          name: cluster.name,
+          system: cluster.system,
+          locations: [...locationsOf(cluster)],
+        }))
+      : undefined;
+  const { backupFolder: defaultBackupFolder } = await services.folders();
+  await serveConnection({
+    input: terminal.stdin(),
+    output: terminal.stdout,
+    welcome: {
+      type: 'welcome',
+      version: VERSION,
+      configFile,
+      defaultBackupFolder,
+      home: homeFolder(),
+      clusters,
+    },
+    env: terminal.env,
+    workers: join(dirname(await programFile()), 'workers'),
+  });
+  // Nobody reads what is left of the output, so waiting for it would never end.
+  forceExit(EXIT.done);
+}

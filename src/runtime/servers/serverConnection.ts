@@ -1,0 +1,192 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isClusterBackupError, messageOf, throwIfCancelled } from '../../core/errors';
+import type { Log } from '../../core/ports';
+import { untilCancelled } from '../../core/util/untilCancelled';
+import { VERSION } from '../../core/version';
+import { shellScript } from '../../text/script';
+import type { UserFolders } from '../environment/userFolders';
+import type { WorkerReply } from '../messages/workerMessages';
+import {
+  type Connection,
+  type CallOptions,
+  Caller,
+  type ParamsOf,
+  type ResultOf,
+} from '../workers/caller';
+import { serverErrors } from './errors';
+import { type LoginOptions, ServerLogin } from './login';
+import { encodeMessage } from './messageText';
+import {
+  ALIVE_INTERVAL_MS,
+  type LaptopMessage,
+  type Welcome,
+  compareWithOwnVersion,
+  serverMessageSchema,
+  versionSchema,
+  welcomeSchema,
+} from './protocol';
+import serve from './serve.sh';
+import { type Server, recordContact } from './serverList';
+import type { ServerOperations } from './serverOperations';
+
+/** Firewalls block an address that logs in too often: ufw from the sixth time in 30 seconds. */
+const LOGIN_INTERVAL_MS = 8_000;
+
+export interface ServerConnectionOptions extends LoginOptions {
+  /** Who uses the server, for its activity log. */
+  by: string;
+  log: Log;
+  /** Of this machine. */
+  folders: Pick<UserFolders, 'configFile' | 'state'>;
+}
+
+/** Calls the operations of a server through one login, and logs in again when that is needed. */
+export class ServerConnection<More = object> implements Connection<ServerOperations & More> {
+  readonly #token = randomUUID();
+  readonly #disposal = new AbortController();
+  #login: ServerLogin | undefined;
+  #session: Promise<{ caller: Caller; welcome: Welcome }> | undefined;
+  /** When `#session` could not be opened. */
+  #failedAt: number | undefined;
+
+  constructor(
+    readonly server: Server,
+    private readonly options: ServerConnectionOptions,
+  ) {}
+
+  /**
+   * Connects now, unless it is connected. Calls connect by themselves.
+   *
+   * @param login replaces the present one, for example after it has installed a new version
+   * @throws `server.*`
+   */
+  async connect(login?: ServerLogin): Promise<Welcome> {
+    if (login !== undefined || this.#failedAt !== undefined) this.#session = undefined;
+    return (await this.#open(login)).welcome;
+  }
+
+  async call<M extends keyof (ServerOperations & More) & string>(
+    method: M,
+    params: ParamsOf<(ServerOperations & More)[M]>,
+    options: CallOptions = {},
+  ): Promise<ResultOf<(ServerOperations & More)[M]>> {
+    const { signal = this.#disposal.signal, workId } = options;
+    const { caller } = await untilCancelled(this.#open(), signal);
+    const result = await caller.call(method, params, options).catch((error: unknown) => {
+      if (workId === undefined || !caller.hasFailedWith(error)) throw error;
+      return this.#follow(workId, options);
+    });
+    return result as ResultOf<(ServerOperations & More)[M]>;
+  }
+
+  /** Work that has a `workId` goes on. */
+  dispose(): void {
+    this.#disposal.abort();
+    this.#login?.close();
+  }
+
+  /** Waits for the result of work whose connection was lost, for as long as the user does. */
+  async #follow(id: string, { signal, progress }: CallOptions): Promise<unknown> {
+    const { name } = this.server;
+    const stop = AbortSignal.any([this.#disposal.signal, ...(signal ? [signal] : [])]);
+    for (;;) {
+      progress?.({ phase: `Connecting to ${name} again. The work goes on` });
+      const session = await this.connect().then(
+        () => this.#session,
+        () => undefined,
+      );
+      if (session !== undefined) {
+        const { caller } = session;
+        const cancel = () => void caller.call('cancelActivity', { id }, {}).catch(() => undefined);
+        if (signal?.aborted) cancel();
+        signal?.addEventListener('abort', cancel);
+        try {
+          return await caller.call('followWork', { id }, { progress });
+        } catch (error) {
+          if (!caller.hasFailedWith(error)) throw error;
+        } finally {
+          signal?.removeEventListener('abort', cancel);
+        }
+      }
+      await delay(LOGIN_INTERVAL_MS, undefined, { signal: stop }).catch(() => {
+        throw serverErrors.goesOn({
+          message: `The connection to the server ${name} was lost, so the work was not cancelled, and its result is not known.`,
+        });
+      });
+    }
+  }
+
+  #open(given?: ServerLogin) {
+    if (performance.now() - (this.#failedAt ?? Infinity) > LOGIN_INTERVAL_MS)
+      this.#session = undefined;
+    return (this.#session ??= this.#begin(given));
+  }
+
+  async #begin(given?: ServerLogin) {
+    throwIfCancelled(this.#disposal.signal);
+    const { server, options } = this;
+    this.#login?.close(
+      serverErrors.lost({ message: `The connection to the server ${server.name} was replaced.` }),
+    );
+    this.#failedAt = undefined;
+    const login = (this.#login = given ?? new ServerLogin(server, options));
+    const post = (message: LaptopMessage) => login.send(encodeMessage(message));
+    try {
+      await login.start(shellScript([serve], { config: login.address.configFile }));
+      const welcome = this.#checkWelcome(await login.nextMessage());
+      post({ type: 'hello', by: options.by, token: this.#token });
+      await recordContact(options.folders, server, welcome.clusters).catch((error: unknown) =>
+        options.log.warn(
+          `The locations of ${server.name} could not be stored: ${messageOf(error)}`,
+        ),
+      );
+      const caller = new Caller(post, options.log);
+      const alive = setInterval(() => post({ type: 'alive' }), ALIVE_INTERVAL_MS);
+      receiveAll(login, caller).catch((error: unknown) => {
+        clearInterval(alive);
+        login.close();
+        if (this.#login === login) this.#session = undefined;
+        caller.fail(this.#explained(error));
+      });
+      return { caller, welcome };
+    } catch (error) {
+      login.close();
+      if (this.#login === login) this.#failedAt = performance.now();
+      throw this.#explained(error);
+    }
+  }
+
+  #checkWelcome(first: unknown): Welcome {
+    const { name } = this.server;
+    const version = versionSchema.safeParse(first).data?.version;
+    if (version === undefined)
+      throw serverErrors.notInstalled({
+        message: `Cluster Backup is not installed on the server ${name}.`,
+      });
+    const order = compareWithOwnVersion(version);
+    if (order === 0) return welcomeSchema.parse(first);
+    throw serverErrors[order < 0 ? 'outdated' : 'newer']({
+      message: `The server ${name} has Cluster Backup ${version}, and this machine has ${VERSION}.`,
+    });
+  }
+
+  #explained(cause: unknown): Error {
+    if (isClusterBackupError(cause)) return cause;
+    return serverErrors.badMessage({
+      message: `The server ${this.server.name} has sent a message that is not valid.`,
+      next: 'Update the server.',
+      cause,
+    });
+  }
+}
+
+async function receiveAll(login: ServerLogin, caller: Caller): Promise<never> {
+  for (;;) {
+    const message = serverMessageSchema.parse(await login.nextMessage());
+    // The user must see who gets the key.
+    if (message.type === 'askKey')
+      message.request.title = `For the server ${login.server.name}: ${message.request.title}`;
+    if (message.type !== 'alive') caller.receive(message as WorkerReply);
+  }
+}

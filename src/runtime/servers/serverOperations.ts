@@ -1,0 +1,49 @@
+import { previousValuesVariable } from '../../core/config/secrets';
+import type { RunContext } from '../../core/ports';
+import type { Environment } from '../environment/userFolders';
+import type { Operations } from '../operations';
+import { readPreviousSecrets } from '../secrets/environmentSecret';
+import { storeAgentSecrets } from './agentSecrets';
+import type { LastingWork } from './lastingWork';
+import type { SecretHandles } from './secretHandles';
+
+/** All that a connection to a server offers. */
+export type ServerOperations = Operations & ReturnType<typeof createServerOperations>;
+
+interface Parts {
+  handles: SecretHandles;
+  work: LastingWork;
+  userConfigFile: string;
+  /** With the stored secrets. */
+  env: Environment;
+}
+
+/** The operations that only a server has. */
+export function createServerOperations({ handles, work, userConfigFile, env }: Parts) {
+  return {
+    /** Returns handles for a secret, and for its previous values. */
+    lookUpSecret: ({ variable }: { variable: string }) => handles.lookUp(env, variable),
+
+    /** Returns a handle for a file with an OpenPGP key. */
+    lookUpKeyFile: ({ path }: { path: string }) => handles.ofKeyFile(path),
+
+    /** @param p.previous passphrases, or their handles, that still open older backups; the known ones are kept */
+    async storeSecret({
+      variable,
+      value,
+      previous = [],
+    }: {
+      variable: string;
+      value?: string | undefined;
+      previous?: readonly string[];
+    }) {
+      const kept = new Set([...previous, ...(await readPreviousSecrets(env, variable))]);
+      await storeAgentSecrets(userConfigFile, {
+        ...(value !== undefined && { [variable]: value }),
+        ...(previous.length > 0 && { [previousValuesVariable(variable)]: [...kept].join('\n') }),
+      });
+    },
+
+    followWork: ({ id }: { id: string }, context: RunContext) => work.follow(id, context),
+  };
+}
