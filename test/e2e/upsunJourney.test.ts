@@ -56,7 +56,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.row(VIEW, { spoken: /^Backups of shop, 7, .*Git does not change/ });
     await workbench.row(VIEW, /^main4 · 2 hours ago$/);
     await workbench.row(VIEW, /^feature\/old-idea1/);
-    await workbench.row(VIEW, /expires in .* · newest good$/);
+    await workbench.row(VIEW, /newest good · .*expires in /);
     await workbench.row(VIEW, /^Not restorable: \d+ \w+ .*manual/);
     await workbench.assertFirstWordsVisible(VIEW);
     const useless = site.backups('main').find(({ restorable }) => !restorable)?.id ?? '';

@@ -17,6 +17,7 @@ import {
   askSetupQuestion,
   choiceKey,
   answeredFields,
+  NO_CHOICE,
 } from './wizardSteps';
 import type { OptionLoader, StepOutcome, WizardDraft } from './wizardSteps';
 
@@ -133,7 +134,13 @@ export class ClusterWizard {
     };
     if (system === undefined) return this.#askSystem(draft);
     const open = firstUnanswered(system.setup ?? [], draft.answers);
-    if (open?.kind === 'list') return askListQuestion(ui, step, draft, open, inputs.loadOptions);
+    if (open?.kind === 'list') {
+      const outcome = await askListQuestion(ui, step, draft, open, inputs.loadOptions);
+      if (outcome !== NO_CHOICE) return outcome;
+      // Back must not lead to a step that was not shown.
+      this.#history.pop();
+      return { ...draft, answers: { ...draft.answers, [open.field]: undefined } };
+    }
     if (open !== undefined) return askSetupQuestion(ui, step, draft, open, previousAnswers);
     // Only backups that are stored in a backup folder need encryption settings.
     const { exports } = system.capabilities;

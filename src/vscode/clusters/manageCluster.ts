@@ -31,10 +31,9 @@ export async function openConfig(
   if (argument?.entry !== undefined) return showConfigFile(argument.entry.config.file);
   const files = services.store.configFiles();
   const items = files.map((file) => ({ label: file, file }));
-  const picked =
-    items.length === 1
-      ? items[0]
-      : await services.ui.pick(items, { placeHolder: 'Select a configuration file to open' });
+  const picked = await services.ui.pick(items, {
+    placeHolder: 'Select a configuration file to open',
+  });
   if (picked === undefined) return;
   await stat(picked.file).catch(async () => {
     await mkdir(dirname(picked.file), { recursive: true });

@@ -148,10 +148,7 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
       found,
     };
   });
-  const picked =
-    items.length === 1
-      ? items[0]
-      : await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
+  const picked = await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
   if (picked === undefined || !isTaken(picked.label)) return picked?.found;
   const entry = store.entries.find(({ config }) => config.name === picked.label);
   notify(ui.info, `${picked.label} is already configured, and is kept as it is.`, [
@@ -164,8 +161,7 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
 
 async function pickFile({ store, ui }: Services): Promise<string | undefined> {
   const items = targetFiles(store.configFiles());
-  return (items.length === 1 ? items[0] : await ui.pick(items, { title, placeHolder: SELECT_FILE }))
-    ?.file;
+  return (await ui.pick(items, { title, placeHolder: SELECT_FILE }))?.file;
 }
 
 async function askIsTest({ ui }: Services): Promise<boolean | undefined> {

@@ -22,6 +22,9 @@ export type OptionLoader = (
 /** A placeholder for a secret reference until the cluster's name is known. */
 export const SECRET_PLACEHOLDER = Symbol('secret');
 
+/** An optional selection among one option: leaving the field out selects the same. */
+export const NO_CHOICE = Symbol('no choice');
+
 /** Returns the key of a choice among the answers. Keys that start with "?" are left out of the entry. */
 export function choiceKey({ title }: { title: string }): string {
   return `?${title}`;
@@ -36,14 +39,14 @@ export function answeredFields({ answers }: Pick<WizardDraft, 'answers'>): Recor
   );
 }
 
-/** Asks a question whose options are loaded from the cluster. */
+/** Asks a question whose options are loaded from the cluster. Returns `NO_CHOICE` if there is nothing to decide. */
 export async function askListQuestion(
   ui: Ui,
   step: Step,
   draft: WizardDraft,
   question: Extract<SetupQuestion, { kind: 'list' }>,
   options: OptionLoader,
-): Promise<StepOutcome> {
+): Promise<StepOutcome | typeof NO_CHOICE> {
   const { system } = draft;
   if (system === undefined) return undefined;
   const { field } = question;
@@ -54,6 +57,7 @@ export async function askListQuestion(
     options({ system, fields: answeredFields(draft), secrets }, field, signal),
   );
   if (answer === undefined || answer === BACK) return answer;
+  if (answer.value === NO_CHOICE) return NO_CHOICE;
   return { ...draft, answers: { ...draft.answers, [field]: answer.value } };
 }
 
@@ -218,7 +222,7 @@ export interface WizardDraft {
 type ListQuestion = Extract<SetupQuestion, { kind: 'list' }>;
 
 /** One value, several, or undefined to leave the field out. */
-export type ListAnswer = { value: string | string[] | undefined };
+export type ListAnswer = { value: string | string[] | typeof NO_CHOICE | undefined };
 
 interface ListPick extends PickItem {
   act?: 'again' | 'type' | 'leave';
@@ -299,6 +303,7 @@ async function showOptions(
     ...defined({ description, detail }),
   }));
   if (many !== true) return pickOneOption(ui, step, [...picks, ...skip, ENTER_MANUALLY], prompt);
+  if (isOptional && picks.length === 1) return { value: NO_CHOICE };
   const picked = await ui.pickManyStep(step, picks, prompt);
   if (picked === undefined || picked === BACK) return picked;
   const values = picked.flatMap(({ value }) => (value === undefined ? [] : [value]));

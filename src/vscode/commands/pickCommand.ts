@@ -46,10 +46,7 @@ export async function pickCommand(
   ];
   const of = entry === undefined ? '' : ` for ${entry.config.name}`;
   const placeHolder = `${fixes?.length === 0 ? 'No problem is known. ' : ''}Select an action${of}`;
-  const picked =
-    items.length === 1 && fixes === undefined
-      ? items[0]
-      : await services.ui.pick(items, { placeHolder, matchOnDescription: true });
+  const picked = await services.ui.pick(items, { placeHolder, matchOnDescription: true });
   if (picked !== undefined) await vscode.commands.executeCommand(picked.command, picked.argument);
 }
 

@@ -140,7 +140,7 @@ async function chooseComparable(
   const kinds = comparedKinds(definition.capabilities);
   if (item.path !== undefined || kinds.includes(item.kind)) return item;
   const inside = (item.children ?? []).filter(({ kind }) => kinds.includes(kind));
-  if (inside.length < 2) return inside[0];
+  if (inside.length === 0) return undefined;
   const items = inside.map((one) => ({ label: one.name, description: one.kind, one }));
   return (await ui.pick(items, { placeHolder: `Select an object in ${item.name} to compare` }))
     ?.one;

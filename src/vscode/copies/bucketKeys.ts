@@ -41,8 +41,7 @@ export async function enterBucketKeys(
   );
   if (entry === undefined) return;
   const items = bucketsOf(entry).map((at) => ({ label: locationText(at), at }));
-  const picked =
-    items.length === 1 ? items[0] : await ui.pick(items, { placeHolder: 'Select a bucket' });
+  const picked = await ui.pick(items, { placeHolder: 'Select a bucket' });
   if (picked === undefined) return;
   const { label, at } = picked;
   const ask = async (input: (typeof KEY_INPUTS)[keyof typeof KEY_INPUTS]) =>

@@ -1,5 +1,6 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { defectTexts } from '../../core/operations/copy/copyText';
+import { counted, listText } from '../../text/figures';
 import { copiedText, copyTargets } from '../store/copyLocations';
 import { commands, views } from '../../ids';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
@@ -30,6 +31,7 @@ export async function copyBackupsNow(
     hasCopies,
   );
   if (entry === undefined) return;
+  if (!isQuiet) warnOfReadOnlyLocations(services, entry);
   const { name, backupFolder, policy } = entry.config;
   const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;
   const showActivity = ['Show Activity', `${views.activity}.focus`] as const;
@@ -54,6 +56,21 @@ export async function copyBackupsNow(
   const done = reports.filter(({ error }) => error === undefined).map(({ to }) => to);
   if (done.length === 0 || isQuiet) return;
   notify(services.ui.info, messageFrom(copiedText(entry, done)), showActivity);
+}
+
+function warnOfReadOnlyLocations({ ui }: Services, entry: ClusterEntry): void {
+  const skipped = copyTargets(entry).flatMap(({ to, readOnly }) =>
+    readOnly ? locationText(to) : [],
+  );
+  if (skipped.length === 0) return;
+  const text = `Backups of ${entry.config.name} are not copied to ${counted(skipped.length, 'read-only location')}.`;
+  const next = `To copy to ${listText(skipped)}, remove "readOnly" from the configuration, unless another machine still copies there.`;
+  notify(
+    ui.warn,
+    messageFrom(`${text} ${next}`),
+    ['Add Location for Copies…', commands.addLocation, { entry }],
+    ['Open Configuration', commands.openConfig, { entry }],
+  );
 }
 
 async function offerToCopyAgain(services: Services, entry: ClusterEntry, message: Message) {

@@ -58,7 +58,7 @@ const INPUTS = {
     prompt: 'Enter the AWS profile that has the keys, or nothing for the default credentials.',
     placeHolder: 'The name in ~/.aws/credentials',
   },
-  path: { prompt: 'Enter the folder on the remote.', placeHolder: 'backups/clusters' },
+  path: { placeHolder: 'backups/clusters' },
 };
 
 /** An access key or a secret key of AWS, or an assignment. */
@@ -75,6 +75,8 @@ export interface LocationInputs {
 export class LocationWizard {
   readonly #answers: Answers = {};
   #kind: (typeof KINDS)[number] | undefined;
+  /** A single remote is taken without a question, and is no step. */
+  #hasOneRemote = false;
 
   constructor(
     private readonly ui: Ui,
@@ -98,12 +100,13 @@ export class LocationWizard {
         continue;
       }
       const { id } = this.#kind;
-      const next = FIELDS[id][at - 1];
+      const next = FIELDS[id].filter((one) => one !== 'remote' || !this.#hasOneRemote)[at - 1];
       const field = next === 'secretKey' && !this.#answers.keyId ? 'profile' : next;
       if (field === undefined) return addressOf(id, this.#answers);
       const answer = await this.#askField(id, field, step);
       if (answer === undefined) return undefined;
       if (answer !== BACK) this.#answers[field] = answer.trim();
+      if (field === 'remote' && this.#hasOneRemote) continue;
       at += answer === BACK ? -1 : 1;
     }
   }
@@ -119,6 +122,9 @@ export class LocationWizard {
     if (field === 'remote') return this.#askRemote(step);
     return this.ui.inputStep(step, {
       ...INPUTS[field],
+      ...(field === 'path' && {
+        prompt: `Enter the folder on the remote "${this.#answers.remote}".`,
+      }),
       value: this.#answers[field] ?? '',
       problem: (value) => this.#problemOf(kind, field, value.trim()),
     });
@@ -129,6 +135,8 @@ export class LocationWizard {
     const outcome = await this.ui.busyStep(step, 'Reading the remotes of rclone…', remotes);
     if (outcome !== 'loaded') return outcome;
     const items = (await remotes).map((label) => ({ label }));
+    this.#hasOneRemote = items.length === 1;
+    if (this.#hasOneRemote) return items[0]?.label;
     const chosen = this.#answers.remote;
     const picked = await this.ui.pickStep({ ...step, chosen }, items, 'Select a remote');
     return typeof picked === 'object' ? picked.label : picked;

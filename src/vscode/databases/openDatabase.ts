@@ -35,8 +35,8 @@ export async function openDatabase(
     description: id,
   }));
   const picked =
-    dumps.length > 1 ? await services.ui.pick(dumps, { placeHolder: 'Select a dump' }) : dumps[0];
-  if (picked === undefined && dumps.length > 1) return;
+    dumps.length > 0 ? await services.ui.pick(dumps, { placeHolder: 'Select a dump' }) : undefined;
+  if (picked === undefined && dumps.length > 0) return;
   const name = `${picked?.label ?? entry.config.name} (${backupName(backup)})`;
   const request = {
     source: backupSourceOf(entry, manifest.id),

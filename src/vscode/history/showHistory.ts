@@ -33,11 +33,8 @@ export async function showHistory(
         ? source.history
         : source;
   if (argument === undefined) return undefined;
-  const [only, other] = services.store.entries.filter(canBrowse);
   const entry =
-    argument.entry ??
-    (other ? undefined : only) ??
-    (await chooseCluster(services, undefined, 'Select a cluster', canBrowse));
+    argument.entry ?? (await chooseCluster(services, undefined, 'Select a cluster', canBrowse));
   if (entry === undefined) return undefined;
   const known = argument.decryption ?? (await configuredDecryption(services, entry));
   const chosen =
@@ -54,11 +51,10 @@ async function objectOfEditor(
   if (uri.scheme === FOLDER_SCHEME) return objectOfClusterFile(services, uri);
   const objects = objectsWithHistory(services);
   // Without an object, the user is asked for one.
-  if (objects.length <= 1) return objects[0] ?? {};
+  if (objects.length === 0) return {};
   const focused = vscode.window.activeTextEditor?.document.uri;
   const focusedPath = focused && locationOf(focused).path;
   const candidates = objects.filter(({ path }) => path === focusedPath);
-  if (candidates.length === 1) return candidates[0];
   const items = (candidates.length > 0 ? candidates : objects).map((object) => ({
     label: object.path,
     description: object.entry.config.name,

@@ -10,17 +10,12 @@ export async function recoverCluster(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const recoverable = services.store.entries.filter(PALETTE_CAPABILITIES.recover);
-  const [only] = recoverable;
-  const entry =
-    argument?.entry === undefined && recoverable.length === 1 && only !== undefined
-      ? only
-      : await chooseCluster(
-          services,
-          argument,
-          'Select a cluster to recover',
-          PALETTE_CAPABILITIES.recover,
-        );
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to recover',
+    PALETTE_CAPABILITIES.recover,
+  );
   if (entry === undefined) return;
   if (entry.definition.capabilities.recovery === undefined) {
     throw coreErrors.unsupported({

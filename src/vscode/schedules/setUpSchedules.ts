@@ -97,7 +97,7 @@ function encodeVariables(variables: NodeJS.ProcessEnv) {
 async function pickFile({ store, ui }: Services): Promise<string | undefined> {
   const files = new Set(store.entries.flatMap(({ config }) => (config.policy ? config.file : [])));
   const items = [...files].map((label) => ({ label }));
-  if (items.length <= 1) return items[0]?.label ?? store.folders.configFile;
+  if (items.length === 0) return store.folders.configFile;
   return (await ui.pick(items, { placeHolder: 'Select a configuration file' }))?.label;
 }
 

@@ -66,7 +66,7 @@ export class ClusterTree extends Observable<Node | undefined> {
     }
     const sheet = node.sheet(now);
     if (node.hosted && isNewestRestorable(node.hosted)) {
-      sheet.words = [...(sheet.words ?? []), NEWEST_RESTORABLE];
+      sheet.words = [NEWEST_RESTORABLE, ...(sheet.words ?? [])];
       if (sheet.tone === 'good') sheet.icon = 'pass-filled';
     }
     const { kind, id, menu = kind, children, expanded } = node;

@@ -100,12 +100,12 @@ export function scriptedUi(answers: Answers): Ui & Seen {
   /** Returns the label as displayed, with its icon. */
   const displayedLabel = ({ label, icon }: vscode.QuickPickItem & { icon?: string }): string =>
     icon === undefined ? label : `$(${icon}) ${label}`;
+  const matches = (item: vscode.QuickPickItem, wanted: string | RegExp | undefined) =>
+    typeof wanted === 'string' ? item.label.includes(wanted) : wanted?.test(displayedLabel(item));
   const choose = <T extends vscode.QuickPickItem>(items: readonly T[]): T | undefined => {
     const wanted = picks.shift();
     assert.ok(wanted !== undefined, `nobody foresaw ${items.map((i) => i.label).join()}`);
-    const item = items.find((i) =>
-      typeof wanted === 'string' ? i.label.includes(wanted) : wanted.test(displayedLabel(i)),
-    );
+    const item = items.find((i) => matches(i, wanted));
     assert.ok(item, `${String(wanted)} is not among ${items.map((i) => i.label).join()}`);
     return item;
   };
@@ -136,8 +136,12 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     dialogs,
     asked,
     pick: async (items, options, later) => {
+      const all = [...(await items), ...((await later) ?? [])];
+      const only = all.length === 1 && !later && !options.isConsent ? all[0] : undefined;
+      // The editor takes a single item without a question, so a test need not name it.
+      if (only && !matches(only, picks[0])) return only;
       asked.push(options.placeHolder ?? '');
-      return choose([...(await items), ...((await later) ?? [])]);
+      return choose(all);
     },
     pickOrType: async ({ title, itemsFor }) => {
       asked.push(title);

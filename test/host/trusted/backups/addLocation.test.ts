@@ -75,6 +75,18 @@ describe('Add Location for Copies… @repeatable', function () {
     }
   });
 
+  it('is offered by Copy Backups Now, which names a read-only location', async () => {
+    const prod = {
+      system: 'consul',
+      address: `http://127.0.0.1:${await freePort()}`,
+      backupFolder: './vault',
+    };
+    await configure(services, { copies: [{ to: at('old'), readOnly: true }], clusters: { prod } });
+    const { told, details } = await run({}, commands.copyBackups);
+    assert.match(told.join(), /not copied to 1 read-only location\. \[Add Location for Copies…\]/);
+    assert.match(details.join(), /old/);
+  });
+
   it('saves no folder that fails the test', async () => {
     const answers = { picks: ['prod', 'Folder'], inputs: [at('aws/copies')] };
     const ui = await run({ ...answers, decisions: [undefined] });
@@ -120,7 +132,7 @@ describe('Add Location for Copies… @repeatable', function () {
   });
 
   it('saves a remote only after the warning was accepted, and leaves no file there', async () => {
-    const answers = { picks: ['prod', 'rclone Remote', 'nas'], inputs: [at('nas')] };
+    const answers = { picks: ['prod', 'rclone Remote'], inputs: [at('nas')] };
     await run({ ...answers, decisions: [undefined] });
     assert.deepEqual(locationsOf(entry().config), []);
     await run({ ...answers, decisions: ['Copy Unencrypted'] });

@@ -240,7 +240,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        ['', 'manual · newest good'],
+        ['', 'newest good · manual'],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),
