@@ -303,6 +303,8 @@ export function backupsTable(
 ): Table {
   const showsKept = policies.size > 0 || backups.some(({ pinned }) => pinned);
   const showsAdded = backups.some(({ files }) => files[0].manifest.incremental);
+  const showsIndex = backups.some(({ files }) => files[0].manifest.snapshot?.index !== undefined);
+  const showsMode = backups.some(({ files }) => files[0].manifest.mode !== undefined);
   const rows = backups.map(({ files: [backup], created, undated, pinned }) => {
     const { manifest } = backup;
     const policy = policies.get(manifest.id);
@@ -321,8 +323,8 @@ export function backupsTable(
       undated ? 'not known' : ageText(created, now),
       sizeOf(manifest),
       showsAdded && addedBytesOf(manifest),
-      manifest.snapshot?.index ?? '-',
-      manifest.mode ?? '-',
+      showsIndex && (manifest.snapshot?.index ?? '-'),
+      showsMode && (manifest.mode ?? '-'),
       encryptionText(manifest.encryption),
       verified.join(', '),
       showsKept && (keptBy ?? (pinned ? 'pin' : '-')),
@@ -337,8 +339,8 @@ export function backupsTable(
     { title: 'Age' },
     { title: 'Size', figures: 'bytes' },
     showsAdded && { title: 'Added', figures: 'bytes' },
-    { title: 'Index', figures: 'count', dropOrder: 1 },
-    { title: 'Mode', dropOrder: 2 },
+    showsIndex && { title: 'Index', figures: 'count', dropOrder: 1 },
+    showsMode && { title: 'Mode', dropOrder: 2 },
     { title: 'Encrypted', dropOrder: 4 },
     { title: 'Verified' },
     showsKept && { title: 'Kept by' },

@@ -4,6 +4,7 @@ import type { RetentionDecision } from '../core/retention/decide';
 import { forecastBackupFolder } from '../core/retention/forecastBackupFolder';
 import { type Section, applicableEntries } from '../core/sheet';
 import { formatIntervalText } from '../core/time/interval';
+import { capitalised, counted } from '../text/figures';
 import { dayText } from '../text/localTime';
 
 const DAY_MS = 86_400_000;
@@ -60,10 +61,11 @@ function keptText(
   if (backup.copyOnly !== undefined) return 'By the retention of its location';
   if (policy === undefined || decision === undefined) return 'Until you delete it';
   if (!decision.keep) return `Until the next prune: ${decision.why}`;
+  if (decision.keptBy.join() === 'manual') return manualKeptText(policy, decision);
   const intervals = policy.schedules?.map(({ interval }) => interval) ?? [];
   // Only schedules have a known future.
   if (!decision.keptBy.every((reason) => intervals.includes(reason)))
-    return `No date is set: ${decision.why}`;
+    return capitalised(decision.why);
   let end = now;
   for (const days of FORECAST_DAYS) {
     end = new Date(now.getTime() + days * DAY_MS);
@@ -77,6 +79,16 @@ function keptText(
     if (forecast.length > MAX_FORECAST_BACKUPS) break;
   }
   return `At least until ${dayText(end, now)}`;
+}
+
+function manualKeptText(
+  { manualCount, maxBackups }: NonNullable<Cluster['policy']>,
+  { why }: RetentionDecision,
+): string {
+  if (manualCount !== undefined) return `Until newer backups replace it: ${why}`;
+  return maxBackups === undefined
+    ? 'Until you delete it'
+    : `At least until there are more than ${counted(maxBackups, 'backup')}`;
 }
 
 function settingsText({ schedules = [], manualCount, maxBackups }: Cluster['policy'] = {}): string {

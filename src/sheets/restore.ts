@@ -374,6 +374,9 @@ export function restoredNotice(plan: AnyPlan, { safetyBackup, changes }: Restore
   return notice(attention ? 'warning' : 'good', title, previous);
 }
 
+const outcomeText = ({ found, expected }: RestoreCheck) =>
+  found === 1 && expected === 1 ? 'ok' : `${found} of ${expected}`;
+
 /** Describes the checks after a restore, for the result's page. */
 export function restoreChecksText(
   plan: AnyRestorePlan,
@@ -391,8 +394,7 @@ export function restoreChecksText(
   const fullRestoreLines = [
     `The cluster responds${isCounted ? ' and matches the snapshot' : ''}.`,
     ...select(false, true).map(
-      (c) =>
-        !!(c.expected || c.found) && `${titles[c.name] ?? c.name}: ${c.found} of ${c.expected}.`,
+      (c) => !!(c.expected || c.found) && `${titles[c.name] ?? c.name}: ${outcomeText(c)}.`,
     ),
   ];
   return applicableEntries([

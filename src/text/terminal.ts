@@ -76,6 +76,18 @@ export function encryptionText({ kind }: { kind: 'none' | 'passphrase' | 'openpg
 const MAX_LISTED_COUNTS = 12;
 const FIRST_COUNTS = 4;
 
+/** `2 volumes`, `1 ConfigMap`, `1 ACL policy`. @param title a plural that replaces the name */
+function countedObjects(count: number, name: string, title: string | undefined): string {
+  const singular = title?.replace(/(ie)?s(?= of |$)/, (end) => (end === 'ies' ? 'y' : '')) ?? name;
+  const noun = count === 1 ? singular : (title ?? pluralOf(name));
+  return `${countText(count)} ${noun.replace(/^[A-Z][a-z]+(?= |$)/, (word) => word.toLowerCase())}`;
+}
+
+function pluralOf(name: string): string {
+  if (/(ss|x|ch|sh)$/.test(name)) return `${name}es`;
+  return /s$|\./i.test(name) ? name : `${name.replace(/(?<![aeou])y$/, 'ie')}s`;
+}
+
 /** Summarizes a backup's contents by its index or its counts, whichever its format has. */
 export function contentsSummaryText(
   index: number | undefined,
@@ -85,7 +97,7 @@ export function contentsSummaryText(
   if (index !== undefined) return `index ${index}`;
   const all = Object.entries(counts ?? {}).filter(([, count]) => count > 0);
   if (all.length === 0) return undefined;
-  const texts = all.map(([name, count]) => `${titles[name] ?? name} ${count}`);
+  const texts = all.map(([name, count]) => countedObjects(count, name, titles[name]));
   if (all.length <= MAX_LISTED_COUNTS) return texts.join(', ');
   const others = all.slice(FIRST_COUNTS).reduce((sum, [, count]) => sum + count, 0);
   return `${texts.slice(0, FIRST_COUNTS).join(', ')}, and ${countText(others)} other objects`;

@@ -103,7 +103,7 @@ describe('A person with Docker UCP @repeatable', function () {
     await workbench.answerDialog('Restore prod');
     const told = await workbench.notification('Restored "prod"', 150_000);
     assert.match(await told.innerText(), /Revert Restore/);
-    await page().getByRole('main').getByText('Healthy managers: 1 of 1').waitFor();
+    await page().getByRole('main').getByText('Healthy managers: ok').waitFor();
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.row('Activity', /Restore prod.*done/);

@@ -56,7 +56,8 @@ function factLines(facts: List<Fact>, layout: TerminalLayout, indent = ''): stri
   return known.flatMap(([name, value, { as, detail }]) => {
     let text = String(value);
     if (as === 'time') text = `${utcTimeText(text)} (${ageText(text, layout.now)})`;
-    if (as === 'bytes') text = `${bytesText(Number(value))} (${value} bytes)`;
+    if (as === 'bytes')
+      text = `${bytesText(Number(value))} (${value} ${value === 1 ? 'byte' : 'bytes'})`;
     text = oneLine(detail ? `${text}; ${detail}` : text);
     const head = `${indent}${oneLine(name).padEnd(width)}  `;
     if (as !== 'code') return wrapText(text, layout, head);

@@ -72,11 +72,13 @@ export function backupTreeRow(
   const shown = rowFacts(
     {
       words: [
-        // Safety backups share their name, and those of an undo also their minute.
-        ...(backup.safety ? [...words, time] : [time, ...words]),
+        // A narrow view cuts off the end, so states come first. Safety backups differ only in their time.
+        ...words,
+        backup.safety && time,
         backup.undated && 'age not known',
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
+        !backup.safety && time,
         !backup.safety && changes && changesText(changes),
         incrementalSizeText(backup.files[0].manifest),
       ],

@@ -122,22 +122,25 @@ export function pageSheet(page: FilePage): Sheet {
 
 /** Puts the main facts on the first screen, and folds away IDs, paths, counters, and what the heading already shows. */
 function arrangeFacts(
-  { facts, sections }: Pick<Sheet, 'facts' | 'sections'>,
+  { facts, sections, verdict }: Pick<Sheet, 'facts' | 'sections' | 'verdict'>,
   { listed, summary = [] }: FilePage,
 ) {
   const isFolded = ([name, value, options]: Fact) =>
-    options?.as === 'code' || typeof value === 'number' || HEADING_FACTS.includes(name);
+    options?.as === 'code' ||
+    typeof value === 'number' ||
+    [...HEADING_FACTS, verdict?.title].includes(name);
+  const condition = CONDITION_FACTS.filter((name) => name !== verdict?.title);
   const known: Fact[] = factsWithValues(facts);
   if (listed && !listed.manifest.drill) known.push(['Rehearsal', 'never']);
   if (listed && !listed.location && !listed.manifest.copies?.length) known.push(['Copy', 'none']);
   const named = (names: string[]) =>
     names.flatMap((wanted) => known.filter(([name]) => name === wanted));
-  const all = known.filter(([name]) => ![...IDENTITY_FACTS, ...CONDITION_FACTS].includes(name));
+  const all = known.filter(([name]) => ![...IDENTITY_FACTS, ...condition].includes(name));
   const technical = { id: 'technical', title: 'Technical details', folded: true };
   return {
     summary: [
       { id: 'identity', title: 'Metadata', facts: named(IDENTITY_FACTS) },
-      { id: 'condition', title: 'Protection', facts: named(CONDITION_FACTS) },
+      { id: 'condition', title: 'Protection', facts: named(condition) },
       ...summary,
     ],
     facts: all.filter((fact) => !isFolded(fact)),

@@ -53,13 +53,13 @@ describe('The command line against a real swarm @repeatable', function () {
   it('backs up and verifies without mentioning a Raft index', async () => {
     const made = await at.run(['create', 'prod', '--label', 'all']);
     assert.equal(made.code, 0, made.err);
-    assert.match(made.out, /^Backed up "prod": .*Service 2/m);
+    assert.match(made.out, /^Backed up "prod": .*\b2 services/m);
     assert.doesNotMatch(made.out, /index/);
     const [newest] = outputSchemas.list.parse(await at.json(['list', 'prod'])).backups;
     assert.ok(newest);
     ({ id } = newest.manifest);
     const verified = await at.run(['verify', id]);
-    assert.match(verified.out, /^OK .*Service 2/);
+    assert.match(verified.out, /^OK .*\b2 services/);
     assert.doesNotMatch(verified.out, /index/);
   });
 

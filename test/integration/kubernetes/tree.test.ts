@@ -74,7 +74,7 @@ describe('The tree of a Kubernetes cluster @repeatable', function () {
     assert.match(out, /store +tree +3/);
     assert.match(
       (await site.cli.run(['verify', file])).out,
-      /Namespace 1, Deployment 1, Secret 1, ConfigMap 1, and 20 other objects/,
+      /1 namespace, 1 deployment, 1 secret, 1 ConfigMap, and 20 other objects/,
     );
     const { backupFolder } = site.cluster;
     await site.operations.importFile(

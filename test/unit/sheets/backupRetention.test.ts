@@ -39,10 +39,10 @@ describe('The retention on the page of a backup', () => {
   });
 
   it('promises no day where no schedule decides', () => {
+    const manual = { origin: { kind: 'manual' } } as const;
+    assert.match(textsOf({ schedules: [daily] }, manual), /^Until you delete it/);
+    assert.match(textsOf({ maxBackups: 9 }, manual), /^At least until .* more than 9 backups/);
     assert.match(textsOf(undefined), /^Until you delete it/);
-    assert.match(
-      textsOf({ manualCount: 3 }, { origin: { kind: 'manual' } }),
-      /^No date is set: .*1 of 3/,
-    );
+    assert.match(textsOf({ manualCount: 3 }, manual), /^Until newer backups replace it: .*1 of 3/);
   });
 });

@@ -37,6 +37,7 @@ describe('The texts of a restore of a whole cluster', () => {
       told({ name: 'Healthy managers', expected: 3, found: 3 }),
       'The cluster responds. Healthy managers: 3 of 3.',
     );
+    assert.match(told({ name: 'Test write', expected: 1, found: 1 }), /Test write: ok\.$/);
     assert.equal(told({ name: 'Intention', expected: 0, found: 0 }), 'The cluster responds.');
   });
 

@@ -88,6 +88,11 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB   3272  consistent 
     assert.equal((await run(['list', '-q'], { backups })).out, `${OTHER_ID}\n${ID}\n`);
   });
 
+  it('lists no index if no backup has one', async () => {
+    const { out } = await run(['list'], { backups: [backup({ snapshot: {} })] });
+    assert.match(out, /SIZE +MODE .*\n.* kB +consistent/);
+  });
+
   it('fits the list into a terminal of 80 columns', async () => {
     const label = 'before the change of the database, as agreed with the team';
     const backups = [

@@ -19,7 +19,7 @@ describe('the text about a rehearsal', () => {
     const verification = { at, by: '1', result: 'ok' } as const;
     const counts = { Volume: 4, File: 27 };
     const whole = told('ucp', { verification, counts });
-    assert.match(whole ?? '', /read at 2026-12-20 12:00:00Z \(Volume 4, File 27\)/);
+    assert.match(whole ?? '', /read at 2026-12-20 12:00:00Z \(4 volumes, 27 files\)/);
     assert.match(whole ?? '', /into a test cluster/);
     const stored = { ...verification, of: 'stored' } as const;
     assert.match(told('ucp', { verification: stored }) ?? '', /Only the checksum/);
@@ -30,7 +30,7 @@ describe('the text about a rehearsal', () => {
     const drill = { at, by: '1', result: 'ok', seconds: 4.2 } as const;
     const restored = { volume: 2, service: 1 };
     const whole = told('swarm', { drill: { ...drill, restored } });
-    assert.match(whole ?? '', /^2026.*; ok, restored in 4\.2 s: volume 2, service 1$/);
+    assert.match(whole ?? '', /^2026.*; ok, restored in 4\.2 s: 2 volumes, 1 service$/);
     assert.match(told('swarm', { drill }) ?? '', /restored in 4\.2 s$/);
   });
 

@@ -21,7 +21,7 @@ describe('The row of a backup', () => {
     assert.equal(rowText({}, { changes }), `${time} | 1 added, 1 removed, 2 changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | ${time} | pinned | newest good | 1 added, 1 removed, 2 changed`,
+      `friday | pinned | newest good | ${time} | 1 added, 1 removed, 2 changed`,
     );
   });
 

@@ -52,7 +52,7 @@ describe('create with parts', () => {
     const made = backup({ snapshot: { id: 'x' }, counts: { services: 3, volumes: 2, raft: 0 } });
     const operations = { backup: () => Promise.resolve({ backup: made }) };
     const { out } = await run(['create', 'prod'], { ...swarm, operations });
-    assert.match(out, /, services 3, volumes 2, verified,/);
+    assert.match(out, /, 3 services, 2 volumes, verified,/);
     assert.doesNotMatch(out, /index|raft/);
   });
 });
