@@ -1,7 +1,7 @@
 import { listAt, objectAt, pickKeys, textAt } from '../../shared/jsonValues';
 import type { JsonObject } from '../../shared/jsonValues';
 import type { KubernetesObject } from '../objects/object';
-import { markField, markOf } from './mark';
+import { isNew, markField, markOf } from './mark';
 import { withJobSelector } from './resources/jobs';
 import { isCustom } from '../objects/known';
 import type { Step } from './step';
@@ -17,6 +17,8 @@ export function bodyOf(step: Step, live?: KubernetesObject): JsonObject {
   const { wanted, meanwhile, resource } = step;
   const { status, ...rest } = wanted;
   const field = markField(step);
+  // What an interrupted restore has created still needs the backup's status.
+  const isReplaced = !isNew({ ...step, live });
   const metadata = {
     ...pickKeys(wanted.metadata, 'name', 'generateName', 'namespace', 'labels', 'annotations'),
     ...pickKeys((live ?? wanted).metadata, 'finalizers'),
@@ -25,7 +27,7 @@ export function bodyOf(step: Step, live?: KubernetesObject): JsonObject {
       ownerReferences: keptOwners(wanted, live),
     }),
     ...(step.isSingleWrite !== true && {
-      [field]: { ...objectAt(wanted.metadata, field), [MARK]: markOf(step, live !== undefined) },
+      [field]: { ...objectAt(wanted.metadata, field), [MARK]: markOf(step, isReplaced) },
     }),
   };
   // Without a status subresource, the status is written with the rest. An existing one is newer than the backup's.

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { textAt } from '../../shared/jsonValues';
+import { listAt, objectAt, textAt } from '../../shared/jsonValues';
 import { isSame } from '../cluster/differences';
 import { pathOf } from '../objects/paths';
-import type { Step } from './step';
-import { MARK, REPLACED, isHeld } from '../objects/marks';
+import { note, type Step } from './step';
+import { MARK, REPLACED } from '../objects/marks';
 
 const WITH_REVISIONS = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
 
@@ -39,11 +39,27 @@ export function isNew(step: Step): boolean {
   return step.live === undefined || liveMark(step) === markOf(step);
 }
 
-/** The first write of these differs from the backup on purpose, or the cluster completes it. */
-const WRITTEN_IN_STAGES = /^(persistentvolume(claim)?s|resourcequotas|(cron)?jobs\.batch|pods)$/;
+/**
+ * Whether an unfinished object has other values than both its first write and its last one.
+ *
+ * @param finished what the last write makes of it
+ */
+export function isEditedSince(step: Step, finished = step.wanted): boolean {
+  const { ref, live, meanwhile } = step;
+  if (live === undefined) return false;
+  // It gets its owners between the two.
+  const ownerReferences = listAt(live.metadata, 'ownerReferences');
+  const last = { ...finished, metadata: { ...finished.metadata, ownerReferences } };
+  const first = {
+    ...last,
+    ...(meanwhile && { spec: { ...objectAt(last, 'spec'), ...meanwhile } }),
+  };
+  return !isSame(ref, live, first) && !isSame(ref, live, last);
+}
 
-/** Whether an unfinished object no longer has the values that the restore has written. */
-export function isEditedSince({ ref, live, wanted }: Step): boolean {
-  if (live === undefined || isHeld(live) || WRITTEN_IN_STAGES.test(ref.resource)) return false;
-  return !isSame(ref, live, { ...wanted, metadata: live.metadata });
+/** Plans only the writes that an interrupted restore has left. @param finished as in `isEditedSince` */
+export function planFinish(step: Step, finished = step.wanted): void {
+  step.action = 'finish';
+  note(step, 'An interrupted restore has written it, and this one finishes it.');
+  if (isEditedSince(step, finished)) note(step, 'It differs from the backup, and is not replaced.');
 }

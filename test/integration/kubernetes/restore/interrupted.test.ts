@@ -194,6 +194,40 @@ describe('A Kubernetes restore that is killed', function () {
       expected: { policy: 'Delete', statusId: 'newer' },
     }));
 
+  it('is completed by the next, which replaces only what was edited meanwhile', async () => {
+    const all = only(`namespace:${NAME}`, `cluster/persistentvolumes/${NAME}`);
+    const choices: RestoreChoices = { ...all, conflict: 'replace' };
+    const edit = { metadata: { labels: { changed: 'yes' } } };
+    const countReplaced = async () =>
+      (await planRestore(site, backup, choices)).changes?.filter(({ destructive }) => destructive)
+        .length;
+    for (const path of ALL) await patch(cluster, path, edit);
+    // Only the writes that finish an object are patches.
+    relay.before = ({ searchParams }, { req }) => {
+      if (req.method === 'PATCH' && !searchParams.has('dryRun')) throw new Error('cut off');
+    };
+    await assert.rejects(restore(site, backup, choices));
+    relay.before = undefined;
+    assert.equal(await countReplaced(), 0);
+
+    const edits = {
+      [CRON_JOB]: { spec: { schedule: '1 2 3 4 *' } },
+      [JOB]: { spec: { backoffLimit: 17 } },
+      [VOLUME]: { spec: { capacity: { storage: '17Gi' } } },
+      [CLAIM]: edit,
+    };
+    for (const [path, change] of Object.entries(edits)) {
+      assert.ok(JSON.stringify(await cluster.get(path)).includes(MARK), path);
+      await patch(cluster, path, change);
+    }
+    const { changes = [] } = await planRestore(site, backup, all);
+    assert.equal(changes.filter(({ reason }) => reason?.includes('is not replaced')).length, 4);
+    assert.equal(await countReplaced(), 4);
+    await restore(site, backup, choices);
+    assert.ok(!JSON.stringify([...(await readSafeState())]).includes(MARK));
+    assert.deepEqual(actionsOf(await planRestore(site, backup, all)), {});
+  });
+
   it('while it binds a released volume is completed by the next, which keeps the policy Retain', () =>
     tryCuts({
       writes: 3,

@@ -6,6 +6,7 @@ import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
 import { failedWrite } from '../../../shared/objects/outcomes';
 import { pathOf } from '../../objects/paths';
+import { isUnfinished } from '../mark';
 import { isClaimOf } from '../resources/volumes';
 import { isWritten, refuse } from '../step';
 import type { Step } from '../step';
@@ -45,7 +46,8 @@ export function linkWorkloads({ fills }: DataPlan, steps: readonly Step[]): void
     );
     for (const user of users) user.needs.push(claim);
     const blocked = changes.find(({ action }) => action === 'cannot');
-    if (blocked === undefined || (claim.live && claim.action !== 'finish')) continue;
+    if (blocked === undefined || (claim.live && !(isWritten(claim) && isUnfinished(claim))))
+      continue;
     for (const step of [claim, ...users].filter(isWritten))
       refuse(step, 'needsOther', `It needs ${blocked.id}, which can't be restored.`);
   }

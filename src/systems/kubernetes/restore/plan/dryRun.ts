@@ -4,6 +4,7 @@ import { truncatedListText } from '../../../../text/figures';
 import { listAt, objectAt, pickKeys } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { bodyOf } from '../body';
+import { isEditedSince, isUnfinished, planFinish } from '../mark';
 import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../../cluster/cluster';
 import { differingFields, isSame } from '../../cluster/differences';
 import { giveUpRefused } from '../resources/services';
@@ -110,6 +111,10 @@ function compareResult(step: Step, result: KubernetesObject): void {
     ...(meanwhile && { spec: { ...objectAt(result, 'spec'), ...held } }),
     metadata: { ...result.metadata, ownerReferences: listAt(wanted.metadata, 'ownerReferences') },
   };
+  if (isUnfinished(step) && isEditedSince(step) && !isEditedSince(step, finished)) {
+    planFinish(step, finished);
+    return;
+  }
   // An equal object is only written for a reason that no comparison shows, such as a volume's binding.
   if (live !== undefined && !isSame(ref, live, wanted) && isSame(ref, live, finished)) {
     Object.assign(step, { action: 'leave', notes: [] });
@@ -126,6 +131,11 @@ async function checkRecreation(step: Step, { fields }: Refusal, planning: Planni
   const { cluster } = planning;
   const problem = `${[...new Set(fields)].join(', ') || 'A field'} can't be changed`;
   const deletion = deletionOf(step);
+  // Nobody can have edited such a field, so the object has had it since the interrupted restore.
+  if (deletion === undefined && isUnfinished(step)) {
+    planFinish(step);
+    return;
+  }
   if (deletion === undefined || step.live === undefined) {
     const advice =
       step.ref.resource === 'pods'

@@ -10,7 +10,7 @@ import { NAMESPACES } from '../../cluster/survey';
 import type { KubernetesClient } from '../../connection/client';
 import { Cluster, isBeingDeleted, Refusal, orRefusal } from '../../cluster/cluster';
 import { isSame } from '../../cluster/differences';
-import { isNew, isUnfinished, isEditedSince } from '../mark';
+import { isNew, isUnfinished, isEditedSince, planFinish } from '../mark';
 import { inStages } from '../order';
 import { adaptSecret, isEmptyAccount } from '../resources/accounts';
 import { guardClaims } from '../resources/claimGuard';
@@ -21,7 +21,7 @@ import { omitOwnAgent } from '../resources/ownAgent';
 import { adaptQuota } from '../resources/quotas';
 import { adaptServices } from '../resources/services';
 import { adaptClaim, adaptVolume, isClaimOf } from '../resources/volumes';
-import { isOpen, isWritten, note, omit, refuse } from '../step';
+import { isOpen, isWritten, omit, refuse } from '../step';
 import type { SourceObject, Step } from '../step';
 import { dryRun } from './dryRun';
 import { noteGitOps } from './gitOps';
@@ -208,8 +208,7 @@ function decide(step: Step, planning: Planning): void {
   if (live === undefined) {
     step.action = 'create';
   } else if (isUnfinished(step) && !(isReplaced(step, planning) && isEditedSince(step))) {
-    step.action = 'finish';
-    note(step, 'An interrupted restore has written it, and this one finishes it.');
+    planFinish(step);
   } else if (step.isDependency === true || isSame(ref, live, wanted)) {
     step.notes = [];
   } else {
