@@ -17,7 +17,7 @@ import { IntentionRestore, writableFields } from './intentions';
 import { withoutEmptyValues } from '../../shared/objects/differences';
 import { ObjectWriter, writableConfig } from './objectWriter';
 import { NOT_UTF8_REASON, objectPlanLines } from './objectChecks';
-import { failureOf, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
+import { failureOf, isUnconfirmed, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
 import { indexOf, keyNameOf, KV_FOLDER, undoKeys } from './undoKeys';
 
 const INTENTION_FOLDER = 'intention/';
@@ -152,7 +152,8 @@ async function undoRecords(
       try {
         report(outcomeOf(write.path, await writeRecord(client, write, signal)));
       } catch (error) {
-        if (hasCode(error, /^consul\.(serverError|notConsul)$/)) rejected.set(write, error);
+        if (hasCode(error, /^consul\.(serverError|notConsul)$/) && !isUnconfirmed(error))
+          rejected.set(write, error);
         else report(failureOf(write.path, error));
         if (isUnreachable(error)) throw error;
       }

@@ -15,6 +15,7 @@ import {
   stalledError,
   tooLargeError,
 } from '../../shared/http/httpErrors';
+import { HttpStatusError } from '../../shared/http/client';
 import type { HttpSettings } from '../../shared/http/settings';
 import { etcdErrors } from '../errors';
 
@@ -124,7 +125,8 @@ export class GrpcClient {
     }
     const status = result['grpc-status'];
     if (status === '0') return;
-    if (!isGrpc() && (':status' in result || !this.#hasResponded)) throw this.#notEtcd();
+    if (!isGrpc() && (':status' in result || !this.#hasResponded))
+      throw this.#notEtcd(result[':status']);
     if (status === undefined)
       throw httpErrors.cut({
         message: `${where} ended its response early, after ${received} bytes.`,
@@ -160,8 +162,13 @@ export class GrpcClient {
     );
   }
 
-  #notEtcd(): Error {
-    return etcdErrors.notEtcd({ message: `${this.settings.where} does not respond like etcd.` });
+  /** @param status may be that of a proxy, which has passed the request on */
+  #notEtcd(status?: unknown): Error {
+    const cause = typeof status === 'number' ? new HttpStatusError(status, {}, '') : undefined;
+    return etcdErrors.notEtcd({
+      message: `${this.settings.where} does not respond like etcd.`,
+      cause,
+    });
   }
 }
 

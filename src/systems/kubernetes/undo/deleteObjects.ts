@@ -4,6 +4,7 @@ import { messageOf } from '../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
 import { listAt, textAt } from '../../shared/jsonValues';
+import { isUnconfirmed } from '../../shared/objects/outcomes';
 import { NAMESPACES } from '../cluster/survey';
 import { isBeingDeleted, PARALLEL_REQUESTS, Refusal, uidOf } from '../cluster/cluster';
 import type { Cluster } from '../cluster/cluster';
@@ -157,7 +158,11 @@ export class DeletionRun {
     if (refusal === undefined || found === undefined || isBeingDeleted(found))
       this.#sent.set(deletion, true);
     else if (refusal.status === 409) this.#keep([deletion], 'conflict');
-    else this.#keep([deletion], 'failed', refusal.message);
+    else if (isUnconfirmed(refusal)) {
+      this.#reportUnseen(deletion, refusal.message);
+      this.#sent.delete(deletion);
+      this.#going.delete(deletion.id);
+    } else this.#keep([deletion], 'failed', refusal.message);
   }
 
   /** Returns those that are still there. */

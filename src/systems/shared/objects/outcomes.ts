@@ -11,7 +11,31 @@ export function outcomeOf(path: string, isWritten: boolean): UndoOutcome {
 /** The request may have arrived. A leader that has lost its quorum may also have passed a write on. */
 const UNANSWERED_CODES = /\.(timeout|reset|cut|stalled|sshFailed|noLeader)$/;
 
-/** The result of a write that has thrown. Without a response, the cluster may have carried it out. */
+/** A proxy has lost the server's response, or the server has stopped waiting for its own write. */
+const GATEWAY_STATUSES = [502, 504];
+/** How etcd, Raft, Go and Kubernetes report the latter with another status. */
+const SERVER_TIMEOUT =
+  /timed out|deadline exceeded|(request|i\/o) (timeout|deadline)|leadership lost|could not be completed at this time/i;
+
+/** Whether the cluster may have carried out a write that has thrown this. */
+export function isUnconfirmed(error: unknown): boolean {
+  const status = httpStatusOf(error);
+  if (hasCode(error, UNANSWERED_CODES) || GATEWAY_STATUSES.includes(status)) return true;
+  const message = messageOf(error);
+  const isServerError = status >= 500 || hasCode(error, /\.serverError$/);
+  // Kubernetes calls its webhooks before it writes.
+  return isServerError && SERVER_TIMEOUT.test(message) && !message.includes('calling webhook');
+}
+
+/** Returns 0 if neither the error nor a cause is a response. */
+function httpStatusOf(error: unknown): number {
+  if (!(error instanceof Error)) return 0;
+  return 'status' in error && typeof error.status === 'number'
+    ? error.status
+    : httpStatusOf(error.cause);
+}
+
+/** The result of a write that has thrown. */
 export function failedWrite(error: unknown): {
   result: 'failed';
   message: string;
@@ -22,7 +46,7 @@ export function failedWrite(error: unknown): {
       'It may have been written: the request was cancelled before the cluster responded.';
     return { result: 'failed', message, isUnknown: true };
   }
-  const isUnknown = hasCode(error, UNANSWERED_CODES);
+  const isUnknown = isUnconfirmed(error);
   return { result: 'failed', message: messageOf(error), ...(isUnknown && { isUnknown }) };
 }
 
