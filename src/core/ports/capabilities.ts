@@ -89,14 +89,14 @@ export interface Capabilities {
   };
   /** The cluster's objects are shown in the tree. */
   contents?: ClusterContents;
+  /** The kinds of objects that the cluster changes by itself. A confirmed restore does not ask again for them. */
+  volatileKinds?: readonly string[];
   /**
    * Set if a backup's objects can be browsed. `live` names a backup mode without side effects that reads the cluster's
    * current contents. `restores`: single objects can be restored, so the adapter is an `ItemisedAdapter`.
    */
   inside?: {
     live?: string;
-    /** The kinds of objects that the cluster changes by itself. A confirmed restore does not ask again for them. */
-    volatileKinds?: readonly string[];
     /**
      * The smallest part of the cluster that contains an object; by default, all of it. Undefined if the object exists
      * only in backups. A slow part is read only on request.

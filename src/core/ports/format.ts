@@ -18,7 +18,7 @@ export interface SnapshotFormat<Checker extends SnapshotChecker = SnapshotChecke
   checker(inspect?: InspectOptions): Checker;
   /** Browsing, searching, comparing and the index are built on it. */
   walker?(visitor: ObjectVisitor, settings?: WalkSettings): ObjectWalker;
-  /** For a format without a walker: a checker that reports each entry, so that a restore can tell what it replaced. */
+  /** For a format without a walker: a checker that reports each entry, so that a restore can tell what it replaces. */
   entryChecker?: (onEntry: (entry: StoredEntry) => void) => SnapshotChecker;
   /** The walker needs `settings`, for a temporary copy. So making or verifying a backup does not index it. */
   walksCopy?: true;

@@ -2,9 +2,9 @@ import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 
 export const consulCapabilities: Capabilities = {
+  volatileKinds: ['check', 'session'],
   inside: {
     live: 'consistent',
-    volatileKinds: ['check', 'session'],
     restores: (path) => /^(kv|config|intention|acl\/policy)\//.test(path),
   },
   undo: {

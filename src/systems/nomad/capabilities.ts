@@ -3,9 +3,9 @@ import { lazy } from '../shared/lazy';
 import { TREE_GROUPS } from './groups';
 
 export const nomadCapabilities: Capabilities = {
+  volatileKinds: ['node'],
   inside: {
     live: 'consistent',
-    volatileKinds: ['node'],
     restores: (path) => /^(job|variable|policy|namespace)\//.test(path),
   },
   contents: {

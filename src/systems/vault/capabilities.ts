@@ -14,6 +14,8 @@ export const vaultCapabilities: Capabilities = {
       description: 'From the leader, with everything written so far. Needs an unsealed cluster.',
     },
   ],
+  // Each login writes these, also our own.
+  volatileKinds: ['token', 'lease', 'system entry'],
   keyId: lazy(async () => (await import('./liveFacts')).readKeyId),
   recovery: {
     read: lazy(async () => (await import('./unseal/recovery')).readRecovery),

@@ -31,5 +31,5 @@ describe('Vault: the adapter contract', () => {
     read: async (name) =>
       (await server().api<{ rules: string }>('GET', `/v1/sys/policy/${name}`)).rules.slice(1),
   };
-  changeAfterPlanTrial(policies, { isWhole: true, listsObjects: false });
+  changeAfterPlanTrial(policies, { isWhole: true });
 });

@@ -10,11 +10,7 @@ import type { TrialSubject } from './trialSite';
 
 const [FIRST, SECOND] = NAMES;
 
-/** @param listsObjects false if the plan only says that everything is replaced */
-export function changeAfterPlanTrial(
-  subject: TrialSubject,
-  { isWhole = false, listsObjects = true } = {},
-): void {
+export function changeAfterPlanTrial(subject: TrialSubject, { isWhole = false } = {}): void {
   const { definition, pathOf, write } = subject;
   it(`reports what a restore of ${isWhole ? 'everything' : 'objects'} has replaced, if the cluster changed after the plan`, async () => {
     const site = await TrialSite.make(subject);
@@ -27,15 +23,13 @@ export function changeAfterPlanTrial(
       await write(SECOND, 'unplanned');
       if (isWhole) await write('trial-new', 'unplanned');
       const before = await site.readAll();
-      if (listsObjects) {
-        await assert.rejects(site.restore(backup, plan, true), {
-          isPlanOutdated: true,
-          message: /trial-b/,
-        });
-        assert.deepEqual(await site.readAll(), before);
-      }
+      await assert.rejects(site.restore(backup, plan, true), {
+        isPlanOutdated: true,
+        message: /trial-b/,
+      });
+      assert.deepEqual(await site.readAll(), before);
 
-      const result = await site.restore(backup, plan, !listsObjects);
+      const result = await site.restore(backup, plan, false);
 
       const after = await site.readAll();
       assert.deepEqual([...after.values()], ['saved', 'saved', 'saved']);

@@ -33,6 +33,8 @@ import { countReplacedRows, replacedDatabases, withoutFalseConflicts } from './p
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../restoreNeeds';
+import { liveEntryDifferences } from './entryDifferences';
+import { summarize } from './replaced';
 import { lackLines } from './lackLines';
 
 export interface PlanOptions {
@@ -145,6 +147,8 @@ async function readAndCompare(
       'It opens with the same passphrase or private key as the backup that is restored.';
     items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
   }
+  const shouldCompare = !systemPlan.changes && !options.known?.differences && isPossible({ items });
+  const differences = shouldCompare && (await liveEntryDifferences(source, deps, context));
   // Lists show when a backup was started. Only a file that was imported or downloaded has older content.
   const [time] = [content.identity.time, manifest?.created]
     .filter((one) => one !== undefined)
@@ -165,6 +169,7 @@ async function readAndCompare(
       damage === undefined
         ? compareCounts(content, current, deps.definition)
         : [],
+    ...(differences && summarize(differences)),
     items,
     ...defined({
       changes: systemPlan.changes,

@@ -17,6 +17,7 @@ import type {
   ClusterDependencies,
 } from '../../ports';
 import { backUpLocked, type BackupOptions } from '../backup/backup';
+import { liveEntryDifferences } from './entryDifferences';
 import { prepareHostedRestore } from './hostedRestore';
 import {
   prepareItemisedRestore,
@@ -131,13 +132,12 @@ async function prepareWholeRestore(
   assertRestorable(plan, items);
   assertPlanUnchanged(plan, items);
   // This comes before the safety backup, because what is written after that is lost for good.
-  const current = keepsToPlan || !plan.safetyBackup ? await compare?.() : undefined;
+  const current =
+    keepsToPlan || !plan.safetyBackup
+      ? ((await compare?.()) ?? (await liveEntryDifferences(source, deps, context)))
+      : undefined;
   if (keepsToPlan && current && plan.differences) {
-    const unplanned = unplannedLosses(
-      plan,
-      current,
-      deps.definition.capabilities.inside?.volatileKinds,
-    );
+    const unplanned = unplannedLosses(plan, current, deps.definition.capabilities.volatileKinds);
     if (unplanned.length > 0) throw outdatedPlanError(plan, unplanned);
   }
   const run: PreparedRestore['run'] = async (save) => {
