@@ -1,6 +1,7 @@
 import { messageOf, throwIfCancelled } from '../errors';
 import { readKnownFolders } from '../mountedFolders/knownFolders';
 import type { ClusterDependencies, RunContext, TablesByServer } from '../ports';
+import { withTimeLimit } from '../util/timeLimit';
 
 /** Someone is waiting for a plan, and the server may be the very thing that hangs. */
 const TIMEOUT_MS = 40_000;
@@ -13,7 +14,7 @@ export async function readCurrentTables(
 ): Promise<TablesByServer> {
   if (!saved || Object.keys(saved).length === 0 || !deps.adapter.currentTables) return {};
   context.progress({ phase: 'Counting the rows of the databases' });
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const signal = withTimeLimit(context.signal, TIMEOUT_MS);
   const quiet = { ...context, signal, progress: () => undefined };
   const found = await deps.adapter
     .currentTables(saved, await readKnownFolders(deps, context), quiet)

@@ -5,7 +5,7 @@ import { runInContainer } from '../engine/exec';
 import { objectAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import type { RunningTask } from '../inventory/runningTasks';
-import { withTimeLimit } from '../engine/timeLimit';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 /** The maximum size of a secret (swarmkit api/validation/secrets.go). */
 export const MAX_SECRET_BYTES = 512_000;

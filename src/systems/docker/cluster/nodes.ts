@@ -7,7 +7,7 @@ import { listText } from '../../../text/figures';
 import { parseHost } from '../engine/host';
 import type { NodeEngine, ReachedEngines } from './engines';
 import type { SwarmNode } from '../engine/apiSchemas';
-import { withTimeLimit } from '../engine/timeLimit';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 /**
  * Returns a unique name for each node ID, normally the host name. If nodes share a host name, e.g. after a machine

@@ -7,6 +7,7 @@ import { readVolumes } from './readDefinitions';
 import { isRecordVolume } from './recordVolumes';
 import { isUnnamedVolume } from './unnamedVolumes';
 import { listStandalone } from './readContainers';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 /** A volume plugin that hangs must not fail a health check. */
 const TIMEOUT_MS = 3000;
@@ -24,7 +25,7 @@ export async function existingPlaces(
   exclude: readonly string[] = [],
   signal: AbortSignal,
 ): Promise<{ existing?: string[] }> {
-  const inTime = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const inTime = withTimeLimit(signal, TIMEOUT_MS);
   const placesOn = async (on: NodeEngine) => {
     const [{ values }, containers] = await Promise.all([
       readVolumes(on, inTime),

@@ -1,7 +1,7 @@
 import type { FoundCluster } from '../../../core/ports';
 import { ClusterEngines, type Environment } from '../cluster/engines';
 import { findEngines } from './find';
-import { withTimeLimit } from '../engine/timeLimit';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 import { DOCKER_TYPE } from '../typeNames';
 
 const ANSWER_TIMEOUT_MS = 3000;

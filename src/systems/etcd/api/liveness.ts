@@ -1,6 +1,7 @@
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { ListedMember, Member } from './cluster';
 import { GrpcClient } from './grpc';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 const PROBE_TIMEOUT_MS = 5000;
 
@@ -48,7 +49,7 @@ async function probe(
   for (const origin of clientUrls.filter((url) => url.startsWith(protocol) && URL.canParse(url))) {
     const client = new GrpcClient({ ...settings, origin });
     try {
-      const limited = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]);
+      const limited = withTimeLimit(signal, PROBE_TIMEOUT_MS);
       const status = await client.call('Maintenance/Status', {}, limited);
       return { isOther: status.message(1).integer(2) !== id, leaderId: status.integer(4) };
     } catch (error) {

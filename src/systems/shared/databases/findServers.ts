@@ -16,6 +16,7 @@ import describeServer from './scripts/describeServer.sh';
 import listProcesses from './scripts/listProcesses.sh';
 import { type ServerAccess, callCommand, serverCommand } from './serverCommands';
 import { DATABASE_TYPES } from './types';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 const TIMEOUT_MS = 120_000;
 const NO_LOGIN = 77;
@@ -116,7 +117,7 @@ function runLimited(
   command: string[],
   signal: AbortSignal,
 ) {
-  const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const limited = withTimeLimit(signal, TIMEOUT_MS);
   return runCommand(shell, command, limited, Readable.from(hints ?? []));
 }
 

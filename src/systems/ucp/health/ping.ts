@@ -1,7 +1,7 @@
 import { get } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { coreErrors } from '../../../core/errors';
-import { withTimeLimit } from '../../docker/engine/timeLimit';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 /** The result of `/_ping` on a controller. */
 export type PingResult =
