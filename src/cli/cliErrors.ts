@@ -43,6 +43,11 @@ export const cliErrors = errorTable('cli', {
   },
   /** `diff` found a difference. */
   different: { category: 'failed', next: 'The lines above show the differences.' },
+  /** `diff` found no difference, but only one side has the tables of a database. */
+  notCompared: {
+    category: 'failed',
+    next: 'Check that the database is running, or choose backups that both contain it. To compare only other paths, add --only.',
+  },
   /** `status --deep` found a problem. */
   unwell: { category: 'failed', next: 'The messages above say what to do.' },
   /** `backup --all` could not back up every cluster. */

@@ -39,9 +39,15 @@ function tableChanges(was: Side, is: Side): TableChange[] {
   const checksums = new Map<string, string | undefined>();
   const rewritten = new Set<TableChange>();
   const add = (side: 'before' | 'after', server: Side) => {
-    for (const { database, name, rows, isEstimate, checksum } of server?.tables ?? []) {
+    for (const { database, name, rows, isEstimate, checksum, isUnlogged } of server?.tables ?? []) {
       const key = `${database}\t${name}`;
-      const change = { ...byKey.get(key), database, name, [side]: defined({ rows, isEstimate }) };
+      const change: TableChange = {
+        ...byKey.get(key),
+        database,
+        name,
+        [side]: defined({ rows, isEstimate }),
+      };
+      if (side === 'after' && isUnlogged && rows === 0) change.isEmptied = true;
       byKey.set(key, change);
       if (checksum !== undefined && checksum !== (checksums.get(key) ?? checksum))
         rewritten.add(change);

@@ -46,6 +46,8 @@ export interface ServerTables {
   isPartial?: true | undefined;
   /** Equal if all else in the place is, such as the settings. Absent unless all of that was read. */
   otherFiles?: string | undefined;
+  /** The paths of a running server's files, as in `CoverageRule`. A safety backup can't ask the stopped server. */
+  files?: { prefix: string; patterns?: string[] | undefined }[] | undefined;
 }
 
 /** By the ID of each server's dump, also if it has none. */
@@ -59,6 +61,8 @@ export interface TableChange {
   after?: RowCount;
   /** It has the same number of rows. */
   hasOtherValues?: true;
+  /** It is unlogged, and empty afterwards. */
+  isEmptied?: true;
 }
 
 /** How a database server differs between two states. */

@@ -51,6 +51,9 @@ describe('A database as tables and rows', () => {
     const [safety = ''] = /\b0\w{25}\b/.exec((await run('list', '--json')).text) ?? [];
     const { text } = await run('restore', safety, '--to', 'shop', '--dry-run');
     assert.match(text, /orders: 1,000 rows now, about 500 in the backup/);
+    const compared = await run('diff', safety);
+    assert.match(compared.text, /orders: about 500 rows in the backup, 1,000 now/);
+    assert.doesNotMatch(compared.text, /base\/|pg_wal/);
   });
 
   it('is not unchanged if a restore would lose rows that no dump shows', async () => {
@@ -77,6 +80,9 @@ describe('A database as tables and rows', () => {
   it('is not called empty while its server is stopped', async () => {
     await shop.at.machine.engine.docker('stop', SHOP_DB);
     assert.match((await plan()).text, /could not be read[^]*orders: 1,000 rows in the backup/);
-    assert.match((await run('diff', backup)).text, /Database shop-db-1 not compared/);
+    const { code, text } = await run('diff', backup, '--json');
+    assert.equal(code, 1);
+    for (const part of [/Database shop-db-1 not compared/, /"same": ?false/, /cli\.notCompared/])
+      assert.match(text, part);
   });
 });

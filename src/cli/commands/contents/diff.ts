@@ -78,10 +78,11 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       const { differences, notCompared, valuesNotCompared, databases } = compared;
       const lost = lostTables(databases ?? []);
       const counts = countByKind(differences);
+      const isUnknown = databases?.some(({ state }) => state === 'unknown') === true;
       cli.out.document({
         before: sourceDocument(before.source),
         after: after.document,
-        same: differences.length === 0,
+        same: differences.length === 0 && !isUnknown,
         counts,
         differences,
         ...(notCompared !== 0 && { notCompared }),
@@ -91,6 +92,11 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       const leftOut = notComparedTexts(compared);
       for (const text of leftOut) cli.out.warn(text);
       if (differences.length === 0) {
+        if (isUnknown) {
+          throw cliErrors.notCompared({
+            message: `It is not known whether ${after.name} differs from ${before.source.name}: a database could not be compared. The rest has no differences.`,
+          });
+        }
         const result = leftOut.length === 0 ? 'the same contents' : 'no differences in the rest';
         const where = options.only === undefined ? '' : ` at ${options.only.join(', ')}`;
         cli.out.text(`${before.source.name} and ${after.name} have ${result}${where}.\n`);

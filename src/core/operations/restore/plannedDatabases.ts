@@ -126,11 +126,12 @@ export function unplannedTables(plan: RestorePlan, now: readonly DatabaseChange[
 /** For the safety backup, which reads stopped servers. They may have been written to since. */
 export function countedTablesOf(counted: RestorePlan['countedRows']): TablesByServer | undefined {
   const servers = Object.entries(counted?.tables ?? {}).map(
-    ([id, { place, tables, unlisted }]): [string, ServerTables] => [
+    ([id, { place, tables, unlisted, files }]): [string, ServerTables] => [
       id,
       {
         place,
         unlisted,
+        files,
         tables: tables.map((table) => ({ ...table, isEstimate: true, isUnlogged: undefined })),
       },
     ],

@@ -197,7 +197,7 @@ function coverageOf(
     ),
   ];
   return [
-    ...serverRules(serversWithContents(manifest, summary)),
+    ...serverRules(serversWithContents(manifest, summary), manifest.countedTables),
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
     ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),

@@ -30,7 +30,7 @@ export function kubernetesWalker(visitor: ObjectVisitor): ObjectWalker {
       return {
         coverage: [
           noKeys,
-          ...serverRules(readServersOf(summary.data)),
+          ...serverRules(readServersOf(summary.data), summary.countedTables),
           ...leftOutCoverage(summary.data),
           ...dataCoverage(summary.data),
           ...(hasLabels ? [{ ...noKeys, prefix: '' }] : coverageOf(header.selection, summary.gaps)),

@@ -5,7 +5,8 @@ import type { DumpContents } from './record';
 import { rowsOf } from './scripts';
 import type { ServerBackup } from './serverBackup';
 import { callCommand, commandOutput } from './serverCommands';
-import { tablesByServer } from './serverTables';
+import { serverFiles, tablesByServer } from './serverTables';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 
 /** A larger server is not read. Its own estimates are used. */
 const MAX_READ_BYTES = 32e6;
@@ -17,7 +18,7 @@ export async function currentTables(
   servers: readonly ServerBackup[],
   context: RunContext,
 ): Promise<TablesByServer> {
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(MAX_READ_MS)]);
+  const signal = withTimeLimit(context.signal, MAX_READ_MS);
   const read = async (server: ServerBackup) => ({
     id: server.id,
     database: server.database,
@@ -28,7 +29,9 @@ export async function currentTables(
       },
     ),
   });
-  return tablesByServer(await Promise.all(servers.map(read)));
+  const found = tablesByServer(await Promise.all(servers.map(read)));
+  for (const { id, database } of servers) if (found[id]) found[id].files = serverFiles(database);
+  return found;
 }
 
 async function countRows(

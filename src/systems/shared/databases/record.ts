@@ -61,6 +61,7 @@ export const countedTablesSchema = z.record(
     place: text,
     tables: z.array(tableSchema.extend({ isEstimate: z.literal(true).optional() })),
     unlisted: count.optional(),
+    files: z.array(z.object({ prefix: text, patterns: z.array(text).optional() })).optional(),
   }),
 );
 

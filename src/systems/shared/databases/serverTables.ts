@@ -50,25 +50,48 @@ function tablesOf({
   };
 }
 
-/** Returns the rules with which a comparison leaves the servers' files and dumps to their tables. */
-export function serverRules(servers: readonly ReadServer[]): CoverageRule[] {
-  return servers.flatMap(({ id, database, contents }): CoverageRule[] => {
-    if (!(contents ?? database.catalog)) return [];
-    const rule = (part: 'files' | 'dump', path: string) => ({
-      prefix: pathName(Buffer.from(path)),
-      depth: 0,
-      isCovered: true,
-      server: { part, hasDump: contents !== undefined, digest: contents?.digest },
-    });
-    return [
-      rule('dump', id),
-      {
-        ...rule('files', posix.join(database.place, pathInPlace(database), '/')),
-        patterns: database.files.map((name) => `/${name}`),
-      },
-      ...(database.links ?? []).map(({ place, path }) =>
-        rule('files', posix.join(place, path, '/')),
-      ),
-    ];
+const prefixOf = (path: string) => pathName(Buffer.from(path));
+
+export function serverFiles(database: StoredDatabase): NonNullable<ServerTables['files']> {
+  return [
+    {
+      prefix: prefixOf(posix.join(database.place, pathInPlace(database), '/')),
+      patterns: database.files.map((name) => `/${name}`),
+    },
+    ...(database.links ?? []).map(({ place, path }) => ({
+      prefix: prefixOf(posix.join(place, path, '/')),
+    })),
+  ];
+}
+
+/**
+ * Returns the rules with which a comparison leaves the servers' files and dumps to their tables.
+ *
+ * @param counted the tables of a safety backup that has found no running server
+ */
+export function serverRules(
+  servers: readonly ReadServer[],
+  counted: TablesByServer = {},
+): CoverageRule[] {
+  if (servers.length === 0)
+    return Object.entries(counted).flatMap(([id, { files }]) => (files ? rulesOf(id, files) : []));
+  return servers.flatMap(({ id, database, contents }) =>
+    (contents ?? database.catalog) ? rulesOf(id, serverFiles(database), contents) : [],
+  );
+}
+
+function rulesOf(
+  id: string,
+  files: NonNullable<ServerTables['files']>,
+  contents?: DumpContents,
+): CoverageRule[] {
+  const rule = (part: 'files' | 'dump') => ({
+    depth: 0,
+    isCovered: true,
+    server: { part, hasDump: contents !== undefined, digest: contents?.digest },
   });
+  return [
+    { prefix: prefixOf(id), ...rule('dump') },
+    ...files.map((paths) => ({ ...paths, ...rule('files') })),
+  ];
 }

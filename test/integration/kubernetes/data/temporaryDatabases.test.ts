@@ -47,6 +47,14 @@ describe('The database of a Kubernetes backup @repeatable', function () {
     await site.remove();
   });
 
+  it('is shown as tables and rows in a comparison and a plan', async () => {
+    const compared = await site.cli.run(['diff', backup]);
+    assert.match(compared.out, /posts: 1,000 rows in the backup, 0 now/);
+    assert.doesNotMatch(compared.out, /base\/|pg_wal/);
+    const { out, err } = await site.cli.run(['restore', backup, '--to', 'prod', '--dry-run']);
+    assert.match(out + err, /posts: 0 rows now, 1,000 in the backup/);
+  });
+
   it('is started by a rehearsal, which also restores its claim, and touches no real one', async () => {
     const said = await rehearse();
     assert.match(said, /blog\/db-0: started from this backup in \d+ s, 1 table, 1,000 rows/);
