@@ -40,7 +40,8 @@ export function tableChangeLines(
     const was = before ? rowCountText(before) : missing;
     const is = after && (before ? aboutText(after) + countText(after.rows) : rowCountText(after));
     const gone = missing && (later === RESULT_SIDES[1] ? 'deleted' : `missing ${later}`);
-    return `${nameOf(table)}: ${applicableEntries([was && `${was} ${earlier}`, is ? `${is} ${later}` : gone]).join(', ')}`;
+    const why = table.isEmptied ? ' (unlogged: only a restore of the dump fills it)' : '';
+    return `${nameOf(table)}: ${applicableEntries([was && `${was} ${earlier}`, is ? `${is} ${later}` : gone]).join(', ')}${why}`;
   });
   return applicableEntries([
     ...lines,

@@ -30,6 +30,13 @@ describe('The tables of two states', () => {
   const lostIn = (later: TablesByServer) =>
     lostTables(compareDatabases(before, later)).map(({ name }) => name);
 
+  it('say why an unlogged table comes back empty', () => {
+    const carts = (rows: number) =>
+      linesOf(server({ carts: rows }, {}, { isUnlogged: true })).join();
+    assert.match(carts(0), /0 rows in the backup \(unlogged: only a restore of the dump/);
+    assert.doesNotMatch(carts(1), /unlogged/);
+  });
+
   it('are listed if they differ, the greatest difference first', () => {
     assert.deepEqual(linesOf(server(after)), [
       'halved: 20 rows now, 10 in the backup',
