@@ -30,6 +30,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   // The agent can be deployed on a swarm or on Kubernetes, whichever clusters it backs up.
   'cli/agent/units/': ['swarm', 'docker', 'stack', 'kubernetes'],
   'cli/commands/policy/agent.ts': ['swarm', 'docker', 'stack', 'kubernetes'],
+  'runtime/servers/': ['kubernetes'],
   // Examples and advice in the help.
   'cli/program.ts': ['consul', 'swarm'],
   'cli/commands/setup/init.ts': ['consul', 'swarm'],

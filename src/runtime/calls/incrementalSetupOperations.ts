@@ -2,6 +2,7 @@ import type { EncryptionConfig } from '../../core/config/schema';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { LARGE_DATA_BYTES, type IncrementalProposal } from '../../core/incremental/advice';
 import type { RunContext } from '../../core/ports';
+import { withTimeLimit } from '../../core/util/timeLimit';
 import { resticErrors } from '../../restic/errors';
 import { assertResticInstalled } from '../../restic/program';
 import type { Runtime } from './runtime';
@@ -13,7 +14,7 @@ export function createIncrementalSetupOperations({ onCluster }: Runtime) {
   return {
     /** Returns 0 if the size is not known, because a proposal is no reason to fail. */
     measureData: onCluster(async ({ definition, adapter }, _, context) => {
-      const signal = AbortSignal.any([context.signal, AbortSignal.timeout(MEASURING_TIMEOUT_MS)]);
+      const signal = withTimeLimit(context.signal, MEASURING_TIMEOUT_MS);
       context.progress({ phase: 'Measuring the data' });
       try {
         return (

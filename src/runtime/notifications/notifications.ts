@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { monotonicFactory } from 'ulid';
 import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
+import { withTimeLimit } from '../../core/util/timeLimit';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { counted } from '../../text/figures';
 import { deliver } from './delivery';
@@ -169,7 +170,7 @@ export class Notifications {
     const recording = this.recorder.record(config, outbox.folder, known);
     // A backup folder that does not respond must not keep the agent from stopping.
     await withLinkedSignal(this.options.signal, (signal) =>
-      untilCancelled(recording, AbortSignal.any([signal, AbortSignal.timeout(RECORD_TIMEOUT_MS)])),
+      untilCancelled(recording, withTimeLimit(signal, RECORD_TIMEOUT_MS)),
     ).catch(() => undefined);
   }
 }

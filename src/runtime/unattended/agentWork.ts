@@ -1,3 +1,4 @@
+import { withTimeLimit } from '../../core/util/timeLimit';
 import { systemById } from '../../systems/registry';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentWork } from '../../core/agent/ports';
@@ -130,10 +131,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       if (!isHosted(config)) await listings.probe(config.backupFolder);
       if (forVerdict !== undefined) {
         // A slow location must not make the backup folder count as unresponsive.
-        const signal = AbortSignal.any([
-          forVerdict.signal,
-          AbortSignal.timeout(VERDICT_TIMEOUT_MS),
-        ]);
+        const signal = withTimeLimit(forVerdict.signal, VERDICT_TIMEOUT_MS);
         const listing = operations.verdictBackups({ ...sources, platform }, context(signal));
         return untilCancelled(listing, signal).catch((error: unknown) => {
           if (forVerdict.signal.aborted || !signal.aborted) throw error;
@@ -155,7 +153,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     },
 
     async checkHealth(cluster, stopped) {
-      const signal = AbortSignal.any([stopped, AbortSignal.timeout(HEALTH_TIMEOUT_MS)]);
+      const signal = withTimeLimit(stopped, HEALTH_TIMEOUT_MS);
       const resolved = await resolveWithSecrets(configOf(cluster));
       await untilCancelled(
         operations.status({ cluster: resolved, keysMaxAgeMs: KEYS_INTERVAL_MS }, context(signal)),
