@@ -14,6 +14,8 @@ import { ensureCodeServer } from './editor/codeServer';
 import { ensureOldEtcd } from './etcd/server';
 import { ensureEtcd, ensureKubernetes, ensureRuntime } from './kubernetes/programs';
 import { ensureNomad } from './nomad/server';
+import { ensureDownloads } from './server/downloadSite';
+import { ensureServerPrograms } from './server/server';
 import { ensureMc, ensureMinio } from './storage/minio';
 import { ensureRcloneOf } from './storage/rclone';
 import { resticImageFiles } from './storage/restic';
@@ -37,6 +39,7 @@ const fromDebian: Install[] = [
   () => ensureRegistry(log),
   () => ensureRcloneOf('bullseye', log),
   () => ensureRcloneOf('sid', log),
+  () => ensureServerPrograms(log),
   ensureEtcd,
   ensureNameServer,
   ensurePromtool,
@@ -61,6 +64,7 @@ const fromCondaForge: Install[] = [
   ensureSeaweed,
   ensurePodman,
   resticImageFiles,
+  ensureDownloads,
 ];
 
 const databases: Install[] = DATABASE_IMAGES.map((name) => () => databaseImageFile(name));
