@@ -86,7 +86,7 @@ export async function removeDeadOwnerFile(path: string, staleMs = STALE_MS): Pro
  * @throws `vault.busy` after waiting ten seconds for another process
  */
 export async function withManifestLock<T>(file: string, work: () => Promise<T>): Promise<T> {
-  const ownerFile = await acquireOwnerFile(file + UPDATING_SUFFIX, file);
+  const ownerFile = await acquireOwnerFile(file + UPDATING_SUFFIX, `the manifest of ${file}`);
   try {
     return await work();
   } finally {
@@ -95,7 +95,7 @@ export async function withManifestLock<T>(file: string, work: () => Promise<T>):
 }
 
 /** @throws `vault.busy` after waiting ten seconds for another process */
-export async function acquireOwnerFile(path: string, file: string): Promise<OwnerFile> {
+export async function acquireOwnerFile(path: string, subject: string): Promise<OwnerFile> {
   const deadline = Date.now() + 10_000;
   for (;;) {
     try {
@@ -107,7 +107,7 @@ export async function acquireOwnerFile(path: string, file: string): Promise<Owne
       await removeDeadOwnerFile(path);
     } else if (Date.now() > deadline) {
       throw backupFolderErrors.busy({
-        message: `Another process is changing the manifest of ${file}.`,
+        message: `Another process is changing ${subject}.`,
       });
     } else {
       await delay(20 + Math.random() * 60);

@@ -3,7 +3,9 @@ import { locationsOf } from '../../core/copies/copyAddress';
 import { homeFolder } from '../../core/util/home';
 import { VERSION } from '../../core/version';
 import { serveConnection } from '../../runtime/servers/serveConnection';
+import { adoptAgentSettings } from '../agent/installation';
 import { programFile } from '../agent/programFile';
+import { scheduleStarter } from '../agent/startSchedules';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import { forceExit } from '../exit';
@@ -13,6 +15,7 @@ export async function serve(cli: Cli): Promise<void> {
   const { services, terminal } = cli;
   // The end of the login must not cancel the work.
   services.onHangUp(() => undefined);
+  await adoptAgentSettings(cli);
   const configFile = await cli.configurationFile();
   const parsed = await services.readConfig(configFile, cli.context.log).then(
     (found) => found ?? { clusters: [], problems: [] },
@@ -38,6 +41,7 @@ export async function serve(cli: Cli): Promise<void> {
       home: homeFolder(),
       clusters,
     },
+    startSchedules: scheduleStarter(cli, configFile),
     env: terminal.env,
     workers: join(dirname(await programFile()), 'workers'),
   });

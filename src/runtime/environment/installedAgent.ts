@@ -83,7 +83,7 @@ export function installedAgent(
   };
 }
 
-function readCrontab(env: Environment): Promise<string> {
+export function readCrontab(env: Environment): Promise<string> {
   return new Promise((done) => {
     execFile('crontab', ['-l'], { env, timeout: 10_000 }, (_, out) => done(out));
   });
@@ -93,14 +93,21 @@ function readCrontab(env: Environment): Promise<string> {
 const PART = /"((?:[^"\\]|\\[^])*)"|'([^']*)'|\\([^])|([^\s"'\\])/g;
 const ASSIGNMENT = new RegExp(`^[ \\t]*(?:export )?(\\w+)=((?:${PART.source})*)`, 'gm');
 
+const WORD = new RegExp(`(?:${PART.source})+`, 'g');
+
+const unquote = (word: string) =>
+  [...word.matchAll(PART)]
+    .map(([, double, single, escaped, plain]) => {
+      return double?.replace(/\\(["\\$`])/g, '$1') ?? single ?? escaped ?? plain;
+    })
+    .join('');
+
+/** Splits a command, and expands nothing. */
+export const parseWords = (line: string): string[] =>
+  [...line.matchAll(WORD)].map(([word]) => unquote(word));
+
 /** Reads the assignments as `sh` and systemd do: the last one of a name counts. */
 export function parseVariables(text: string): Map<string, string> {
-  const unquote = (word: string) =>
-    [...word.matchAll(PART)]
-      .map(([, double, single, escaped, plain]) => {
-        return double?.replace(/\\(["\\$`])/g, '$1') ?? single ?? escaped ?? plain;
-      })
-      .join('');
   return new Map(
     [...text.matchAll(ASSIGNMENT)].map(([, name = '', word = '']) => [name, unquote(word)]),
   );

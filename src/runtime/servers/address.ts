@@ -1,3 +1,4 @@
+import { AGENT_NAME } from '../../core/agent/agentName';
 import { serverErrors } from './errors';
 
 /** How to get a shell on a server. */
@@ -38,7 +39,8 @@ export function parseServerAddress(given: string): ServerAddress {
       `--namespace=${namespace}`,
       'exec',
       '--stdin',
-      'deployment/cluster-backup-agent',
+      `deployment/${AGENT_NAME}`,
+      '--container=agent',
       '--',
       'sh',
     ];

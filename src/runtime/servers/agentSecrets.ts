@@ -1,16 +1,16 @@
-import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import writeFileAtomic from 'write-file-atomic';
 import { readSmallText, unreadableReasonText } from '../../backupFolder/fs/smallFile';
+import { acquireOwnerFile } from '../../backupFolder/locks/ownerFile';
 import { configErrors } from '../../core/config/configErrors';
 import { homeFolder } from '../../core/util/home';
-import { SERVICE_NAME, parseVariables } from '../environment/installedAgent';
+import { parseVariables } from '../environment/installedAgent';
 import { cronSecretsFile, systemdSecretsFolder } from '../environment/userFolders';
+import { isUserService } from './agentService';
 
-// A server has one store of secrets: the private file that its schedules read.
-
-const isUser = () => process.getuid?.() !== 0;
+// A server's secrets are in the private file that its schedules read. If cron and systemd each have one, both are written.
 
 const readIfThere = (file: string) =>
   readSmallText(file).catch((cause: unknown) => {
@@ -18,43 +18,77 @@ const readIfThere = (file: string) =>
     throw configErrors.unreadable({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   });
 
-/** That of cron, then that of systemd. */
-function secretsFiles(userConfigFile: string) {
-  return [
-    cronSecretsFile(userConfigFile),
-    join(systemdSecretsFolder(isUser(), homeFolder()), 'agent.env'),
-  ] as const;
+interface SecretsFile {
+  path: string;
+  /** Of each line. */
+  prefix: string;
 }
 
+function secretsFiles(userConfigFile: string): Record<'cron' | 'systemd', SecretsFile> {
+  return {
+    cron: { path: cronSecretsFile(userConfigFile), prefix: 'export ' },
+    systemd: {
+      path: join(systemdSecretsFolder(isUserService(), homeFolder()), 'agent.env'),
+      prefix: '',
+    },
+  };
+}
+
+type Variables = Record<string, string>;
+
 /** @throws `config.unreadable` */
-export async function readAgentSecrets(userConfigFile: string): Promise<Record<string, string>> {
-  const texts = await Promise.all(secretsFiles(userConfigFile).map(readIfThere));
+export async function readAgentSecrets(userConfigFile: string): Promise<Variables> {
+  const texts = await Promise.all(
+    Object.values(secretsFiles(userConfigFile)).map(({ path }) => readIfThere(path)),
+  );
   return Object.fromEntries(texts.flatMap((text = '') => [...parseVariables(text)]));
 }
 
-/** Adds variables. A stored secret may be the only copy, so its line stays: the last one of a name counts. */
-export async function storeAgentSecrets(
+/** @param additions gets the stored variables, which no other process changes meanwhile */
+export function storeAgentSecrets(
   userConfigFile: string,
-  variables: Readonly<Record<string, string>>,
+  additions: (stored: Variables) => Promise<Variables>,
 ): Promise<void> {
-  const [ofCron, ofSystemd] = secretsFiles(userConfigFile);
-  const hasService = (await readIfThere(ofSystemd)) !== undefined;
-  const [file, prefix] = hasService ? [ofSystemd, ''] : [ofCron, 'export '];
-  const lines = Object.entries(variables).map(([name, value]) => {
-    if (!/^[a-z_]\w*$/i.test(name))
-      throw configErrors.invalid({ message: `A shell can't set the variable "${name}".` });
-    return `${prefix}${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`;
+  return whileLocked(userConfigFile, async (stored) => {
+    const files = secretsFiles(userConfigFile);
+    const present = Object.values(files).filter(({ path }) => existsSync(path));
+    const variables = await additions(stored);
+    for (const file of present.length > 0 ? present : [files.cron]) await append(file, variables);
   });
-  const before = ((await readIfThere(file)) ?? '').replace(/[^\n]$/, '$&\n');
+}
+
+/** Makes sure that a scheduler's file exists, and has all stored secrets. */
+export function shareAgentSecrets(
+  userConfigFile: string,
+  scheduler: 'cron' | 'systemd',
+): Promise<void> {
+  return whileLocked(userConfigFile, (stored) =>
+    append(secretsFiles(userConfigFile)[scheduler], stored),
+  );
+}
+
+async function whileLocked(userConfigFile: string, work: (stored: Variables) => Promise<void>) {
+  const file = cronSecretsFile(userConfigFile);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  await writeFileAtomic(file, before + lines.join(''), { mode: 0o600 });
-  // A service reads the file only when it starts.
-  if (hasService)
-    await new Promise((done) =>
-      execFile(
-        'systemctl',
-        [...(isUser() ? ['--user'] : []), '--no-block', 'try-restart', SERVICE_NAME],
-        done,
-      ),
-    );
+  const lock = await acquireOwnerFile(`${file}.lock`, file);
+  try {
+    await work(await readAgentSecrets(userConfigFile));
+  } finally {
+    await lock.release();
+  }
+}
+
+/** A stored secret may be the only copy, so its line stays: the last one of a name counts. */
+async function append({ path, prefix }: SecretsFile, variables: Variables): Promise<void> {
+  const before = ((await readIfThere(path)) ?? '').replace(/[^\n]$/, '$&\n');
+  const present = parseVariables(before);
+  const lines = Object.entries(variables).map(([name, value]) => {
+    if (!/^[a-z_]\w*$/i.test(name) || value.includes('\0'))
+      throw configErrors.invalid({ message: `A shell can't set the variable "${name}".` });
+    return present.get(name) === value
+      ? ''
+      : `${prefix}${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`;
+  });
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await writeFileAtomic(path, before + lines.join(''), { mode: 0o600 });
 }

@@ -12,6 +12,11 @@ export const serverErrors = errorTable('server', {
     category: 'failed',
     next: 'Check that the server runs, and that you can log in to it from a terminal.',
   },
+  /** The server responds, but has refused the user, the key or the password. */
+  denied: {
+    category: 'failed',
+    next: 'Check the user, and that you can log in from a terminal. If your key has a passphrase, run "ssh-add".',
+  },
   /** ssh does not have the server's host key, or has another one. */
   hostKey: {
     category: 'refused',

@@ -1,6 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
 import { coreErrors } from '../../core/errors';
 import { printable } from '../../text/escape';
 import { spanText } from '../../text/figures';
@@ -12,6 +13,11 @@ import type { Server } from './serverList';
 
 /** Of what a login prints, only the end can explain a failure. */
 const KEPT_CHARACTERS = 16_384;
+/** The error output can arrive after the exit. */
+const LAST_OUTPUT_MS = 500;
+/** Exit codes of `sh`, and of ssh for its own errors. */
+const NOT_FOUND = 127;
+const SSH_FAILED = 255;
 const SILENCE_MS = 35_000;
 /** A person may have to read a fingerprint, or find a password. */
 const PROMPT_MS = 5 * 60_000;
@@ -35,16 +41,17 @@ export class ServerLogin {
   #failure: Error | undefined;
   #silence: NodeJS.Timeout | undefined;
   #hasShell = false;
+  #hasMessages = false;
 
   /** @throws `server.badAddress` */
   constructor(
     readonly server: Server,
-    private readonly options: LoginOptions,
+    readonly options: LoginOptions,
   ) {
     this.address = parseServerAddress(server.address);
     const { program, args } = this.address;
     const batch = program === 'ssh' && !options.mayPrompt ? ['-o', 'BatchMode=yes'] : [];
-    const child = spawn(program, [...batch, ...args], {
+    const child = spawn(...ignoringInterrupts(program, [...batch, ...args]), {
       env: { ...options.env },
       windowsHide: true,
     });
@@ -55,15 +62,7 @@ export class ServerLogin {
       this.#errorOutput = (this.#errorOutput + text).slice(-KEPT_CHARACTERS);
     });
     // Not 'close': a master connection of ssh may keep its error output open.
-    this.#exit = once(child, 'exit').catch((cause: unknown) =>
-      this.close(
-        serverErrors.unreachable({
-          message: `The program "${program}" could not be started.`,
-          next: `Install ${program}, and put it on the PATH.`,
-          cause,
-        }),
-      ),
-    );
+    this.#exit = once(child, 'exit').catch(() => this.close(missingProgramError(program)));
     this.#lines = messageLines(child.stdout, () => this.#hasShell && this.#silence?.refresh());
   }
 
@@ -98,7 +97,11 @@ export class ServerLogin {
     };
     const [{ before, after }] = await this.#within(silenceMs, () =>
       Promise.all([this.#readUpTo(mark), sendInput()]),
-    );
+    ).catch((error: unknown) => {
+      // The script would take the next one for its input.
+      this.close();
+      throw error;
+    });
     return { code: Number(after), output: before };
   }
 
@@ -111,7 +114,9 @@ export class ServerLogin {
     return this.#within(SILENCE_MS, async () => {
       for (;;) {
         const message = decodeMessage(await this.#nextLine());
-        if (message !== undefined) return message;
+        if (message === undefined) continue;
+        this.#hasMessages = true;
+        return message;
       }
     });
   }
@@ -151,17 +156,63 @@ export class ServerLogin {
     });
     if (value !== undefined) return value;
     await this.#exit;
-    const lines = this.#errorOutput.split(/[\r\n]+/).filter((line) => /\w/.test(line));
-    throw this.#failure ?? this.#errorFor(printable(lines.slice(-3).join(' ').slice(-500)));
+    const { stderr } = this.#child;
+    if (!stderr.closed) await Promise.race([once(stderr, 'close'), delay(LAST_OUTPUT_MS)]);
+    throw this.#failure ?? this.#errorFor(lastLinesOf(this.#errorOutput));
   }
 
   #errorFor(reason: string): Error {
     const { name } = this.server;
     const withReason = (text: string) => ({ message: `${text} ${reason}`.trim() });
+    const { program } = this.address;
+    const code = this.#child.exitCode ?? SSH_FAILED;
+    if (this.#hasShell && !this.#hasMessages && program === 'ssh' && code !== SSH_FAILED)
+      return serverErrors.notInstalled(
+        withReason(`Cluster Backup does not start on the server ${name}.`),
+      );
     if (this.#hasShell)
       return serverErrors.lost(withReason(`The connection to the server ${name} was lost.`));
+    if (code === NOT_FOUND && reason.includes(`${program}: not found`))
+      return missingProgramError(program);
+    if (this.#errorOutput.includes('HOST IDENTIFICATION HAS CHANGED'))
+      return serverErrors.hostKey({
+        message: `The host key of the server ${name} has changed, so this may be another machine.`,
+        next: 'If the server was installed anew, log in with ssh in a terminal, which says how to delete the old key. Otherwise, ask its administrator.',
+      });
     if (reason.includes('Host key verification failed'))
-      return serverErrors.hostKey(withReason(`The host key of the server ${name} is not trusted.`));
-    return serverErrors.unreachable(withReason(`The login to the server ${name} failed.`));
+      return serverErrors.hostKey({
+        message: `The host key of the server ${name} is not trusted yet.`,
+      });
+    const isDenied =
+      /Permission denied \(|authentication failures|\((Forbidden|Unauthorized)\)/.test(reason);
+    return serverErrors[isDenied ? 'denied' : 'unreachable'](
+      withReason(`The login to the server ${name} failed.`),
+    );
   }
 }
+
+/** Returns the end of a program's output, as one line for a message. */
+export function lastLinesOf(output: string, count = 3): string {
+  const lines = output.split(/[\r\n]+/).filter((line) => /\w/.test(line));
+  return printable(
+    lines
+      .slice(-count)
+      .join(' ')
+      .slice(-200 * count),
+  );
+}
+
+/**
+ * Ctrl+C signals all processes of a terminal, but ssh has to deliver the request to cancel. It keeps ignoring a signal
+ * that was ignored at its start. In a session of its own, it could not ask for a password.
+ */
+function ignoringInterrupts(program: string, args: string[]): [string, string[]] {
+  if (process.platform === 'win32') return [program, args];
+  return ['/bin/sh', ['-c', 'trap "" INT; exec "$@"', 'sh', program, ...args]];
+}
+
+const missingProgramError = (program: string) =>
+  serverErrors.unreachable({
+    message: `The program "${program}" could not be started.`,
+    next: `Install ${program}, and put it on the PATH.`,
+  });

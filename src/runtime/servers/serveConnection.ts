@@ -11,7 +11,7 @@ import { LastingWork } from './lastingWork';
 import { decodeMessage, encodeMessage, messageLines } from './messageText';
 import { ALIVE_INTERVAL_MS, type LaptopMessage, type Welcome } from './protocol';
 import { SecretHandles } from './secretHandles';
-import { createServerOperations } from './serverOperations';
+import { type StartSchedules, createServerOperations } from './serverOperations';
 
 /** sshd can take hours to notice that a laptop is gone. */
 const SILENCE_MS = 60_000;
@@ -25,6 +25,7 @@ export interface ServeOptions {
   env: Environment;
   /** The folder that contains `operations.worker.js`. */
   workers: string;
+  startSchedules: StartSchedules;
   /** Returns further operations, for one call. `env` has the stored secrets. */
   more?: (caller: { by: string; env: Environment }) => object;
 }
@@ -37,7 +38,8 @@ export async function serveConnection(options: ServeOptions): Promise<void> {
   const { input, output } = options;
   const send = (message: WorkerReply | Welcome | { type: 'alive' }) => {
     const isOptional = ['progress', 'log', 'alive'].includes(message.type);
-    if (output.writable && !(isOptional && output.writableLength > MAX_BACKLOG_BYTES))
+    // A laptop that still got messages would not connect again, and its request to cancel would never be read.
+    if (!input.destroyed && !(isOptional && output.writableLength > MAX_BACKLOG_BYTES))
       output.write(encodeMessage(message));
   };
   output.on('error', () => input.destroy());
@@ -57,7 +59,7 @@ export async function serveConnection(options: ServeOptions): Promise<void> {
     cause = error;
   }
   clearTimeout(silence);
-  output.destroy();
+  input.destroy();
   await session?.callee.finishAlone(
     serverErrors.lost({
       message: 'The connection was lost while the server waited for an answer.',
@@ -84,7 +86,13 @@ function openSession(
     const env = { ...options.env, ...variables };
     await handles.fillIn(params, env);
     const table = {
-      ...createServerOperations({ handles, work, userConfigFile, env }),
+      ...createServerOperations({
+        startSchedules: options.startSchedules,
+        handles,
+        work,
+        userConfigFile,
+        env,
+      }),
       ...options.more?.({ by, env }),
     };
     const operation = operationIn(table, method);

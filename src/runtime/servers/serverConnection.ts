@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isClusterBackupError, messageOf, throwIfCancelled } from '../../core/errors';
+import { hasCode, isClusterBackupError, messageOf, throwIfCancelled } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { VERSION } from '../../core/version';
-import { shellScript } from '../../text/script';
 import type { UserFolders } from '../environment/userFolders';
 import type { WorkerReply } from '../messages/workerMessages';
 import {
@@ -29,9 +28,14 @@ import {
 import serve from './serve.sh';
 import { type Server, recordContact } from './serverList';
 import type { ServerOperations } from './serverOperations';
+import { serverScript } from './serverScript';
 
-/** Firewalls block an address that logs in too often: ufw from the sixth time in 30 seconds. */
+/** Firewalls block an address that logs in too often: ufw from the sixth time in 30 seconds. One is left for the user. */
+const LOGIN_LIMIT = { count: 4, withinMs: 31_000 };
+/** The pause after a failure. */
 const LOGIN_INTERVAL_MS = 8_000;
+/** Trying again does not end other errors, and refused logins get an address banned. */
+const PASSING_ERRORS = /^server\.(lost|unreachable)$/;
 
 export interface ServerConnectionOptions extends LoginOptions {
   /** Who uses the server, for its activity log. */
@@ -46,6 +50,7 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
   readonly #token = randomUUID();
   readonly #disposal = new AbortController();
   #login: ServerLogin | undefined;
+  #loginTimes: number[] = [];
   #session: Promise<{ caller: Caller; welcome: Welcome }> | undefined;
   /** When `#session` could not be opened. */
   #failedAt: number | undefined;
@@ -72,6 +77,7 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
     options: CallOptions = {},
   ): Promise<ResultOf<(ServerOperations & More)[M]>> {
     const { signal = this.#disposal.signal, workId } = options;
+    throwIfCancelled(signal);
     const { caller } = await untilCancelled(this.#open(), signal);
     const result = await caller.call(method, params, options).catch((error: unknown) => {
       if (workId === undefined || !caller.hasFailedWith(error)) throw error;
@@ -92,28 +98,29 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
     const stop = AbortSignal.any([this.#disposal.signal, ...(signal ? [signal] : [])]);
     for (;;) {
       progress?.({ phase: `Connecting to ${name} again. The work goes on` });
-      const session = await this.connect().then(
-        () => this.#session,
-        () => undefined,
-      );
-      if (session !== undefined) {
-        const { caller } = session;
-        const cancel = () => void caller.call('cancelActivity', { id }, {}).catch(() => undefined);
+      const isLastAttempt = stop.aborted;
+      let caller: Caller | undefined;
+      const cancel = () => void caller?.call('cancelActivity', { id }, {}).catch(() => undefined);
+      try {
+        await this.connect();
+        ({ caller } = await this.#open());
         if (signal?.aborted) cancel();
         signal?.addEventListener('abort', cancel);
-        try {
-          return await caller.call('followWork', { id }, { progress });
-        } catch (error) {
-          if (!caller.hasFailedWith(error)) throw error;
-        } finally {
-          signal?.removeEventListener('abort', cancel);
+        return await caller.call('followWork', { id }, { progress });
+      } catch (cause) {
+        if (caller?.hasFailedWith(cause) === false) throw cause;
+        if (isLastAttempt || !hasCode(cause, PASSING_ERRORS)) {
+          const reason = stop.aborted ? '' : ` ${messageOf(cause)}`;
+          throw serverErrors.goesOn({
+            message: `The connection to the server ${name} was lost, so the work was not cancelled, and its result is not known.${reason}`,
+            cause,
+          });
         }
+      } finally {
+        signal?.removeEventListener('abort', cancel);
       }
-      await delay(LOGIN_INTERVAL_MS, undefined, { signal: stop }).catch(() => {
-        throw serverErrors.goesOn({
-          message: `The connection to the server ${name} was lost, so the work was not cancelled, and its result is not known.`,
-        });
-      });
+      if (caller === undefined)
+        await delay(LOGIN_INTERVAL_MS, undefined, { signal: stop }).catch(() => undefined);
     }
   }
 
@@ -126,6 +133,16 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
   async #begin(given?: ServerLogin) {
     throwIfCancelled(this.#disposal.signal);
     const { server, options } = this;
+    const { count, withinMs } = LOGIN_LIMIT;
+    const waitMs = (this.#loginTimes.at(-count) ?? -Infinity) + withinMs - performance.now();
+    if (given === undefined && waitMs > 0) {
+      this.#failedAt = performance.now();
+      throw serverErrors.unreachable({
+        message: `The connection to the server ${server.name} has failed several times in a row.`,
+        next: `Try again in ${Math.ceil(waitMs / 1000)} s. More logins could make a firewall block this machine.`,
+      });
+    }
+    this.#loginTimes = [...this.#loginTimes.slice(-count), performance.now()];
     this.#login?.close(
       serverErrors.lost({ message: `The connection to the server ${server.name} was replaced.` }),
     );
@@ -133,8 +150,8 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
     const login = (this.#login = given ?? new ServerLogin(server, options));
     const post = (message: LaptopMessage) => login.send(encodeMessage(message));
     try {
-      await login.start(shellScript([serve], { config: login.address.configFile }));
-      const welcome = this.#checkWelcome(await login.nextMessage());
+      await login.start(serverScript([serve], { config: login.address.configFile }));
+      const welcome = this.#checkWelcome(await login.nextMessage(), login);
       post({ type: 'hello', by: options.by, token: this.#token });
       await recordContact(options.folders, server, welcome.clusters).catch((error: unknown) =>
         options.log.warn(
@@ -157,17 +174,27 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
     }
   }
 
-  #checkWelcome(first: unknown): Welcome {
+  #checkWelcome(first: unknown, { address }: ServerLogin): Welcome {
     const { name } = this.server;
+    const update = address.program === 'kubectl' && {
+      next: "Build the agent's image with this version, and deploy it.",
+    };
+    if (first === 'outdated')
+      throw serverErrors.outdated({
+        message: `The server ${name} has an older Cluster Backup, which accepts no connections.`,
+        ...update,
+      });
     const version = versionSchema.safeParse(first).data?.version;
     if (version === undefined)
       throw serverErrors.notInstalled({
         message: `Cluster Backup is not installed on the server ${name}.`,
+        ...update,
       });
     const order = compareWithOwnVersion(version);
     if (order === 0) return welcomeSchema.parse(first);
     throw serverErrors[order < 0 ? 'outdated' : 'newer']({
       message: `The server ${name} has Cluster Backup ${version}, and this machine has ${VERSION}.`,
+      ...(order < 0 && update),
     });
   }
 

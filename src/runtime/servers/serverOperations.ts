@@ -4,13 +4,21 @@ import type { Environment } from '../environment/userFolders';
 import type { Operations } from '../operations';
 import { readPreviousSecrets } from '../secrets/environmentSecret';
 import { storeAgentSecrets } from './agentSecrets';
+import { restartServiceWhenIdle } from './agentService';
 import type { LastingWork } from './lastingWork';
 import type { SecretHandles } from './secretHandles';
 
 /** All that a connection to a server offers. */
 export type ServerOperations = Operations & ReturnType<typeof createServerOperations>;
 
+/** @param env has the stored secrets */
+export type StartSchedules = (
+  env: Environment,
+  context: RunContext,
+) => Promise<{ scheduler: 'systemd' | 'cron' | 'Kubernetes' }>;
+
 interface Parts {
+  startSchedules: StartSchedules;
   handles: SecretHandles;
   work: LastingWork;
   userConfigFile: string;
@@ -19,7 +27,13 @@ interface Parts {
 }
 
 /** The operations that only a server has. */
-export function createServerOperations({ handles, work, userConfigFile, env }: Parts) {
+export function createServerOperations({
+  startSchedules,
+  handles,
+  work,
+  userConfigFile,
+  env,
+}: Parts) {
   return {
     /** Returns handles for a secret, and for its previous values. */
     lookUpSecret: ({ variable }: { variable: string }) => handles.lookUp(env, variable),
@@ -37,12 +51,26 @@ export function createServerOperations({ handles, work, userConfigFile, env }: P
       value?: string | undefined;
       previous?: readonly string[];
     }) {
-      const kept = new Set([...previous, ...(await readPreviousSecrets(env, variable))]);
-      await storeAgentSecrets(userConfigFile, {
-        ...(value !== undefined && { [variable]: value }),
-        ...(previous.length > 0 && { [previousValuesVariable(variable)]: [...kept].join('\n') }),
+      await storeAgentSecrets(userConfigFile, async (stored) => {
+        const kept = new Set([
+          ...previous,
+          ...(await readPreviousSecrets({ ...env, ...stored }, variable)),
+        ]);
+        return {
+          ...(value !== undefined && { [variable]: value }),
+          ...(previous.length > 0 && { [previousValuesVariable(variable)]: [...kept].join('\n') }),
+        };
       });
+      restartServiceWhenIdle([process.execPath, ...process.argv.slice(1, 2)]);
     },
+
+    /**
+     * Lets systemd or cron run the policies, or renews that. Both begin at once with what is due, such as the first backup.
+     * With cron, the call ends after that run.
+     *
+     * @throws `install.schedules`
+     */
+    startSchedules: (_: object, context: RunContext) => startSchedules(env, context),
 
     followWork: ({ id }: { id: string }, context: RunContext) => work.follow(id, context),
   };

@@ -8,7 +8,7 @@ import type { SystemdOptions } from './systemd';
 
 export interface CronOptions extends Pick<
   SystemdOptions,
-  'needs' | 'program' | 'config' | 'environment' | 'proxyVariables'
+  'needs' | 'program' | 'config' | 'environment' | 'proxyVariables' | 'loadsSecrets'
 > {
   /** A file of `export` lines. */
   secretsFile: string;
@@ -35,7 +35,9 @@ export function onceCommand(options: CronOptions, quote: typeof cronWord): strin
     ...proxyVariables.filter((variable) => !hasProxyLogin(variable)),
   ];
   const words = [
-    ...(cronSecrets(options).length > 0 ? ['.', quote(secretsFile), '&&'] : []),
+    ...(options.loadsSecrets || cronSecrets(options).length > 0
+      ? ['.', quote(secretsFile), '&&']
+      : []),
     ...variables.map(([name, value]) => `${name}=${quote(value)}`),
     ...program.map(quote),
   ];

@@ -4,6 +4,7 @@ import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { proxyVariables } from '../../../network/proxy';
 import { cronSecretsFile } from '../../../runtime/environment/userFolders';
+import { launcherOf } from '../../../runtime/program/placeProgram';
 import type { Cli } from '../../cli';
 import { listenAddressText } from '../listenAddress';
 import type { ListenAddress } from '../listenAddress';
@@ -43,9 +44,11 @@ export async function readLocalOptions(
   const PATH = programFolders(env);
   // One below /tmp or /run may belong to this login.
   const TMPDIR = /^\/(?!tmp|run\/)/.test(env['TMPDIR'] ?? '') ? env['TMPDIR'] : undefined;
+  const script = await programFile();
+  const launcher = launcherOf(script);
   return {
     needs,
-    program: [process.execPath, await programFile()],
+    program: launcher === undefined ? [process.execPath, script] : [launcher],
     config: file,
     listen: options.listen === false ? undefined : listenAddressText(options.listen),
     folders: otherUser?.folders ?? [folders.activities, folders.state],

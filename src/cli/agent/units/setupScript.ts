@@ -155,7 +155,7 @@ export function renderSystemdSetup(options: SystemdOptions, home: string): strin
     `${systemctl} restart ${SERVICE_NAME}`,
     ...(user
       ? [
-          'loginctl enable-linger ||',
+          '[ -e "/var/lib/systemd/linger/$(id -un)" ] || loginctl enable-linger ||',
           '  fail "The agent stops when you log out. To keep it running, run: sudo loginctl enable-linger $(id -un)"',
         ]
       : []),

@@ -17,6 +17,8 @@ export interface SystemdOptions extends RestrictionOptions {
   isOtherUser: boolean;
   /** Passes secrets as systemd credentials instead of an environment file. */
   credentials: boolean;
+  /** Loads the file of secrets also if none is needed yet. */
+  loadsSecrets?: boolean;
 }
 
 /** Returns a systemd unit file, with installation instructions as comments. */
@@ -132,7 +134,7 @@ function variableLines({ needs, environment, credentials }: SystemdOptions): str
   ];
 }
 
-function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
+function secretLines({ needs, user, credentials, loadsSecrets }: SystemdOptions): string[] {
   const folder = systemdSecretsFolder(user);
   const describe = ({ variable, title }: RequiredSecret) =>
     `#   ${commentText(`${variable}: ${title}`)}`;
@@ -159,5 +161,8 @@ function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
       : []),
     `EnvironmentFile=${isOptional ? '-' : ''}${folder}/agent.env`,
   ];
-  return [...(loaded.length > 0 ? credentialLines : []), ...(inFile.length > 0 ? fileLines : [])];
+  return [
+    ...(loaded.length > 0 ? credentialLines : []),
+    ...(loadsSecrets || inFile.length > 0 ? fileLines : []),
+  ];
 }

@@ -54,6 +54,12 @@ export function agentCommand(program: Command, withCli: WithCli): void {
   agent
     .command('connect', { hidden: true })
     .action(withCli(async (cli) => (await import('../../servers/serve')).serve(cli)));
+  agent
+    .command('install', { hidden: true })
+    .action(withCli(async (cli) => (await import('../../agent/installation')).installSelf(cli)));
+  agent
+    .command('restart', { hidden: true })
+    .action(withCli(async (cli) => (await import('../../agent/installation')).restartService(cli)));
   unitCommand(agent, withCli);
   agent
     .command('alerts')

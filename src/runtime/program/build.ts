@@ -1,0 +1,32 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { VERSION } from '../../core/version';
+
+/** The files that the command line needs. */
+export interface Build {
+  /** `VERSION_HASH` */
+  name: string;
+  distFolder: string;
+  /** Relative, with "/". */
+  files: string[];
+}
+
+export async function readBuild(distFolder: string): Promise<Build> {
+  const files = ['cli.js'];
+  for (const folder of ['chunks', 'schemas', 'workers'])
+    for (const name of (await readdir(join(distFolder, folder))).sort())
+      if (!name.endsWith('.map')) files.push(`${folder}/${name}`);
+  const hash = createHash('sha256');
+  for (const file of files)
+    for await (const chunk of createReadStream(join(distFolder, file)))
+      hash.update(chunk as Buffer);
+  return { name: `${VERSION}_${hash.digest('hex').slice(0, 12)}`, distFolder, files };
+}
+
+/** Compares the first three numbers of two texts. Below 0 if the first is older, or has no version. */
+export function compareVersions(one: string, other: string): number {
+  const numbersOf = (text: string) => /\d{1,9}\.\d{1,9}\.\d{1,9}/.exec(text)?.[0] ?? '';
+  return numbersOf(one).localeCompare(numbersOf(other), 'en', { numeric: true });
+}
