@@ -266,7 +266,7 @@ function differenceNotices(plan: RestorePlan): Notice[] {
   return effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
     const lines = [...(plan.differingPaths?.[change] ?? [])];
     if (lines.length < total) {
-      lines.push(`and ${countText(total - lines.length)} more; "cluster-backup diff" lists all`);
+      lines.push(`and ${countText(total - lines.length)} more`);
     }
     return { tone, icon, title: `${word}: ${text}`, groups: [{ lines }] };
   });

@@ -85,7 +85,7 @@ describe('A restore plan', () => {
     const { sections } = replacedContentsSheet({ ...plan([]), differences, differingPaths });
     const notices = applicableEntries(applicableEntries(sections)[0]?.notices);
     assert.deepEqual(notices.map(noticeText), [
-      'Deleted: 300 keys.\nkv/b\nkv/c\nkv/d\nand 297 more; "cluster-backup diff" lists all',
+      'Deleted: 300 keys.\nkv/b\nkv/c\nkv/d\nand 297 more',
       'Created: 1 key.\nkv/a',
     ]);
   });
