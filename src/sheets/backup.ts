@@ -362,7 +362,11 @@ function encryptionFact(
   if (kind === 'none') return ['Encryption', 'Not encrypted', { detail: risk }];
   const keys = keyIds.length === 0 ? 'OpenPGP keys' : counted(keyIds.length, 'OpenPGP key');
   const secret = kind === 'passphrase' ? 'a passphrase (OpenPGP)' : keys;
-  return ['Encryption', `With ${secret}`, { detail: keyIds.join(', '), row: 'encrypted' }];
+  return [
+    'Encryption',
+    `With ${secret}`,
+    { detail: keyIds.join(', ') || undefined, row: 'encrypted' },
+  ];
 }
 
 /** The result of the last rehearsal; for a cluster type without rehearsals, what was verified instead. */

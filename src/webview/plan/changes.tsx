@@ -65,6 +65,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
   );
   const hasTools = isFiltered || (isFolded ? listed.size : changes.length) >= MIN_ROWS_FOR_FILTER;
   const shown = groups.flatMap((group) => group.changes);
+  const hasSizes = shown.some(({ bytes }) => bytes !== undefined);
   const drawn = new Set(shown.slice(0, limit));
   useEffect(() => (limit < shown.length ? setLimit(limit + ROWS_PER_FRAME) : undefined));
   const setView = (change: Partial<typeof view>) => {
@@ -84,7 +85,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
     <tbody key={title}>
       {(view.by === 'kind' || groupKind !== undefined) && (
         <tr class="group">
-          <th scope="rowgroup" colSpan={4}>
+          <th scope="rowgroup" colSpan={hasSizes ? 4 : 3}>
             <SelectionCheckbox state={state} changes={groupChanges} name={title} />
           </th>
         </tr>
@@ -144,7 +145,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       {hasTools && tools}
       <div class="table-frame limited" hidden={shown.length === 0}>
         <table
-          class="data changes"
+          class={hasSizes ? 'data changes' : 'data changes without-sizes'}
           aria-label={title}
           aria-busy={state.busy || limit < shown.length}
         >

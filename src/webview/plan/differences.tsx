@@ -6,6 +6,7 @@ import { Icon, Region } from '../components/controls';
 import { withUnbrokenCounts } from '../components/counts';
 import { Facts } from '../components/sheet';
 import { ObjectName } from './objectName';
+import { effectsTitle } from './planSheet';
 import type { PlanState } from './planState';
 import { effectsOf } from '../../sheets/planAnswer';
 
@@ -13,7 +14,9 @@ const FIRST_PATHS = 5;
 
 /** What the restore of a whole cluster deletes, changes and creates. */
 export function Differences({ state, plan }: { state: PlanState; plan: RestorePlan }) {
-  const isDone = state.shown.outcome?.kind === 'done';
+  const kind = state.shown.outcome?.kind;
+  const isDone = kind === 'done';
+  const hasStopped = kind === 'failed' || kind === 'cancelled';
   const shown: Partial<Replaced> = isDone ? (state.shown.outcome?.replaced ?? {}) : plan;
   const list = (paths: string[]) => (
     <ul class="paths">
@@ -24,14 +27,14 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       ))}
     </ul>
   );
-  const effects = effectsOf(shown).map(({ change, word, tone, icon, total, text }) => {
+  const effects = effectsOf(shown).map(({ change, verb, word, tone, icon, total, text }) => {
     const paths = shown.differingPaths?.[change] ?? [];
     const first = total > FIRST_PATHS + 1 ? FIRST_PATHS : total;
     return (
       <li key={change} class="item">
         <Icon name={icon} class={tone} />
         <div>
-          <h3>{withUnbrokenCounts(`${word}: ${text}`)}</h3>
+          <h3>{withUnbrokenCounts(`${hasStopped ? `To ${verb}` : word}: ${text}`)}</h3>
           {list(paths.slice(0, first))}
           {total > first && (
             <details>
@@ -51,7 +54,11 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
     ? `The whole cluster was replaced.${uncounted || (effects.length === 0 ? ' No object had differed.' : '')}`
     : `The whole cluster is replaced: all that was written since the backup is lost.${uncounted}`;
   return (
-    <Region id="comparison" title={isDone ? 'What changed' : 'What changes'} subtitle={lead}>
+    <Region
+      id="comparison"
+      title={effectsTitle(state.shown)}
+      subtitle={hasStopped ? 'To replace the whole cluster.' : lead}
+    >
       {!isDone && <Facts facts={comparisonFacts(plan)} />}
       <ul class="items">{effects}</ul>
     </Region>

@@ -77,7 +77,7 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
   const hasStopped = kind === 'failed' || kind === 'cancelled';
   const skipped = kind === 'done' ? conflict + cannot : 0;
   const attention = kind === 'done' ? attentionText(outcome.changes) : '';
-  return {
+  const verdict: Notice = {
     text: message,
     next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
     code,
@@ -102,6 +102,13 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
     ...(kind === 'done' && problemNotice(plan, outcome.changes, pageText)),
     ...(kind === 'done' && isUndoPlan(plan) && undoneNotice(plan, outcome.changes)),
   };
+  return verdict.text === `${verdict.title}.` ? { ...verdict, text: undefined } : verdict;
+}
+
+/** After a restore has stopped, its plan must not read like a result. */
+export function effectsTitle({ outcome }: ShownPlan): string {
+  if (outcome?.kind === 'failed' || outcome?.kind === 'cancelled') return 'What was planned';
+  return outcome?.kind === 'done' ? 'What changed' : 'What changes';
 }
 
 /** A question that only selects how to restore. The others resolve a blocker or a warning, and stay next to it. */
@@ -149,7 +156,7 @@ export function planSections(state: PlanState, isOver: boolean) {
   return {
     replaced: {
       id: 'replaced',
-      title: isDone ? 'What changed' : 'What changes',
+      title: effectsTitle(shown),
       text: shown.covers,
       // Their details are about the time of the restore.
       notices: losses.map((line): Notice =>

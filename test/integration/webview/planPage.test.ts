@@ -283,6 +283,16 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     ]);
   });
 
+  it('does not show the plan of a cancelled restore as its result', async () => {
+    const { changes: _, ...plan } = itemisedPlan([], {
+      differences: { key: { added: 0, changed: 0, removed: 1 } },
+    });
+    await page.show({ plan, outcome: { kind: 'cancelled', message: 'Cancelled.' } });
+    const text = await page.page.locator('main').innerText();
+    assert.match(text, /What was planned.*To delete/s);
+    assert.doesNotMatch(text, /Deleted|is replaced|Cancelled\s+Cancelled/);
+  });
+
   it('shows a failed restore as results, with a button that reverts it or the reason for none', async () => {
     const plan = itemisedPlan([change('service/a', { renamable: true }), ...created(10)]);
     await page.show({ plan });
