@@ -168,7 +168,7 @@ async function swarm(shoot: TakeScreenshot): Promise<void> {
     await engine.docker('service', 'update', '--detach', '--env-add', 'COLOUR=blue', 'shop_web');
     const plan = page.getByRole('heading', { name: 'What changes' });
     await window.contextMenu(VIEW, 'before-change', 'Restore…', plan);
-    await page.getByLabel('If an object already exists').selectOption('replace');
+    await page.getByRole('button', { name: 'Replace What Differs' }).click();
     await page.getByRole('row', { name: /shop_web.*Update/s }).waitFor();
     await shoot(window, 'swarm-restore-plan');
   } finally {
@@ -197,17 +197,17 @@ async function ucp(shoot: TakeScreenshot): Promise<void> {
       window.quickPickItem('Back Up Now'),
     );
     await window.pick('Label');
-    await window.answer('before-upgrade', { expect: 'Label' });
+    await window.answer('pre-upgrade', { expect: 'Label' });
     await window.pick('Back Up Now');
     await window.notification('Backed up prod');
     await window.hideNotifications();
     await window.expand(VIEW, /^Managers/);
-    await (await window.row(VIEW, 'before-upgrade')).click();
+    await (await window.row(VIEW, 'pre-upgrade')).click();
     await page.getByRole('heading', { name: 'Verified' }).waitFor();
     await shoot(window, 'ucp');
 
     const first = page.getByRole('button', { name: 'Uninstall MKE 3.8.1 first' });
-    await window.contextMenu(VIEW, 'before-upgrade', 'Restore…', first);
+    await window.contextMenu(VIEW, 'pre-upgrade', 'Restore…', first);
     await first.click();
     await page.getByRole('heading', { name: /Possible, but/ }).waitFor();
     await shoot(window, 'ucp-restore-plan');
