@@ -1,6 +1,6 @@
 // Formats the command line's output for a terminal.
 import { printable } from './escape';
-import { countText } from './figures';
+import { countText, pluralOf } from './figures';
 
 export interface Column {
   title: string;
@@ -77,15 +77,10 @@ const MAX_LISTED_COUNTS = 12;
 const FIRST_COUNTS = 4;
 
 /** `2 volumes`, `1 ConfigMap`, `1 ACL policy`. @param title a plural that replaces the name */
-function countedObjects(count: number, name: string, title: string | undefined): string {
+export function countedObjects(count: number, name: string, title: string | undefined): string {
   const singular = title?.replace(/(ie)?s(?= of |$)/, (end) => (end === 'ies' ? 'y' : '')) ?? name;
   const noun = count === 1 ? singular : (title ?? pluralOf(name));
   return `${countText(count)} ${noun.replace(/^[A-Z][a-z]+(?= |$)/, (word) => word.toLowerCase())}`;
-}
-
-function pluralOf(name: string): string {
-  if (/(ss|x|ch|sh)$/.test(name)) return `${name}es`;
-  return /s$|\./i.test(name) ? name : `${name.replace(/(?<![aeou])y$/, 'ie')}s`;
 }
 
 /** Summarizes a backup's contents by its index or its counts, whichever its format has. */

@@ -293,7 +293,7 @@ describe('A rehearsed restore of a swarm @repeatable', function () {
       const files = await at.backupFolderFiles();
       const { code, out, err } = await at.run(['rehearse', id]);
       assert.equal(code, 0, err);
-      assert.match(out, /^OK .* s: .*\bvolume 1, service 1\.$/m);
+      assert.match(out, /^OK .* s: .*\b1 volume, 1 service\.$/m);
       assert.deepEqual(await at.backupFolderFiles(), files, 'a rehearsal makes no backup');
       const nothing = await at.run(['rehearse', empty]);
       assert.notEqual(nothing.code, 0);

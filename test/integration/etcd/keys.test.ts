@@ -48,7 +48,7 @@ describe('An etcd with a password', () => {
     assert.equal((await site.cli.run(['diff', id])).out, '- key/lock\n');
     assert.match(
       await site.run(['rehearse', id], 0, { PATH: etcd.env['PATH'] ?? '' }),
-      /^OK .*key 4/,
+      /^OK .*\b4 keys/,
     );
   });
 

@@ -109,7 +109,7 @@ describe('a rehearsal of Vault', function () {
     [connections, revocations] = [0, 0];
     const { code, out, err } = await site.cli.run(withKeys(good), env);
     assert.equal(code, 0, err);
-    assert.match(out, /^OK .*unsealed and read .*secret 1/);
+    assert.match(out, /^OK .*unsealed and read .*\b1 secret/);
     const text = (out + err).replace(/\s+/g, ' ');
     assert.ok(text.includes(`audit devices: file/ (file ${auditFile()})`), text);
     assert.match(text, /not tested: the files, sockets .* external plugins \(made-up\)/);

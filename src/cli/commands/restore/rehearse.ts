@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model';
+import { countedObjects } from '../../../text/terminal';
 import { withKeys } from '../../options/keys';
 import { cliErrors } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
@@ -53,9 +54,12 @@ export async function rehearse(cli: Cli, text: string, options: RehearseOptions)
   const { result, seconds = 0, message = '', restored = {}, databases = [] } = rehearsal;
   cli.out.document({ backup: source.backup?.backup.manifest.id, rehearsal });
   const system = source.backup?.backup.manifest.system.kind;
-  const texts = (await cli.services.systems()).find(({ id }) => id === system)?.rehearsalTexts;
+  const definition = (await cli.services.systems()).find(({ id }) => id === system);
+  const texts = definition?.rehearsalTexts;
   if (result === 'ok') {
-    const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
+    const objects = Object.entries(restored).map(([kind, count]) =>
+      countedObjects(count, kind, definition?.countTitles?.[kind]),
+    );
     const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
     const done = objects.length === 0 ? 'restored' : (texts?.done ?? 'restored and compared');
     const verdict = rehearsal.partial ? 'PARTIAL' : 'OK';

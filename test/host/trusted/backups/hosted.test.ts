@@ -676,6 +676,14 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       });
     });
 
+    it('do not ask to select among one environment', async () => {
+      fakes.setupOptions = () => [{ label: 'Only', value: 'only' }];
+      const picks = [...steps.picks, 'Only', 'Only', /^\$\(folder\)/];
+      const ui = await run(commands.addCluster, { picks, inputs: ['single'] });
+      assert.match(ui.told.join(), /Added single/);
+      assert.doesNotMatch(ui.asked.join(), /Environments/);
+    });
+
     it('allow a retry or typed values when the platform fails or offers no choices', async () => {
       let tries = 0;
       fakes.setupOptions = ({ field }) => {

@@ -58,7 +58,7 @@ describe('The database of a Kubernetes backup @repeatable', function () {
   it('is started by a rehearsal, which also restores its claim, and touches no real one', async () => {
     const said = await rehearse();
     assert.match(said, /blog\/db-0: started from this backup in \d+ s, 1 table, 1,000 rows/);
-    assert.match(said, /volume 1.*Only the volumes and databases were rehearsed.*exit 0$/);
+    assert.match(said, /\b1 volume.*Only the volumes and databases were rehearsed.*exit 0$/);
     assert.equal(await sqlIn(cluster, 'blog', 'SELECT count(*) FROM posts'), '0');
     await untilRemoved();
   });
