@@ -158,7 +158,9 @@ export function changeReasonText({
 
 /** If only the content differs, the reason says all. */
 export function listedDifferences({ differences = [] }: Change): string[] {
-  return differences.join() === CONTENT_DIFFERENCE ? [] : differences;
+  if (differences.join() === CONTENT_DIFFERENCE) return [];
+  // The JSON of a plan keeps its released wording.
+  return differences.map((line) => line.replace(/(?<=^| )1 bytes now/, '1 byte now'));
 }
 
 const MAX_DIFFERENCES = 10;

@@ -14,7 +14,7 @@ import type {
   RunContext,
   UndoOutcome,
 } from '../../../core/ports';
-import { counted, countText } from '../../../text/figures';
+import { counted } from '../../../text/figures';
 import {
   changeAt,
   CONFLICT_POLICIES,
@@ -181,11 +181,7 @@ export class ObjectRestore {
     const value = Buffer.from(found.Value ?? '', 'base64');
     const isSame = value.equals(before);
     const differences = [
-      ...(isSame
-        ? []
-        : [
-            `value: ${counted(value.length, 'byte')} now, ${countText(before.length)} in the backup`,
-          ]),
+      ...(isSame ? [] : [`value: ${value.length} bytes now, ${before.length} in the backup`]),
       ...(found.Flags === String(flags) ? [] : ['flags']),
     ];
     return { index: found.ModifyIndex, same: differences.length === 0, differences };

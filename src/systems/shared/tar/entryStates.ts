@@ -1,5 +1,4 @@
 import { createHash, type Hash } from 'node:crypto';
-import { countText, counted } from '../../../text/figures';
 import { HoleCounter, mayBeSparse } from './holes';
 import type { TarEntry, TarEntryType } from './tarHeaders';
 import { TarReader } from './tarReader';
@@ -137,7 +136,7 @@ export function describeEntryDifferences(saved: EntryState, now: EntryState): st
   const sizes =
     saved.size === now.size
       ? 'other bytes of the same size'
-      : `${counted(now.size, 'byte')} now, ${countText(saved.size)} in the backup`;
+      : `${now.size} bytes now, ${saved.size} in the backup`;
   return [
     ...(isSame ? [] : [`content: ${sizes}`]),
     ...FIELDS.filter((field) => saved[field] !== now[field]),
