@@ -12,6 +12,8 @@ import type { Terminal } from './terminal/terminal';
 
 export interface GlobalOptions {
   config?: string;
+  /** Empty if `init` is to ask for it. */
+  server?: string;
   json?: boolean;
   quiet?: boolean;
   verbose?: boolean;

@@ -24,6 +24,16 @@ export const cliErrors = errorTable('cli', {
     category: 'usage',
     next: 'For the file in this folder, write ./NAME. For the backup, write its ID.',
   },
+  /** Several servers fit the command. Nothing was started. */
+  ambiguousServer: {
+    category: 'usage',
+    next: 'Add --server NAME. To list your servers, or to remove a lost one, use "cluster-backup manage servers".',
+  },
+  /** The server is not in the user's list. */
+  unknownServer: {
+    category: 'usage',
+    next: 'To add a server, run "cluster-backup init --server ssh://USER@HOST".',
+  },
   /** An option names an environment variable that is not set. */
   variableMissing: { category: 'usage', next: 'Set the variable, or use another one.' },
   /** A cluster did not respond to `status` within the timeout. */

@@ -145,6 +145,10 @@ export const MANAGE_GROUPS: CommandGroups = {
       summary: 'list the databases of a cluster, and protect them',
       load: async () => (await import('./commands/setup/databases')).databasesCommand,
     },
+    servers: {
+      summary: 'list your servers, or remove one',
+      load: async () => (await import('./commands/setup/servers')).serversCommand,
+    },
     retention: {
       summary: 'show or change how long a platform keeps backups',
       load: async () => (await import('./commands/policy/retention')).retentionCommand,

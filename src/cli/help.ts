@@ -5,7 +5,7 @@ import { COMMAND_GROUPS, OLD_COMMANDS } from './commandGroups';
 import { fullName } from './commandNames';
 
 const PROGRAM_FOOTER = `Name a backup by its ID, as ./FILE, or by its cluster for the newest restorable.
-Options: --config FILE, --json, --quiet, --verbose, --version, COMMAND --help`;
+Options: --server, --config, --json, --quiet, --verbose, --version, --help`;
 
 /** Options that few need, or that a message names when they are needed. The short help has only their names. */
 const RARE_OPTIONS: Readonly<Record<string, string>> = {
@@ -68,7 +68,7 @@ function commandHelp(command: Command, help: Help): string {
     visibleGlobalOptions: () => [],
     visibleOptions: () => shown,
   });
-  const flags = [...rare.map(({ long }) => long), '--config', '--json', '--quiet'];
+  const flags = [...rare.map(({ long }) => long), '--server', '--config', '--json', '--quiet'];
   const more = `More options (explained by --help --verbose): ${flags.join(', ')}`;
   const text = Help.prototype.formatHelp.call(short, command, short);
   return `${text}\n${help.boxWrap(more, help.helpWidth ?? 80)}\n${note}`;

@@ -22,7 +22,11 @@ const hasLostConsole = () =>
 // The first signal cancels and cleans up. The second one exits immediately.
 for (const signal of HANDLED_SIGNALS) {
   process.on(signal, () => {
-    if (signal === 'SIGHUP' && hangUp.listener !== undefined && !hasLostConsole()) {
+    if (
+      signal === 'SIGHUP' &&
+      hangUp.listener !== undefined &&
+      (hangUp.alsoIfClosed || !hasLostConsole())
+    ) {
       hangUp.listener();
       return;
     }

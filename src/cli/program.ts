@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { VERSION } from '../core/version';
+import { serverListFile } from '../runtime/environment/userFolders';
 import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
@@ -33,6 +35,10 @@ export async function createProgram(
       '--config <file>',
       'configuration file (default: $CLUSTER_BACKUP_CONFIG, or the file in your user folder)',
     )
+    .option(
+      '--server <name>',
+      'run the command on this server; with init: add or update ssh://USER@HOST',
+    )
     .option('--json', 'print results as one JSON document, errors as JSON lines')
     .option('-q, --quiet', 'print results and errors only')
     .option('-v, --verbose', 'also print the log and error details')
@@ -53,11 +59,15 @@ export async function createProgram(
       if (COMMANDS_WITH_ADVICE.includes(taskOf(command))) {
         cli.out.repeatInAdvice(command.optsWithGlobals());
       }
-      const args =
-        backupArgumentCount(command) > 0
-          ? await (await import('./lookup/backupArguments')).argumentsWithIds(cli, command)
-          : command.processedArgs;
-      await action(cli, args as string[], command.opts<object>() as never);
+      const runHere = async (here: Cli) => {
+        const args =
+          backupArgumentCount(command) > 0
+            ? await (await import('./lookup/backupArguments')).argumentsWithIds(here, command)
+            : command.processedArgs;
+        await action(here, args as string[], command.opts<object>() as never);
+      };
+      if (!(await mayUseServers(cli, command))) return runHere(cli);
+      await (await import('./servers/routeCommand')).routeCommand(cli, command, runHere);
     };
   await addCommands(program, withCli, argv);
   addAtOptions(program);
@@ -66,6 +76,13 @@ export async function createProgram(
     if (lines !== undefined) command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`);
   }
   return program;
+}
+
+/** Without servers, none of their code is loaded. A server passes no command on. */
+async function mayUseServers({ terminal, services }: Cli, command: Command): Promise<boolean> {
+  if (terminal.laptop !== undefined) return false;
+  if (command.optsWithGlobals<GlobalOptions>().server !== undefined) return true;
+  return existsSync(serverListFile(await services.folders()));
 }
 
 /** Loads the commands that the command line names. The others get only what the help shows: a name and a summary. */
@@ -104,6 +121,7 @@ async function addCommands(
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   init: [
     'init',
+    'init --server ssh://ops@web1',
     'init prod --encrypt --system consul --set address=https://consul:8501',
     'init prod --encrypt --system swarm --set host=ssh://ops@manager1',
   ],

@@ -13,15 +13,16 @@ import type { Terminal } from './terminal/terminal';
 /**
  * Runs one invocation of the command line, and returns its exit code. This is the only place that prints errors.
  *
- * @param argv without program and script
+ * @param typed without program and script
  * @param signal aborted when the user cancels
  */
 export async function runCli(
-  argv: readonly string[],
+  typed: readonly string[],
   terminal: Terminal,
   services: Services,
   signal: AbortSignal,
 ): Promise<number> {
+  const argv = withServerValue(typed);
   let cli: Cli | undefined;
   let program: Command | undefined;
   const hooks: ProgramHooks = {
@@ -53,6 +54,13 @@ export async function runCli(
   } finally {
     cli?.out.clearProgress();
   }
+}
+
+/** Only `init` can ask for the server. Elsewhere, the option needs its value. */
+function withServerValue(argv: readonly string[]): readonly string[] {
+  const at = argv.indexOf('--server');
+  const lacksValue = at >= 0 && argv.includes('init') && (argv[at + 1] ?? '-').startsWith('-');
+  return lacksValue ? argv.with(at, '--server=') : argv;
 }
 
 function outputOptions(argv: readonly string[]) {

@@ -40,7 +40,7 @@ export interface Services {
   /** Describes who runs this process, for the activity log. */
   owner(runner?: Runner): Promise<string>;
   /** Makes SIGHUP call the listener instead of cancelling. Returns a function that undoes this. */
-  onHangUp(listener: () => void): () => void;
+  onHangUp(listener: () => void, options?: Pick<HangUpHandler, 'alsoIfClosed'>): () => void;
 }
 
 /** Enough to recognize an OpenPGP message. */
@@ -49,14 +49,17 @@ const HEAD_BYTES = 4096;
 /** The listener for SIGHUP. Without one, SIGHUP cancels the command. */
 export interface HangUpHandler {
   listener: (() => void) | undefined;
+  /** Otherwise, closing the terminal cancels despite the listener. */
+  alsoIfClosed?: boolean | undefined;
 }
 
-export function createServices(terminal: Terminal, hangUp: HangUpHandler): Services {
+/** @param user who runs the command from another machine, for the activity log */
+export function createServices(terminal: Terminal, hangUp: HangUpHandler, user?: string): Services {
   const clock = { now: () => new Date() };
   const folders = async () =>
     (await import('../runtime/environment/userFolders')).userFolders(terminal.env);
   const owner = async (runner: Runner = 'command line') =>
-    (await import('../runtime/state/activityOwnerLabel')).activityOwnerLabel(runner);
+    user ?? (await import('../runtime/state/activityOwnerLabel')).activityOwnerLabel(runner);
   const systems = async () => (await import('../systems/registry')).systems;
   return {
     clock,
@@ -84,7 +87,8 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       const { openActivityFolder } = await import('../runtime/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });
     },
-    onHangUp(listener) {
+    onHangUp(listener, options) {
+      hangUp.alsoIfClosed = options?.alsoIfClosed;
       hangUp.listener = listener;
       return () => (hangUp.listener = undefined);
     },

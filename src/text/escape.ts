@@ -19,6 +19,11 @@ export function printable(text: string): string {
   );
 }
 
+/** For what a server prints: like `printable`, but a red or yellow word such as "Error:" keeps its colour. */
+export function printableWithColours(text: string): string {
+  return printable(text).replace(/\\u\{1b\}\[(3[13])m(\w+:)\\u\{1b\}\[0m/g, '\x1b[$1m$2\x1b[0m');
+}
+
 /** For names on pages. Invisible and bidirectional characters are written as `\xNN` or `\u{N}`. */
 export function pageText(name: string): string {
   return name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) =>

@@ -36,6 +36,7 @@ const RECOVERY_FROM_A_BUCKET = ['compose/lostMachine', 'kubernetes/data/lostClus
 
 const DAILY_WORK = [
   'cli/commands',
+  'cli/server',
   'agent/agent',
   'gpg/gpg',
   'backupFolder/copies',

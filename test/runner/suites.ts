@@ -26,7 +26,7 @@ const EDITOR = ['vscode/', 'webview/', 'extension.ts', 'runtime/calls/', 'runtim
 const COVERED: Record<string, readonly string[]> = {
   agent: ['cli/agent/', 'core/agent/', 'core/schedule/', 'runtime/unattended/'],
   backupFolder: ['backupFolder/', 'core/copies/'],
-  cli: ['cli/', 'runtime/newMachine/', 'runtime/setup/'],
+  cli: ['cli/', 'runtime/servers/', 'runtime/newMachine/', 'runtime/setup/'],
   compose: [...DOCKER, ...DATA, 'core/mountedFolders/'],
   consul: ['systems/consul/', ...RAFT],
   databases: [...DATA, 'restic/', 'systems/docker/data/'],

@@ -3,6 +3,7 @@ import { isStored } from '../../core/backups/backup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { throwIfCancelled, type ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
+import type { Cell, Table } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { withStopped } from '../../core/verdict/stopped';
@@ -118,6 +119,19 @@ function clusterDocument(
       lastBackup:
         last && backupDocument({ backupFolder: last.location ?? backupFolder, backup: last }),
     }),
+  };
+}
+
+/** The table of `status`. */
+export function clustersTable(rows: readonly Cell[][], { hasServers = false } = {}): Table {
+  const names = hasServers ? ['Cluster', 'Server'] : ['Cluster'];
+  const titles = [...names, 'Verdict', 'Restore from', 'Encrypted', 'Copies', 'Health'];
+  return {
+    id: 'clusters',
+    title: '',
+    noun: ['cluster', 'clusters'],
+    columns: titles.map((title) => ({ title })),
+    rows: rows.map((cells) => ({ cells })),
   };
 }
 

@@ -9,10 +9,12 @@ export const KEEP_PASSPHRASE =
 
 /** Says where later commands get each secret, because none is stored. */
 export function noteSecrets(
-  { out, terminal: { env }, interactive }: Cli,
+  { out, terminal: { env, laptop }, interactive }: Cli,
   config: ClusterConfig,
   system: SystemDefinition,
 ): void {
+  // A server stores them.
+  if (laptop !== undefined) return;
   const needs = secretNeeds(config, system);
   for (const { title, reference, opens } of needs) {
     const variable = 'env' in reference ? reference.env : secretVariable(reference.secret);

@@ -42,7 +42,7 @@ export async function offerAgent(cli: Cli, config: ClusterConfig): Promise<boole
   return true;
 }
 
-function typedKeyVariables(config: ClusterConfig): Record<string, string> {
+export function typedKeyVariables(config: ClusterConfig): Record<string, string> {
   const [keys] = locationsOf(config).flatMap(
     (at) => enteredKeys.current[bucketIdOf(at) ?? ''] ?? [],
   );

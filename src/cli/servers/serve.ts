@@ -1,5 +1,4 @@
 import { dirname, join } from 'node:path';
-import { locationsOf } from '../../core/copies/copyAddress';
 import { homeFolder } from '../../core/util/home';
 import { VERSION } from '../../core/version';
 import { serveConnection } from '../../runtime/servers/serveConnection';
@@ -9,6 +8,7 @@ import { scheduleStarter } from '../agent/startSchedules';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import { forceExit } from '../exit';
+import { commandOperations, describeClusters } from './commandOperations';
 
 /** `agent connect`: the server's side of a connection, on standard input and output. */
 export async function serve(cli: Cli): Promise<void> {
@@ -17,18 +17,7 @@ export async function serve(cli: Cli): Promise<void> {
   services.onHangUp(() => undefined);
   await adoptAgentSettings(cli);
   const configFile = await cli.configurationFile();
-  const parsed = await services.readConfig(configFile, cli.context.log).then(
-    (found) => found ?? { clusters: [], problems: [] },
-    () => undefined,
-  );
-  const clusters =
-    parsed?.problems.length === 0
-      ? parsed.clusters.map((cluster) => ({
-          name: cluster.name,
-          system: cluster.system,
-          locations: [...locationsOf(cluster)],
-        }))
-      : undefined;
+  const clusters = await describeClusters(cli);
   const { backupFolder: defaultBackupFolder } = await services.folders();
   await serveConnection({
     input: terminal.stdin(),
@@ -42,6 +31,7 @@ export async function serve(cli: Cli): Promise<void> {
       clusters,
     },
     startSchedules: scheduleStarter(cli, configFile),
+    more: (caller) => commandOperations(cli, caller),
     env: terminal.env,
     workers: join(dirname(await programFile()), 'workers'),
   });

@@ -1,4 +1,5 @@
 import { adviceOf, type Advice } from '../../core/advice';
+import { withServerOption } from './laptop';
 import { renderAdvice, withRenderedAdvice, type GivenOptions } from './renderAdvice';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
@@ -30,7 +31,7 @@ export interface OutputOptions {
 export class Output {
   private readonly secrets = new Set<string>();
   private readonly progressBar: TerminalProgress | undefined;
-  private readonly colour: boolean;
+  readonly colour: boolean;
   private members: object | undefined;
   private given: GivenOptions | undefined;
 
@@ -41,7 +42,7 @@ export class Output {
     const { env, isTerminal } = terminal;
     const isCapableTerminal = isTerminal.stderr && env.TERM !== 'dumb';
     this.colour = isCapableTerminal && !env.NO_COLOR && !options.json;
-    if (isCapableTerminal && !options.json && !options.quiet) {
+    if (isCapableTerminal && !options.json && !options.quiet && !terminal.laptop) {
       this.progressBar = new TerminalProgress({
         write: (text) => void terminal.stderr.write(text),
         columns: () => terminal.columns(),
@@ -62,11 +63,13 @@ export class Output {
   }
 
   readonly adviceText = (advice: Advice): string =>
-    renderAdvice(advice, this.given ?? {}, this.terminal);
+    this.forUser(renderAdvice(advice, this.given ?? {}, this.terminal));
 
   /** Prints a result as text. Does nothing with --json. */
   text(text: string): void {
-    if (!this.options.json) this.write(this.terminal.stdout, printable(this.mask(text)));
+    if (this.options.json) return;
+    const { stdout, laptop } = this.terminal;
+    this.write(stdout, laptop?.printsData ? printable(this.mask(text)) : this.sanitize(text));
   }
 
   /** Like `text`, for sentences: in a terminal, they are wrapped. */
@@ -129,10 +132,14 @@ export class Output {
   }
 
   private maskedJson(value: unknown): string {
+    const mayHaveCommand = (key: string) =>
+      this.terminal.laptop?.printsData === false && /^(next|message|text|\d+)$/.test(key);
     return JSON.stringify(
       value,
-      (_, v: unknown) =>
-        typeof v === 'string' ? this.mask(v) : withRenderedAdvice(withoutBrief(v), this.adviceText),
+      (key, v: unknown) =>
+        typeof v === 'string'
+          ? this.mask(mayHaveCommand(key) ? this.forUser(v) : v)
+          : withRenderedAdvice(withoutBrief(v), this.adviceText),
       2,
     );
   }
@@ -149,7 +156,8 @@ export class Output {
 
   /** Prints a warning even with --quiet, because it affects how far the result can be trusted. */
   alert(message: string): void {
-    if (this.options.json) this.writeJsonLine({ type: 'warning', message: this.mask(message) });
+    if (this.options.json)
+      this.writeJsonLine({ type: 'warning', message: this.forUser(this.mask(message)) });
     else this.message('Warning:', 33, message);
   }
 
@@ -188,6 +196,8 @@ export class Output {
   }
 
   readonly progress = (update: ProgressUpdate): void => {
+    if (this.terminal.isTerminal.stderr)
+      this.terminal.laptop?.progress({ ...update, phase: this.sanitize(update.phase) });
     this.progressBar?.update({ ...update, phase: this.sanitize(update.phase) });
   };
 
@@ -236,7 +246,12 @@ export class Output {
   }
 
   private sanitize(text: string): string {
-    return printable(this.mask(text));
+    return printable(this.forUser(this.mask(text)));
+  }
+
+  private forUser(text: string): string {
+    const { laptop } = this.terminal;
+    return laptop === undefined ? text : withServerOption(text, laptop.serverName);
   }
 
   private mask(text: string): string {

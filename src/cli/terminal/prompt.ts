@@ -22,7 +22,8 @@ export async function promptLine(
 ): Promise<string | undefined> {
   const { hidden, signal } = options;
   throwIfCancelled(signal);
-  const { stderr } = terminal;
+  const { stderr, laptop } = terminal;
+  if (laptop !== undefined) return laptop.prompt(question, hidden);
   // readline echoes the answer to its output, so a hidden prompt discards that output.
   const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({
@@ -99,7 +100,7 @@ export async function askYesOrNo(cli: Cli, text: string, question: string): Prom
 const DISCARD_MS = 30;
 
 /** Discards what was typed before the question, because it can't be an answer to the plan above the question. */
-async function discardTypedInput(terminal: Terminal): Promise<void> {
+export async function discardTypedInput(terminal: Terminal): Promise<void> {
   const input = terminal.stdin();
   if (!(input instanceof ReadStream)) return;
   // In raw mode, the terminal also delivers an unfinished line.

@@ -1,8 +1,10 @@
 import { isAbsolute, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import type { Readable, Writable } from 'node:stream';
+import type { Cell } from '../../core/sheet';
 import { tryParse } from '../../core/util/catchErrors';
 import { cliErrors } from '../cliErrors';
+import type { Laptop } from './laptop';
 
 /** The parts of the process that a command uses, so that tests can mock them. */
 export interface Terminal {
@@ -17,6 +19,10 @@ export interface Terminal {
   readonly hasWidth?: boolean;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
+  /** Set if this machine is a server, and the user is elsewhere. */
+  readonly laptop?: Laptop;
+  /** Set if several machines print here. It takes the rows of `status`, for one table of all. */
+  readonly shareRows?: (rows: Cell[][]) => Promise<void> | void;
 }
 
 /**

@@ -28,7 +28,7 @@ import type { OpenSide } from '../indexing/tableOf';
 import { openBackupContents, withTempFiles } from './openContents';
 import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
-import { saveObjects } from './saveObjects';
+import { saveObjects, type SaveTarget } from './saveObjects';
 
 type Session = OpenContents &
   OpenSide &
@@ -183,7 +183,7 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
      * @returns `left`: the objects that were not saved, and why
      */
     async contentsSave(
-      { session, path, into }: PathParams & { into: string },
+      { session, path, into }: PathParams & { into: string | SaveTarget },
       context: RunContext,
     ) {
       const result = await saveObjects(sessionContents(session), path, into, context);

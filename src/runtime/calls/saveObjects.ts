@@ -7,9 +7,20 @@ import type { Contents, RunContext, ContentsObject } from '../../core/ports';
 import { open, rm } from '../../backupFolder/fs/retryingFs';
 
 /** Characters that are invalid in a file name, or have a special meaning in one. */
-const INVALID_NAME_CHARACTERS = process.platform === 'win32' ? /[<>:"|?*\\]|[. ]$/g : /\\/g;
+const INVALID_NAME_CHARACTERS = process.platform === 'win32' ? /[<>:"|?*\\/]|[. ]$/g : /[\\/]/g;
 /** Tar entry types that are not created, because they point to something outside the backup. */
 const UNSUPPORTED_KINDS = new Set(['symlink', 'character', 'block', 'fifo']);
+
+export const NAME_TAKEN = 'a file or folder with this name already exists';
+
+type Fill = (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>;
+
+/** Takes saved objects. The names are the segments of a path, and are not yet safe for a file system. */
+export interface SaveTarget {
+  folder(names: string[]): Promise<void>;
+  /** Keeps no file if `fill` fails. */
+  file(names: string[], fill: Fill): Promise<void>;
+}
 
 /**
  * Saves the object at a path, or all objects below it, into a folder. Names start at the last part of the path, and
@@ -20,12 +31,13 @@ const UNSUPPORTED_KINDS = new Set(['symlink', 'character', 'block', 'fifo']);
 export async function saveObjects(
   contents: Contents,
   path: string,
-  into: string,
+  into: string | SaveTarget,
   { signal, progress }: RunContext,
 ): Promise<{ saved: number; left: { path: string; reason: string }[] }> {
   const folder = path === '' || path.endsWith('/') ? path : `${path}/`;
   const top = path.replace(/\/$/, '').lastIndexOf('/') + 1;
   const skipped: { path: string; reason: string }[] = [];
+  const target = typeof into === 'string' ? folderTarget(into) : into;
   let saved = 0;
   const save = async (object: ContentsObject): Promise<void> => {
     throwIfCancelled(signal);
@@ -36,17 +48,17 @@ export async function saveObjects(
         top,
         isFolder ? object.path.replace(/\/$/, '').length : undefined,
       );
-      const names = name.split('/').map(safeFileName);
       const isLikeFolder =
         !isFolder && contents.list(`${object.path}/`, { limit: 1 }).entries.length > 0;
-      const to = join(into, ...names) + (isLikeFolder ? `.${object.kind}` : '');
+      const names = name.split('/');
+      if (isLikeFolder) names.push(`${safeFileName(names.pop() ?? '')}.${object.kind}`);
       if (UNSUPPORTED_KINDS.has(object.kind)) {
         skipped.push({ path: object.path, reason: `a ${object.kind} can't be exported` });
         return;
       }
       if (object.unreadable) throw unreadableError(object.path, object.unreadable);
-      await mkdir(isFolder ? to : dirname(to), { recursive: true, mode: 0o700 });
-      if (!isFolder) await writeObject(to, object, signal);
+      if (isFolder) await target.folder(names);
+      else await target.file(names, bytesOf(object, signal));
       saved++;
     } catch (error) {
       throwIfCancelled(signal);
@@ -72,7 +84,7 @@ export async function saveObjects(
  * Escapes one path segment so that it can't leave its folder. A segment is empty between two slashes, or after the
  * last.
  */
-function safeFileName(part: string): string {
+export function safeFileName(part: string): string {
   const name = part.replace(INVALID_NAME_CHARACTERS, percentEncode);
   return /^\.{0,2}$/.test(name) ? name.replaceAll('.', '%2E') || '%2F' : name;
 }
@@ -81,20 +93,29 @@ function percentEncode(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
-async function writeObject(
-  path: string,
-  object: ContentsObject,
-  signal: AbortSignal,
-): Promise<void> {
+function bytesOf(object: ContentsObject, signal: AbortSignal): Fill {
+  return async (write) => {
+    if (object.stream === undefined) return write((await object.content(true)).bytes);
+    await object.stream(async (block) => {
+      throwIfCancelled(signal);
+      await write(block);
+    });
+  };
+}
+
+function folderTarget(into: string): SaveTarget {
+  const pathOf = (names: string[]) => join(into, ...names.map(safeFileName));
+  return {
+    folder: async (names) => void (await mkdir(pathOf(names), { recursive: true, mode: 0o700 })),
+    file: (names, fill) => writeNewFile(pathOf(names), fill),
+  };
+}
+
+async function writeNewFile(path: string, fill: Fill): Promise<void> {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   const file = await open(path, 'wx', 0o600);
   try {
-    if (object.stream === undefined) await file.writeFile((await object.content(true)).bytes);
-    else {
-      await object.stream(async (block) => {
-        throwIfCancelled(signal);
-        await file.writeFile(block);
-      });
-    }
+    await fill((bytes) => file.writeFile(bytes));
     await file.close();
   } catch (error) {
     // Leave no partial file behind.
@@ -107,7 +128,7 @@ async function writeObject(
 function failureReasonOf(error: unknown): string {
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'EEXIST' || code === 'EISDIR' || code === 'ENOTDIR') {
-    return 'a file or folder with this name already exists';
+    return NAME_TAKEN;
   }
   return toErrorInfo(error).message;
 }

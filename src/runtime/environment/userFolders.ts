@@ -49,6 +49,10 @@ export function systemdSecretsFolder(user: boolean, home = '%h'): string {
   return user ? `${home}/.config/cluster-backup` : '/etc/cluster-backup';
 }
 
+export function serverListFile({ configFile }: Pick<UserFolders, 'configFile'>): string {
+  return join(dirname(configFile), 'servers.json');
+}
+
 export function cronSecretsFile(userConfigFile: string): string {
   return join(dirname(userConfigFile), 'secrets');
 }

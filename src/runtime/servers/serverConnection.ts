@@ -41,6 +41,8 @@ export interface ServerConnectionOptions extends LoginOptions {
   /** Who uses the server, for its activity log. */
   by: string;
   log: Log;
+  /** How long to try to get back to running work. By default, until the user cancels. */
+  reconnectMs?: number;
   /** Of this machine. */
   folders: Pick<UserFolders, 'configFile' | 'state'>;
 }
@@ -96,6 +98,8 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
   async #follow(id: string, { signal, progress }: CallOptions): Promise<unknown> {
     const { name } = this.server;
     const stop = AbortSignal.any([this.#disposal.signal, ...(signal ? [signal] : [])]);
+    const { reconnectMs = Infinity } = this.options;
+    let lostAt = performance.now();
     for (;;) {
       progress?.({ phase: `Connecting to ${name} again. The work goes on` });
       const isLastAttempt = stop.aborted;
@@ -109,7 +113,9 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
         return await caller.call('followWork', { id }, { progress });
       } catch (cause) {
         if (caller?.hasFailedWith(cause) === false) throw cause;
-        if (isLastAttempt || !hasCode(cause, PASSING_ERRORS)) {
+        if (caller !== undefined) lostAt = performance.now();
+        const isTooLate = performance.now() - lostAt >= reconnectMs;
+        if (isLastAttempt || isTooLate || !hasCode(cause, PASSING_ERRORS)) {
           const reason = stop.aborted ? '' : ` ${messageOf(cause)}`;
           throw serverErrors.goesOn({
             message: `The connection to the server ${name} was lost, so the work was not cancelled, and its result is not known.${reason}`,

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
 import { configErrors } from '../../core/config/configErrors';
 import { tryParse } from '../../core/util/catchErrors';
-import type { UserFolders } from '../environment/userFolders';
+import { type UserFolders, serverListFile } from '../environment/userFolders';
 import { readConfigText } from '../setup/configFiles';
 import { parseServerAddress } from './address';
 import { serverClustersSchema } from './protocol';
@@ -20,9 +20,6 @@ const contactSchema = z.object({ at: z.iso.datetime(), clusters: serverClustersS
 export type LastContact = z.infer<typeof contactSchema>;
 
 type Folders = Pick<UserFolders, 'configFile' | 'state'>;
-
-export const serverListFile = ({ configFile }: Pick<Folders, 'configFile'>): string =>
-  join(dirname(configFile), 'servers.json');
 
 /** The folder for all that this machine remembers of a server. */
 export const serverStateFolder = ({ state }: Folders, { name }: Server): string =>

@@ -11,9 +11,9 @@ import { plainEnvironment, run } from '../../programs/processes';
 
 const PACKED_FILE = './cluster-backup-VERSION.tgz';
 
-/** Returns the commands below a heading of docs/server.md, verbatim. */
+/** Returns the commands below a heading of docs/agent.md, verbatim. */
 async function commandsOf(title: string): Promise<string> {
-  const page = await readFile(join(repositoryRoot, 'docs', 'server.md'), 'utf8');
+  const page = await readFile(join(repositoryRoot, 'docs', 'agent.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
   const block = /^```(?:sh|crontab)\n(.*?)^```$/ms.exec(section)?.[1];
   assert.ok(block, title);

@@ -11,7 +11,7 @@ export async function metricsPage(): Promise<string> {
   );
   return `# Metrics
 
-The metrics that the [agent](../server.md#metrics-and-health) serves to Prometheus at \`/metrics\`. Times are seconds since 1970. Each has
+The metrics that the [agent](../agent.md#metrics-and-health) serves to Prometheus at \`/metrics\`. Times are seconds since 1970. Each has
 the label \`cluster\`, but for those of the agent and \`cluster_backup_build_info\`.
 
 ${lines.join('\n')}

@@ -1,6 +1,4 @@
 import { createHash } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { readSource } from '../../../runtime/reading/readSource';
@@ -10,12 +8,11 @@ import type { StoredSource } from '../../../core/operations/storedSource';
 import { assertMatchesManifest } from '../../../core/operations/verifySource';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { backupFolderError } from '../../../backupFolder/errors';
+import { exportedFilePath, printExportedObjects } from '../../lookup/exportTarget';
 import { findBackup } from '../../lookup/folderBackups';
 import type { FoundBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../lookup/backupOutput';
-import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
-import { cliErrors, EXIT } from '../../cliErrors';
 import { withPathHelp } from '../../lookup/missingPath';
 import { openContents } from '../../lookup/openContents';
 import {
@@ -57,23 +54,19 @@ export function exportCommand(program: Command, withCli: WithCli): void {
         ? await resolveSourceDecryption(cli, backupSource(found), options)
         : {};
       if (target === STDOUT) {
-        await exportToStdout(cli, found, decryption);
+        await streamBackup(cli, found, decryption, (chunk) =>
+          writeChunk(cli.terminal.stdout, chunk),
+        );
         return;
       }
       const { file } = found.backup.manifest;
-      const path = absolutePath(cli.terminal, target);
-      const to = isExistingFolder(path) ? join(path, file) : path;
-      // "missing/" means a folder, and must not become a file of that name.
-      const folder = /[/\\]$/.test(target) ? path : dirname(to);
-      if (!isExistingFolder(folder)) {
-        throw cliErrors.usage({
-          message: `There is no folder ${folder}.`,
-          next: 'Create the folder, or export to another one.',
-        });
+      const { laptop } = cli.terminal;
+      if (laptop !== undefined) {
+        await laptop.files.file([file], (send) => streamBackup(cli, found, decryption, send));
+        laptop.report({ backup: backupDocument(found) });
+        return;
       }
-      if (existsSync(to)) {
-        throw cliErrors.fileExists({ message: `${to} already exists.` });
-      }
+      const to = exportedFilePath(cli, target, file);
       const params = { ...backupSource(found).ref, to, decryption };
       await (await cli.operations()).exportBackup(params, cli.context);
       cli.out.document({ backup: backupDocument(found), exported: to });
@@ -82,13 +75,12 @@ export function exportCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-const isExistingFolder = (path: string) => existsSync(path) && statSync(path).isDirectory();
-
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
-async function exportToStdout(
+async function streamBackup(
   cli: Cli,
   found: FoundBackup,
   decryption: DecryptionSecrets,
+  send: (chunk: Uint8Array) => Promise<void>,
 ): Promise<void> {
   let bytes = 0;
   const write = async (file: StoredSource) => {
@@ -98,7 +90,7 @@ async function exportToStdout(
       throwIfCancelled(cli.context.signal);
       hash.update(chunk);
       bytes += chunk.length;
-      await writeChunk(cli.terminal.stdout, chunk);
+      await send(chunk);
     }
     assertMatchesManifest(stored, hash.digest('hex'), bytes);
   };
@@ -122,20 +114,20 @@ async function exportObjects(
   options: DecryptionOptions & { only: string },
 ): Promise<void> {
   const { source, decryption, operations, session } = await openContents(cli, text, options);
-  const request = { session, path: options.only, into };
-  const { saved, left: skipped } = await operations
+  const { laptop } = cli.terminal;
+  const request = { session, path: options.only, into: laptop?.files ?? into };
+  const { saved, left } = await operations
     .contentsSave(request, cli.context)
     .catch(async (error: unknown) => {
       throw await withPathHelp(cli, { source: source.ref, decryption }, options.only, error);
     });
-  cli.out.document({
+  const document = {
     source: sourceDocument(source),
     path: options.only,
     exported: into,
     saved,
-    left: skipped,
-  });
-  for (const { path, reason } of skipped) cli.out.warn(`${path} was left out: ${reason}.`);
-  cli.out.text(`${counted(saved, 'file')} written to ${into}\n`);
-  if (skipped.length > 0) cli.outcome.exit = EXIT.incomplete;
+    left,
+  };
+  if (laptop === undefined) printExportedObjects(cli, document);
+  else laptop.report(document);
 }

@@ -234,5 +234,9 @@ async function turnOnEncryption(
     `New backups of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
       'names. On a terminal, you are asked for it. Keep a copy in a safe place: without it, nobody can open the backups.',
   );
+  if (cli.terminal.laptop !== undefined)
+    cli.out.alert(
+      'Scheduled backups need the passphrase. To store it on the server, run "cluster-backup agent setup".',
+    );
   return reference;
 }

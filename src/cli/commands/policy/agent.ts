@@ -194,7 +194,12 @@ function unitCommand(agent: Command, withCli: WithCli): void {
 }
 
 async function printSetupScript(cli: Cli, inherited: InheritedOptions): Promise<void> {
-  const { setupScript } = await import('../../agent/units/setupScript');
-  cli.out.raw(await setupScript(cli, inherited.listen));
+  if (cli.terminal.laptop === undefined) {
+    const { setupScript } = await import('../../agent/units/setupScript');
+    cli.out.raw(await setupScript(cli, inherited.listen));
+  } else {
+    const { startServerSchedules } = await import('../../init/serverSchedules');
+    await startServerSchedules(cli, (await cli.configuration()).clusters);
+  }
   assertAllClustersValid(cli.out, await cli.configuration());
 }

@@ -10,7 +10,6 @@ const FROM_OPTIONS = [
   'passphraseEnv',
   'privateKey',
   'test',
-  'yes',
 ] as const;
 
 export function initCommand(program: Command, withCli: WithCli): void {
@@ -34,13 +33,16 @@ export function initCommand(program: Command, withCli: WithCli): void {
     .option('--passphrase-env <name>', 'with --from: environment variable with the passphrase')
     .option('--private-key <file>', 'with --from: file with the OpenPGP private key')
     .option('--test', 'with --from: only test the recovery, and write nothing to the location')
-    .option('--yes', 'with --from: do not ask')
+    .option('--yes', 'with --from: do not ask; with --server: install without asking')
     .action(
       withCli<InitOptions>(async (cli, [name], options) => {
         const { from } = options;
         if (from !== undefined)
           return (await import('./initFrom')).initFrom(cli, from, name, options);
-        if (FROM_OPTIONS.some((one) => options[one] !== undefined)) {
+        if (
+          FROM_OPTIONS.some((one) => options[one] !== undefined) ||
+          (options.yes && !cli.terminal.laptop)
+        ) {
           throw cliErrors.usage({
             message: 'One of these options needs --from.',
             next: 'Add --from LOCATION, or see "cluster-backup init --help".',

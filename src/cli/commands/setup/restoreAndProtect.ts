@@ -3,6 +3,7 @@ import { EXIT } from '../../cliErrors';
 import { copyNewBackups } from '../../copyNewBackups';
 import { hasSetupCommand, noteSchedules } from '../../init/noteSchedules';
 import { offerAgent } from '../../init/offerAgent';
+import { finishOnServer } from '../../init/serverSchedules';
 import { askYesOrNo } from '../../terminal/questions';
 import { backUpCluster } from '../backup/create';
 import { readExistingClusters } from './runInit';
@@ -16,7 +17,9 @@ export async function restoreAndProtect(
   const { clusters } = await readExistingClusters(cli);
   const recovered = clusters.filter(({ name }) => added.some(({ cluster }) => cluster === name));
   const waiting = new Set(added);
+  const isOnServer = cli.terminal.laptop !== undefined;
   let isSetUp = false;
+  let isRestored = false;
   try {
     for (const one of canAsk ? added : []) {
       const question = `Show the plan to restore "${one.cluster}" now?`;
@@ -28,11 +31,13 @@ export async function restoreAndProtect(
     if (isTest || cli.outcome.exit !== EXIT.done) return;
     for (const one of added) if (!waiting.has(one)) await offerBackup(cli, one.cluster);
     const [first] = recovered;
-    if (waiting.size === 0 && first !== undefined && hasSetupCommand(first))
+    isRestored = waiting.size === 0;
+    if (isRestored && !isOnServer && first !== undefined && hasSetupCommand(first))
       isSetUp = await offerAgent(cli, first);
   } finally {
     for (const one of waiting) noteRestore(cli, one);
-    if (!isTest && !isSetUp)
+    if (!isTest && isOnServer) await finishOnServer(cli, recovered, isRestored);
+    else if (!isTest && !isSetUp)
       await noteSchedules(cli, recovered, waiting.size > 0 ? 'After the restore' : 'To start it');
   }
 }

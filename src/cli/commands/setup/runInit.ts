@@ -11,6 +11,7 @@ import { clusterNameProblem } from '../../../core/model';
 import type { SystemDefinition } from '../../../core/ports';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
+import { finishOnServer } from '../../init/serverSchedules';
 import { backUpCluster } from '../backup/create';
 import { invalidConfigError } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
@@ -108,6 +109,10 @@ async function noteNextSteps(
   { isBackedUp, hasFailed }: { isBackedUp: boolean; hasFailed: boolean },
 ): Promise<void> {
   const { out, interactive } = cli;
+  if (cli.terminal.laptop !== undefined) {
+    if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(KEEP_PASSPHRASE);
+    return finishOnServer(cli, [config], interactive && !hasFailed);
+  }
   const hasCommand = interactive && hasSetupCommand(config);
   if (!hasCommand) {
     noteSecrets(cli, config, system);

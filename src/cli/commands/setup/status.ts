@@ -4,7 +4,7 @@ import { locationsOf, locationText } from '../../../core/copies/copyAddress';
 import type { SystemDefinition } from '../../../core/ports';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
-import { applicableEntries, type Cell, type Notice, type Table } from '../../../core/sheet';
+import { applicableEntries, type Cell, type Notice } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictReport';
 import { startedTexts } from '../../../sheets/databases';
@@ -15,7 +15,12 @@ import { ageText, counted, truncatedListText } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { EXIT } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
-import { healthText, reportClusters, type ClusterReport } from '../../doctor/clusterReport';
+import {
+  healthText,
+  reportClusters,
+  type ClusterReport,
+  clustersTable,
+} from '../../doctor/clusterReport';
 import { problemDocument, problemNotice, problemsOf, type Problem } from '../../doctor/problems';
 import { commandText } from '../../doctor/steps';
 import { parsePositiveInteger } from '../../options/optionValues';
@@ -58,10 +63,11 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           all.push({ ...one, problems: await problemsOf(cli, one) });
         out.document({ clusters: all.map(statusDocument) });
         const [first, second] = all;
-        if (first === undefined)
+        if (cli.terminal.shareRows !== undefined) await printClusters(cli, all);
+        else if (first === undefined)
           out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
         else if (second === undefined) await printCluster(cli, first);
-        else printClusters(cli, all);
+        else await printClusters(cli, all);
         noteMissingSetup(cli, all, configuration.file);
         await tellWhatRunsSchedules(cli, all);
         const scheduled = clusters.filter(({ policy }) => policy !== undefined);
@@ -76,9 +82,11 @@ export function statusCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-function printClusters(cli: Cli, all: readonly Status[]): void {
-  const { out } = cli;
-  out.sheet({ tables: [statusTable(all, cli.services.clock.now())] });
+async function printClusters(cli: Cli, all: readonly Status[]): Promise<void> {
+  const { out, terminal } = cli;
+  const rows = all.map((status) => statusRow(status, cli.services.clock.now()));
+  if (terminal.shareRows === undefined) out.sheet({ tables: [clustersTable(rows)] });
+  else await terminal.shareRows(rows);
   for (const status of all) {
     const { name } = status.config;
     const [first, ...others] = status.problems;
@@ -105,7 +113,7 @@ async function printCluster(cli: Cli, status: Status): Promise<void> {
     out.sheetText({
       verdict: { tone: verdictTone(verdict), title: verdictHeadline(document.verdict) },
     }),
-    out.sheetText({ tables: [statusTable([status], now)] }),
+    out.sheetText({ tables: [clustersTable([statusRow(status, now)])] }),
     ...notices.map((notice) => out.sheetText({ notices: [notice] })),
     ...protectionTexts(cli, config.name, verdict.protection ?? [], system),
   ];
@@ -136,7 +144,7 @@ function protectionTexts(
 }
 
 async function tellWhatRunsSchedules(
-  { out, services }: Cli,
+  { out, services, terminal }: Cli,
   all: readonly Status[],
 ): Promise<void> {
   const { judgedCluster } = await import('../../../runtime/cluster/verdictSources');
@@ -147,7 +155,7 @@ async function tellWhatRunsSchedules(
     // The scheduled backups of a lost machine say nothing about this one.
     const own = list.backups.filter(({ copyOnly }) => copyOnly === undefined);
     const found = scheduleRunnerOf(judgedCluster(config), list.observed?.runners, own, now);
-    if (found?.state === 'active' && all.length === 1)
+    if (found?.state === 'active' && all.length === 1 && terminal.shareRows === undefined)
       out.note(`\nThe schedules are ${runByText(found.runner, now)}`);
     // The verdict allows some minutes to set the agent up, and a new user may leave before they end.
     if (found?.state === 'none' && verdict.backup !== undefined) names.push(config.name);
@@ -207,24 +215,17 @@ function warningNotices({ document, seenCopies = [] }: Status): Notice[] {
   return [...warnings, ...copies].map((one) => ({ tone: 'warning', ...one }));
 }
 
-function statusTable(all: readonly Status[], now: Date): Table {
-  const titles = ['Cluster', 'Verdict', 'Restore from', 'Encrypted', 'Copies', 'Health'];
-  const rows = all.map((status) => {
-    const { config, verdict } = status;
-    const { isEncrypted } = backupFacts(status);
-    return {
-      cells: [
-        config.name,
-        { text: VERDICT_TITLES[verdict.state], tone: verdictTone(verdict) },
-        backupCell(status, now),
-        isEncrypted === undefined ? '-' : isEncrypted ? 'yes' : 'no',
-        copiesCell(status),
-        healthText(status),
-      ],
-    };
-  });
-  const columns = titles.map((title) => ({ title }));
-  return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
+function statusRow(status: Status, now: Date): Cell[] {
+  const { config, verdict } = status;
+  const { isEncrypted } = backupFacts(status);
+  return [
+    config.name,
+    { text: VERDICT_TITLES[verdict.state], tone: verdictTone(verdict) },
+    backupCell(status, now),
+    isEncrypted === undefined ? '-' : isEncrypted ? 'yes' : 'no',
+    copiesCell(status),
+    healthText(status),
+  ];
 }
 
 function backupCell({ verdict: { backup } }: Status, now: Date): Cell {

@@ -1,0 +1,72 @@
+import type { ClusterConfig } from '../../core/config/parse';
+import { locationsOf } from '../../core/copies/copyAddress';
+import { readAgentSecrets, storeAgentSecrets } from '../../runtime/servers/agentSecrets';
+import { scheduleStarter } from '../agent/startSchedules';
+import { askMissingBucketKeys } from '../bucketKeys';
+import type { Cli } from '../cli';
+import { EXIT } from '../cliErrors';
+import { resolveClusterSecrets, typedSecretVariables } from '../secrets';
+import { hasSetupCommand } from './noteSchedules';
+import { typedKeyVariables } from './offerAgent';
+
+// The end of a setup that a laptop runs on this server. There is no shell in which the user could finish it.
+
+/** @param isReady whether the schedules may start now */
+export async function finishOnServer(
+  cli: Cli,
+  clusters: readonly ClusterConfig[],
+  isReady: boolean,
+) {
+  if (isReady) return startServerSchedules(cli, clusters);
+  await storeGivenSecrets(cli, clusters);
+  cli.out.note(
+    'To store missing secrets and start the schedules, run "cluster-backup agent setup".',
+  );
+}
+
+/** Stores the secrets that the user has typed or named. It replaces none, because another cluster may need it. */
+async function storeGivenSecrets(cli: Cli, clusters: readonly ClusterConfig[]) {
+  const { configFile } = await cli.services.folders();
+  const given = [
+    cli.terminal.laptop?.variables ?? {},
+    typedSecretVariables(cli),
+    ...clusters.map(typedKeyVariables),
+  ].flatMap((variables) => Object.entries(variables));
+  if (given.length === 0) return;
+  await storeAgentSecrets(configFile, (stored) => {
+    const added: Record<string, string> = {};
+    for (const [name, value] of given) {
+      const present = added[name] ?? stored[name] ?? process.env[name];
+      if (!present) added[name] = value;
+      else if (present !== value) {
+        cli.out.alert(
+          `Your ${name} was not stored, because the server has another value, which its schedules use. In its configuration, use another variable, or a profile for a bucket.`,
+        );
+        cli.outcome.exit ||= EXIT.incomplete;
+      }
+    }
+    return Promise.resolve(added);
+  });
+}
+
+/** Asks for the secrets that are missing, stores them, and starts the schedules if there are any. */
+export async function startServerSchedules(cli: Cli, clusters: readonly ClusterConfig[]) {
+  try {
+    for (const cluster of cli.interactive ? clusters : []) {
+      await resolveClusterSecrets(cli, cluster);
+      await askMissingBucketKeys(cli, locationsOf(cluster));
+    }
+  } finally {
+    await storeGivenSecrets(cli, clusters);
+  }
+  const secrets = await readAgentSecrets((await cli.services.folders()).configFile);
+  if (Object.keys(secrets).length > 0)
+    cli.out.note('The secrets are stored on the server, in a file that only its user can read.');
+  if (!clusters.some(hasSetupCommand)) {
+    cli.out.note('There is no schedule to start.');
+    return;
+  }
+  const start = scheduleStarter(cli, await cli.configurationFile());
+  const { scheduler } = await start({ ...process.env, ...secrets }, cli.context);
+  cli.out.note(`The server now runs the schedules, with ${scheduler}.`);
+}

@@ -1,0 +1,63 @@
+import type { Command } from 'commander';
+import { isRemote } from '../../core/copies/copyAddress';
+import type { Environment } from '../../runtime/environment/userFolders';
+import { backupArgumentCount } from '../options/atOption';
+
+// What the words of a parsed command refer to. The placeholders in its help say that, so a new option needs no entry here.
+
+function optionValues(command: Command, flags: RegExp): string[] {
+  return command.options
+    .filter((option) => flags.test(option.flags))
+    .flatMap((option) => [command.getOptionValue(option.attributeName()) as unknown].flat())
+    .map((value) => (Array.isArray(value) ? (value[1] as unknown) : value))
+    .filter((value) => typeof value === 'string');
+}
+
+function backupWords(command: Command): string[] {
+  const { all, cluster } = command.opts<{ all?: boolean; cluster?: string }>();
+  const isTextToFind = command.name() === 'find' && (all === true || cluster !== undefined);
+  return isTextToFind ? [] : command.args.slice(0, backupArgumentCount(command));
+}
+
+/** Other words with a slash can be a platform's GROUP/ID. */
+const isPath = (word: string) => /^([./~]|-$)|\\/.test(word);
+
+/** Returns the names and IDs that can select a machine. A cluster that the command changes comes first. */
+export function namingWords(command: Command): string[] {
+  const takesCluster = command.registeredArguments[0]?.name() === 'cluster';
+  return [
+    ...optionValues(command, /<cluster>|^--cluster /),
+    ...(takesCluster ? command.args.slice(0, 1) : []),
+    ...backupWords(command).filter((word) => word !== 'now' && !isPath(word) && !isRemote(word)),
+  ];
+}
+
+/** Returns the files, folders and locations, except for the target of `export`. A backup on standard input is "-". */
+export function pathWords(command: Command): string[] {
+  return [
+    ...optionValues(command, /(file|folder|location)>/).filter((word) => word !== '-'),
+    ...backupWords(command).filter((word) => isPath(word) || isRemote(word)),
+  ];
+}
+
+export function readsInput(command: Command): boolean {
+  if (command.name() === 'find') return command.args.includes('-');
+  return command.name() === 'open-database' || optionValues(command, /file>/).includes('-');
+}
+
+/** Returns the variables that options name. A server gets no others. */
+export function namedVariables(command: Command, env: Environment): Record<string, string> {
+  const names = [
+    ...optionValues(command, /-env </),
+    ...optionValues(command, /^--set /).flatMap((value) => /^env:(.+)/.exec(value)?.[1] ?? []),
+  ];
+  return Object.fromEntries(names.flatMap((name) => (env[name] ? [[name, env[name]]] : [])));
+}
+
+/** Leaves out the options that are about this machine. */
+export function argvForServer(argv: readonly string[]): string[] {
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
+  const isOwn = (word: string, at: number) =>
+    /^--(config|server)(=|$)/.test(word) || /^--(config|server)$/.test(argv[at - 1] ?? '');
+  return argv.filter((word, at) => at >= end || !isOwn(word, at));
+}

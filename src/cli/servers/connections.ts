@@ -1,0 +1,86 @@
+import { hostname, userInfo } from 'node:os';
+import { isClusterBackupError, rewordError } from '../../core/errors';
+import { tryParse } from '../../core/util/catchErrors';
+import type { UserFolders } from '../../runtime/environment/userFolders';
+import type { LoginOptions } from '../../runtime/servers/login';
+import { ServerConnection } from '../../runtime/servers/serverConnection';
+import type { Server } from '../../runtime/servers/serverList';
+import { listText } from '../../text/figures';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import type { CommandOperations } from './commandProtocol';
+
+export type CommandConnection = ServerConnection<CommandOperations>;
+
+/** A script must end, even if its server stays away. */
+const RECONNECT_MS = 5 * 60_000;
+
+export function loginOptions({ terminal, interactive }: Cli): LoginOptions {
+  return { env: terminal.env, mayPrompt: interactive };
+}
+
+/** The connections of one command: at most one to each server. */
+export class Connections {
+  readonly #open = new Map<string, CommandConnection>();
+
+  constructor(
+    private readonly cli: Cli,
+    readonly folders: UserFolders,
+  ) {}
+
+  /** @param isAlone only then may ssh ask, because several logins would share the keyboard */
+  to(server: Server, isAlone = true): CommandConnection {
+    const { cli, folders } = this;
+    const connection =
+      this.#open.get(server.name) ??
+      new ServerConnection<CommandOperations>(server, {
+        ...loginOptions(cli),
+        ...(!isAlone && { mayPrompt: false }),
+        by: `${tryParse(() => userInfo().username) ?? 'unknown'}@${hostname()} (command line)`,
+        log: cli.context.log,
+        folders,
+        reconnectMs: RECONNECT_MS,
+      });
+    this.#open.set(server.name, connection);
+    return connection;
+  }
+
+  /** Runs work that the servers finish alone if the terminal is closed. */
+  async during(work: () => Promise<void>): Promise<void> {
+    const undo = this.cli.services.onHangUp(() => this.close(), { alsoIfClosed: true });
+    await work().finally(undo);
+  }
+
+  close(): void {
+    for (const connection of this.#open.values()) connection.dispose();
+  }
+}
+
+/** @throws `cli.unknownServer` */
+export function requireServer(servers: readonly Server[], text: string): Server {
+  const server = servers.find(({ name, address }) => text === name || text === address);
+  if (server !== undefined) return server;
+  const names = listText(servers.map(({ name }) => name));
+  throw cliErrors.unknownServer({
+    message: `There is no server "${text}" in your list${servers.length > 0 ? `, which has ${names}` : ''}.`,
+  });
+}
+
+/** Names the command for the next step of a connection's error. */
+export function withServerAdvice(error: unknown, { name, address }: Server): unknown {
+  // The error of a pod already says to build its image.
+  const update = address.startsWith('kubernetes:')
+    ? undefined
+    : `To update the server, run "cluster-backup init --server ${name}".`;
+  const steps = new Map([
+    ['server.notInstalled', update],
+    ['server.outdated', update],
+    [
+      'server.goesOn',
+      `To see the result later, run "cluster-backup --server ${name} manage activities".`,
+    ],
+  ]);
+  if (!isClusterBackupError(error)) return error;
+  const next = steps.get(error.code);
+  return next === undefined ? error : rewordError(error, () => ({ next }));
+}

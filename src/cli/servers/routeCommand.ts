@@ -1,0 +1,153 @@
+import { existsSync } from 'node:fs';
+import type { Command } from 'commander';
+import { isRemote } from '../../core/copies/copyAddress';
+import { coreErrors, hasCode } from '../../core/errors';
+import { readServers, type Server } from '../../runtime/servers/serverList';
+import type { Cli, GlobalOptions } from '../cli';
+import { cliErrors } from '../cliErrors';
+import { fullName, taskOf } from '../commandNames';
+import { isClusterName } from '../lookup/backupArguments';
+import { isFileInCurrentFolder } from '../lookup/source';
+import { runOnMachines } from './allMachines';
+import { namingWords, pathWords } from './commandWords';
+import { Connections, requireServer } from './connections';
+import { findServer } from './findServer';
+import { runOnServer } from './runOnServer';
+
+type RunHere = (cli: Cli) => Promise<void>;
+
+/** Without --server, these are about this machine. */
+const OWN_COMMANDS = /^(manage )?(init|agent|servers|completion|complete)\b/;
+
+/** Runs a command on the machine that it is about: this one, a server, or all. */
+export async function routeCommand(cli: Cli, command: Command, runHere: RunHere): Promise<void> {
+  const { server, config } = command.optsWithGlobals<GlobalOptions>();
+  const connections = new Connections(cli, await cli.services.folders());
+  try {
+    if (server !== undefined) await runOnNamedServer(cli, command, server, connections);
+    else if (await staysHere(cli, command, config)) await runHere(cli);
+    else if (namingWords(command).length > 0) await routeByName(cli, command, connections, runHere);
+    else await routeWithoutName(cli, command, connections, runHere);
+  } finally {
+    connections.close();
+  }
+}
+
+/** A script that names its configuration means only that file's clusters. So may a user whose file can't be read. */
+async function staysHere(cli: Cli, command: Command, config: string | undefined) {
+  if (OWN_COMMANDS.test(fullName(command))) return true;
+  const hasName = namingWords(command).length > 0;
+  if (config !== undefined) return !hasName || existsSync(await cli.configurationFile());
+  if (!hasName && pathWords(command).length > 0) return true;
+  if (command.name() === 'list' && command.getOptionValue('copies') !== undefined) return true;
+  return cli.configuration().then(
+    () => false,
+    (error: unknown) => !hasCode(error, 'cli.noConfiguration'),
+  );
+}
+
+const hasOwnClusters = (cli: Cli) =>
+  cli.configuration().then(
+    ({ clusters, problems }) => clusters.length + problems.length > 0,
+    () => false,
+  );
+
+async function runOnNamedServer(
+  cli: Cli,
+  command: Command,
+  text: string,
+  connections: Connections,
+) {
+  const name = fullName(command);
+  if (OWN_COMMANDS.test(name) && name !== 'init' && name !== 'agent setup') {
+    throw cliErrors.usage({
+      message: `"${name}" can't be used with --server.`,
+      next: `Remove --server. To start a server's schedules, run "cluster-backup --server ${text} agent setup".`,
+    });
+  }
+  assertPathsOfServer(command, text, (path) => path.startsWith('/'));
+  if (name === 'init')
+    return (await import('./initServer')).initServer(cli, command, text, connections);
+  const server = requireServer(await readServers(connections.folders), text);
+  await runThere(cli, command, server, connections);
+}
+
+async function routeByName(cli: Cli, command: Command, connections: Connections, runHere: RunHere) {
+  const words = namingWords(command);
+  const [word = ''] = words;
+  const servers = await readServers(connections.folders).catch(async (error: unknown) => {
+    if (await isClusterName(cli, word)) return [];
+    throw error;
+  });
+  if (servers.length === 0) return runHere(cli);
+  const server = await findServer(cli, words, servers, connections);
+  if (server !== undefined) {
+    assertPathsOfServer(command, server.name, () => false);
+    return runThere(cli, command, server, connections);
+  }
+  if ((await hasOwnClusters(cli)) || (await isFileInCurrentFolder(cli, word))) return runHere(cli);
+  throw coreErrors.unknownCluster({
+    message: `No cluster or backup "${word}" was found on this machine or on your servers.`,
+    next: 'To see the clusters, run "cluster-backup status". To see the backups, run "cluster-backup list".',
+  });
+}
+
+async function routeWithoutName(
+  cli: Cli,
+  command: Command,
+  connections: Connections,
+  runHere: RunHere,
+) {
+  const servers = await readServers(connections.folders);
+  const [first, second] = servers;
+  if (first === undefined) return runHere(cli);
+  const hasOwn = await hasOwnClusters(cli);
+  const isForAll = command.getOptionValue('all') === true;
+  const name = fullName(command);
+  // Scripts pass the IDs of `list --quiet` to other commands.
+  const listsAll = name === 'list' && !(hasOwn && cli.out.options.quiet);
+  if (name === 'status' || listsAll || (taskOf(command) === 'backup' && isForAll)) {
+    const machines = { servers, runHere: hasOwn ? runHere : undefined, isAll: true };
+    return connections.during(() => runOnMachines(cli, command, connections, machines));
+  }
+  if (hasOwn) {
+    cli.out.note('This is only about this machine. For a server, add --server NAME.');
+    return runHere(cli);
+  }
+  if (second === undefined) return runThere(cli, command, first, connections);
+  throw cliErrors.ambiguousServer({
+    message: 'No cluster was named, and you have several servers.',
+  });
+}
+
+function runThere(cli: Cli, command: Command, server: Server, connections: Connections) {
+  return connections.during(async () => {
+    const name = fullName(command);
+    const { only, deep } = command.opts<{ only?: unknown; deep?: boolean }>();
+    if (name === 'status' && !deep)
+      return runOnMachines(cli, command, connections, { servers: [server], isAll: false });
+    cli.out.note(`On the server ${server.name}:`);
+    const connection = connections.to(server);
+    if (name === 'export' && (only !== undefined || command.args.at(-1) !== '-'))
+      return (await import('./download')).download(cli, command, connection);
+    const shown = name === 'agent setup' ? withoutStdout(cli) : cli;
+    cli.outcome.exit = (await runOnServer(shown, command, connection)).exit;
+  });
+}
+
+/** Out of habit, a user may add "| sh", which must get nothing from a server. */
+function withoutStdout(cli: Cli): Cli {
+  const { terminal } = cli;
+  const isTerminal = { ...terminal.isTerminal, stdout: terminal.isTerminal.stderr };
+  return { ...cli, terminal: { ...terminal, stdout: terminal.stderr, isTerminal } };
+}
+
+/** @throws `cli.usage` for a path that the user may have meant for this machine */
+function assertPathsOfServer(command: Command, name: string, isClear: (path: string) => boolean) {
+  const path = pathWords(command).find((word) => !isRemote(word) && !isClear(word));
+  if (path === undefined) return;
+  throw cliErrors.usage({
+    message: `This command runs on a server, which can't use ${path === '-' ? 'a backup from standard input' : `${path} of this machine`}.`,
+    next: `For a file or folder on the server, write its absolute path, and use --server ${name}.`,
+  });
+}

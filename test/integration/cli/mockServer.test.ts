@@ -1,0 +1,184 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { ulid } from 'ulid';
+import { runCli } from '../../../src/cli/runCli';
+import { createServices } from '../../../src/cli/services';
+import { userFolders } from '../../../src/runtime/environment/userFolders';
+import { encodeMessage } from '../../../src/runtime/servers/messageText';
+import { ServerConnection } from '../../../src/runtime/servers/serverConnection';
+import { addServer, recordContact } from '../../../src/runtime/servers/serverList';
+import type { MockScript } from '../../mocks/backupServer';
+import { temporaryFolder } from '../../programs/folders';
+
+const printed = (words: string) => ({ type: 'stdout', bytes: Buffer.from(words) });
+const fileParts = (...names: string[]) => [
+  { type: 'file', names },
+  { type: 'data', bytes: Buffer.from('new') },
+  { type: 'end', isComplete: true },
+];
+
+describe('The command line with a mock server', () => {
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let env: Record<string, string>;
+  const at = (path: string) => join(folder.path, path);
+
+  async function add(name: string) {
+    const server = { name, address: `ssh://${name}` };
+    await addServer(userFolders(env), server);
+    await recordContact(userFolders(env), server, [
+      { name: 'prod', system: 'consul', locations: [] },
+    ]);
+    return server;
+  }
+
+  async function run(line: string, script: MockScript = {}, isShown = false) {
+    await writeFile(at('script'), encodeMessage(script));
+    const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+    const [out, err] = [text(stdout), text(stderr)];
+    const terminal = {
+      stdout,
+      stderr,
+      stdin: () => Readable.from([Buffer.from('piped')]),
+      isTerminal: { stdin: false, stdout: isShown, stderr: false },
+      columns: () => 200,
+      env,
+      cwd: folder.path,
+    };
+    const services = createServices(terminal, { listener: undefined });
+    const code = await runCli(line.split(' '), terminal, services, new AbortController().signal);
+    stdout.end();
+    stderr.end();
+    return { code, out: await out, err: await err };
+  }
+
+  const addOwnCluster = () =>
+    writeFile(
+      at('cluster-backup.jsonc'),
+      JSON.stringify({ clusters: { prod: { system: 'docker', host: `unix://${at('none')}` } } }),
+    );
+
+  beforeEach(async () => {
+    folder = await temporaryFolder('mock-server');
+    const mock = join(__dirname, '../../mocks/backupServer.js');
+    await writeFile(at('ssh'), `#!/bin/sh\nexec "${process.execPath}" "${mock}"\n`, {
+      mode: 0o755,
+    });
+    await mkdir(at('out'));
+    env = { PATH: folder.path, CLUSTER_BACKUP_HOME: folder.path, MOCK_SCRIPT: at('script') };
+    await add('web1');
+  });
+  afterEach(() => folder.remove());
+
+  it('shows control codes as text in a terminal, and gives a pipe the exact bytes', async () => {
+    const words = '\x1b[31mError:\x1b[0m \x1b]0;title\x07\r';
+    const script = { parts: [printed(words)] };
+    const shown = await run('cat prod kv/a', script, true);
+    assert.equal(shown.out, '\x1b[31mError:\x1b[0m \\u{1b}]0;title\\u{07}\\u{0d}');
+    assert.equal((await run('cat prod kv/a', script)).out, words);
+    assert.equal((await run('--server web1 agent setup', script)).out, '');
+  });
+
+  it('sends only the variables and the input that options name', async () => {
+    Object.assign(env, { NAMED: 'named-value', OTHER: 'other-value' });
+    const received = () => readFile(at('script.received'), 'utf8');
+    await run('restore prod --passphrase-env NAMED', { asks: [['read']] });
+    assert.match(await received(), /named-value/);
+    assert.doesNotMatch(await received(), /other-value|"bytes"/);
+    await run('restore prod --keys-file -', { asks: [['read']] });
+    assert.ok((await received()).includes(btoa('piped')));
+  });
+
+  it('prints repeated output once, and fails if some is missing or not valid', async () => {
+    const parts = [printed('a')];
+    const rest = [...[printed('a'), printed('b')].entries()];
+    const whole = await run('cat prod kv/a', { parts, result: { count: 2, rest, exit: 4 } });
+    assert.deepEqual([whole.code, whole.out], [4, 'ab']);
+    for (const script of [
+      { parts, result: { count: 2 } },
+      { result: { exit: 256 } },
+      { parts: [{ type: 'stdout', bytes: 5 }] },
+      { parts: fileParts('a') },
+    ]) {
+      const { code, err } = await run('cat prod kv/a', script);
+      assert.equal(code, 1);
+      assert.match(err, /\[server\.(lost|badMessage)]/);
+    }
+  });
+
+  it('writes only below the target, follows no link, and overwrites nothing', async () => {
+    await mkdir(at('out/app'));
+    await writeFile(at('out/app/mine'), 'old');
+    await symlink(folder.path, at('out/app/link'));
+    const parts = [['..', '..', 'x'], ['../../x'], ['link', 'x'], ['mine']].flatMap((names) =>
+      fileParts('app', ...names),
+    );
+    const { code, out } = await run('export prod out --only kv/app/', {
+      parts,
+      result: { report: {} },
+    });
+    assert.deepEqual([code, existsSync(at('x'))], [4, false]);
+    assert.match(out, /^2 files written/);
+    assert.equal(await readFile(at('out/app/mine'), 'utf8'), 'old');
+  });
+
+  it('keeps no file that was not asked for, or is incomplete', async () => {
+    for (const [line, parts] of [
+      ['export prod out --only kv/app', fileParts('other')],
+      ['export prod out', fileParts('.profile')],
+      ['export prod out', fileParts('a.snap').slice(0, 2)],
+    ] as const)
+      assert.equal((await run(line, { parts, result: { report: {} } })).code, 1);
+    assert.deepEqual(await readdir(at('out')), []);
+  });
+
+  it('reports a bad or empty status as not known, and names the command that updates', async () => {
+    for (const result of [{ report: 'fine' }, { report: [] }]) {
+      const { code, out } = await run('status', { result });
+      assert.equal(code, 4);
+      assert.match(out, /prod +web1 +Unknown/);
+    }
+    const { err } = await run('backup prod', { version: '0.0.1' });
+    assert.match(err, /server\.outdated[^]*"cluster-backup init --server web1"/);
+  });
+
+  it('contacts no server for an unclear path or name, or for a cluster of this machine', async () => {
+    for (const line of [
+      'restore ./a.snap --to prod',
+      'restore prod --private-key /key',
+      'restore - --to prod --server web1',
+      'manage copy prod --to usb --server web1',
+    ])
+      assert.match((await run(line)).err, /write its absolute path/, line);
+    await add('web2');
+    assert.match((await run('restore prod --yes')).err, /web1 and web2.*cli\.ambiguousServer/);
+    await addOwnCluster();
+    for (const line of ['list prod', 'list --quiet', 'list --config cluster-backup.jsonc'])
+      assert.equal((await run(line)).code, 0, line);
+    assert.equal(existsSync(at('script.received')), false);
+  });
+
+  it('shows this machine and all servers in one table', async () => {
+    await add('web2');
+    await addOwnCluster();
+    const report = [['prod', 'Restorable', 'ID', 'yes', '1', 'healthy']];
+    const { code, out } = await run('status --offline', { result: { report } });
+    assert.match(
+      out,
+      /prod +- +Not restorable.*\nprod +web1 +Restorable.*\nprod +web2 +Restorable/,
+    );
+    assert.equal(code, 4);
+  });
+
+  it('gives up connecting again, and says that the work goes on', async () => {
+    await writeFile(at('script'), encodeMessage({ hangsUp: true }));
+    const options = { env, by: '', log: console, folders: userFolders(env), reconnectMs: 0 };
+    const connection = new ServerConnection(await add('web1'), options);
+    await assert.rejects(connection.call('listActivities', {}, { workId: ulid() }), {
+      code: 'server.goesOn',
+    });
+  });
+});
