@@ -420,3 +420,11 @@ export function changesText(changes: Differences): string {
   const parts = changeKindsOf(changes).map((kind) => `${countText(changes[kind])} ${kind}`);
   return parts.join(', ') || 'unchanged';
 }
+
+/** A row of the tree has room for one count. */
+export function shortChangesText(changes: Differences): string {
+  const { added, removed, changed } = changes;
+  return changeKindsOf(changes).length > 1
+    ? `${countText(added + removed + changed)} changes`
+    : changesText(changes);
+}

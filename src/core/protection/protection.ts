@@ -221,7 +221,7 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     ),
     ...unprotected(wider.length > 0 ? [CLUSTER_ID] : [], {
       code: 'selectionWider',
-      label: 'new data not saved',
+      label: 'selection has grown',
       text: `The backup lacks what you have since selected with ${listText(wider.map((one) => `"${one}"`))}.`,
       ...nextStep(backUp),
     }),

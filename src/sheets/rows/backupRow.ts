@@ -2,7 +2,7 @@ import type { StoredBackup } from '../../core/backups/backup';
 import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
 import { applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';
-import { backupSheet, changesText } from '../backup';
+import { backupSheet, shortChangesText } from '../backup';
 import type { BackupContext } from '../backup';
 import { rowFacts, rowTitle } from '../row';
 import type { RowSheet } from '../row';
@@ -79,7 +79,7 @@ export function backupTreeRow(
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
         !backup.safety && time,
-        !backup.safety && changes && changesText(changes),
+        !backup.safety && changes && shortChangesText(changes),
         incrementalSizeText(backup.files[0].manifest),
       ],
     },

@@ -1,4 +1,5 @@
 import { defined } from '../../../core/util/defined';
+import { counted } from '../../../text/figures';
 import { containerFacts, type ContainerFacts } from './containers/facts';
 import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 import type { Json } from '../../shared/jsonValues';
@@ -118,7 +119,7 @@ function definitionDetail(kind: DefinitionKind, value: unknown): string {
   } else if (kind === 'volume') details.push(textAt(value, 'Driver'));
   else if (kind === 'folder') details.push(textAt(value, 'Type'));
   else if (kind === 'config') {
-    details.push(`${Buffer.byteLength(textAt(spec, 'Data') ?? '', 'base64')} bytes`);
+    details.push(counted(Buffer.byteLength(textAt(spec, 'Data') ?? '', 'base64'), 'byte'));
   }
   return details.filter((word) => word !== undefined && word !== '').join(', ');
 }

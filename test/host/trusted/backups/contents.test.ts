@@ -179,10 +179,8 @@ describe('Browsing a backup @repeatable', function () {
         const rows = heading ? tree.getChildren(heading) : [];
         return rows[0] && tree.getTreeItem(rows[0]);
       };
-      await until('the counts', () =>
-        String(row()?.description).includes('1 added, 1 removed, 1 changed'),
-      );
-      assert.match(row()?.accessibilityInformation?.label ?? '', /1 added, 1 removed, 1 changed/);
+      await until('the counts', () => String(row()?.description).includes('3 changes'));
+      assert.match(row()?.accessibilityInformation?.label ?? '', /3 changes/);
     } finally {
       tree.dispose();
     }
