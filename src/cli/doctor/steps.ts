@@ -88,7 +88,7 @@ function acceptSteps({ text }: VerdictReason, { config, verdict }: ClusterReport
 }
 
 function fixesOf(
-  { code, id = '', awaitsRestore }: VerdictReason,
+  { code, id = '', awaitsRestore, madeElsewhere }: VerdictReason,
   { config, list, verdict }: ClusterReport,
 ): List<Step> {
   const { name } = config;
@@ -101,6 +101,7 @@ function fixesOf(
     case 'missing':
       return [refill, step('Accept the loss', 'repair', name, '--acknowledge')];
     case 'onlyCopy':
+      if (madeElsewhere) return [];
       if (awaitsRestore) return [step('Restore the cluster', 'restore', name), backUp];
       if (verdict.backup?.canReplace) return [replaceStep(name), backUp];
       return [verdict.backup && refillHelps(verdict.backup) && refill, backUp];

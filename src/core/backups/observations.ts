@@ -14,6 +14,8 @@ export interface Observations {
   otherCluster?: OtherClusterCopy | undefined;
   /** The cluster was added from a location, and may still be empty. */
   awaitsRestore?: boolean | undefined;
+  /** With `awaitsRestore`: the location has since got a backup from another machine. */
+  madeElsewhere?: boolean | undefined;
 }
 
 export interface Runner {

@@ -16,6 +16,7 @@ import type { BackupList, UnknownPart } from '../backups/backupList';
 import { AGENT_IS_RUNNING, MIN_RUN_MS } from '../schedule/scheduleRunner';
 import { replaceAdvice } from '../backups/replaceAdvice';
 import { keysChangedReason, unopenedReason } from './keyReasons';
+import { ADD_SERVER, madeElsewhereReason } from './madeElsewhere';
 import { notRunningReason } from './notRunning';
 import { otherClusterReason } from './otherClusterReason';
 import { settingsOffReason } from './settingsOff';
@@ -68,6 +69,8 @@ export interface VerdictReason {
   id?: string;
   /** With `onlyCopy`: the cluster was added from a location, so a restore comes first. */
   awaitsRestore?: true;
+  /** With `onlyCopy`: another machine still makes the backups, so this one should neither restore nor back up. */
+  madeElsewhere?: true;
   /** Allowing the short pause would end it. */
   needsPause?: true;
   /** A few words for a row. */
@@ -124,13 +127,16 @@ export function verdictOf<B extends PolicyBackup>(
   const hasUnlisted = list.unknown.length > 0;
   const protection = protectionOf(list.backups, judged, { backup, newer, backUp, hasUnlisted });
   const unprotected = reasonsOf(protection);
+  const age = ageReason(backup, cluster, now, backUp);
+  // Once its backups are overdue, that machine may be lost after all.
+  const elsewhere = observed.madeElsewhere && !age ? madeElsewhereReason(backup) : undefined;
   const reasons = applicableEntries<VerdictReason>([
     unfinished,
     other,
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
-    other === undefined && onlyCopyReason(backup, list, cluster, backUp),
+    other === undefined && (elsewhere ?? onlyCopyReason(backup, list, cluster, backUp)),
     unopenedReason(backup, observed),
     keysChangedReason(backup, observed, backUp),
     rehearsalReason(backup, cluster),
@@ -141,7 +147,7 @@ export function verdictOf<B extends PolicyBackup>(
     ),
     ...unprotected.filter(({ code }) => !LASTING.has(code)),
     // The next step of an overdue backup already asks for an agent.
-    ageReason(backup, cluster, now, backUp) ?? notRunningReason(list, cluster, now),
+    age ?? (!elsewhere && notRunningReason(list, cluster, now)),
     unreadDataReason(backup, list.backups, cluster.policy, now),
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
@@ -293,10 +299,9 @@ function onlyCopyReason(
     const step = advise`Restore the cluster${restore}. If it already has its data, run ${commandPart('backUp', `backup ${name}`)}.`;
     return { code: 'onlyCopy', label: 'not restored yet', text, awaitsRestore, ...nextStep(step) };
   }
-  const next = refillHelps(backup)
-    ? advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`
-    : backUp;
   const hasOwn = backups.some((one) => one.copyOnly === undefined && isProtection(one));
+  let next = hasOwn ? backUp : advise`${backUp} If another machine makes the backups, ${ADD_SERVER} instead.`;
+  if (refillHelps(backup)) next = advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`;
   const label = hasOwn ? 'restorable only from a copy' : 'no backup on this machine';
   return { code: 'onlyCopy', label, text, ...nextStep(next) };
 }

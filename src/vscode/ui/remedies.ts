@@ -117,6 +117,7 @@ export function remedyFor(
       code === 'missing' ? isMissingFromFolder(one) : one.ids.some((id) => lostIds.has(id));
     if (backups.some((one) => one.intactCopy !== undefined && isLost(one))) return REFILL;
   }
+  if (code === 'onlyCopy' && verdict?.reasons.some((one) => one.madeElsewhere)) return undefined;
   if (code === 'onlyCopy' && verdict?.reasons.some((one) => one.awaitsRestore)) return RESTORE;
   if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup))
     return verdict.backup.canReplace ? REPLACE : REFILL;

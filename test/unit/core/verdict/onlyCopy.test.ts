@@ -77,6 +77,18 @@ describe('A backup that is only intact as a copy', () => {
     location: '/copies',
   });
 
+  it('leads to no restore, backup or agent while another machine makes the backups', () => {
+    const backups = backupsOf([{ ...backup({ created }), location: '/copies' }]);
+    const list = { backups, vanished: [], unknown: [], observed: { awaitsRestore: true, madeElsewhere: true, runners: [] } };
+    const verdictAt = (time: Date) => verdictOf(list, { name: 'prod', key: '', policy }, time);
+    const verdict = verdictAt(now);
+    const [reason = assert.fail(), ...others] = verdict.reasons;
+    assert.deepEqual([reason.label, others], ['backed up by another machine', []]);
+    assert.deepEqual(stepsOfReason(reason, { config: cluster(), list, verdict } as never), []);
+    assert.equal(remedyFor('onlyCopy', verdict, list), undefined);
+    assert.equal(verdictAt(new Date('2026-11-25')).reasons[0]?.label, 'not restored yet');
+  });
+
   it('is one problem with one button in the editor, also if a newer backup is intact', () => {
     const file = damaged('snapshot.badGzip');
     for (const newer of [[], [backup({ id: 'NEWER', created: '2026-11-21T11:00:00Z' })]]) {
