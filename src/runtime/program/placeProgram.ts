@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, symlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import pLimit from 'p-limit';
 import writeFileAtomic from 'write-file-atomic';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
 import { acquireOwnerFile } from '../../backupFolder/locks/ownerFile';
@@ -11,6 +12,8 @@ import launcherScript from './launcher.sh';
 
 /** Below the home folder. It has the launcher, `builds/NAME/dist`, and if they were missing, `node` and `bin/restic`. */
 export const PROGRAM_FOLDER = '.local/share/cluster-backup/program';
+/** Each file is flushed to the disk, and a build has hundreds. */
+const PARALLEL_WRITES = 32;
 const LAUNCHER = 'cluster-backup';
 
 /** Returns the launcher, if this `cli.js` is one that `placeProgram` has installed. */
@@ -51,13 +54,13 @@ export async function placeProgram(build: Build, home: string, node: string): Pr
 
 /** File by file, so that it also repairs a build that is in use. */
 async function copyBuild({ distFolder, files }: Build, target: string): Promise<void> {
-  for (const file of files) {
+  await pLimit(PARALLEL_WRITES).map(files, async (file) => {
     const path = join(target, 'dist', file);
     await mkdir(dirname(path), { recursive: true });
     await writeFileAtomic(path, await readFile(join(distFolder, file)), {
       mode: file === 'cli.js' ? 0o755 : 0o644,
     });
-  }
+  });
   // Otherwise a package.json in the home folder would decide how Node.js reads the files.
   await writeFileAtomic(join(target, 'package.json'), '{ "type": "commonjs" }\n');
 }

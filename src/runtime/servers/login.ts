@@ -13,12 +13,15 @@ import type { Server } from './serverList';
 
 /** Of what a login prints, only the end can explain a failure. */
 const KEPT_CHARACTERS = 16_384;
+const MAX_PRINTED_CHARACTERS = 1024 ** 2;
 /** The error output can arrive after the exit. */
 const LAST_OUTPUT_MS = 500;
 /** Exit codes of `sh`, and of ssh for its own errors. */
 const NOT_FOUND = 127;
 const SSH_FAILED = 255;
 const SILENCE_MS = 35_000;
+/** Less than this, without the end of a message, counts as silence. */
+const PROGRESS_BYTES = 16_384;
 /** A person may have to read a fingerprint, or find a password. */
 const PROMPT_MS = 5 * 60_000;
 
@@ -63,7 +66,13 @@ export class ServerLogin {
     });
     // Not 'close': a master connection of ssh may keep its error output open.
     this.#exit = once(child, 'exit').catch(() => this.close(missingProgramError(program)));
-    this.#lines = messageLines(child.stdout, () => this.#hasShell && this.#silence?.refresh());
+    let received = 0;
+    this.#lines = messageLines(child.stdout, (bytes) => {
+      received += bytes;
+      if (!this.#hasShell || received < PROGRESS_BYTES) return;
+      received = 0;
+      this.#silence?.refresh();
+    });
   }
 
   /** Starts a script, which then gets all that is sent. Resolves once it runs. */
@@ -142,8 +151,12 @@ export class ServerLogin {
   }
 
   async #readUpTo(mark: string): Promise<{ before: string; after: string }> {
-    for (let before = ''; ;) {
+    for (let before = '', printed = 0; ;) {
       const [text = '', after] = (await this.#nextLine()).split(mark);
+      if ((printed += text.length + 1) > MAX_PRINTED_CHARACTERS) {
+this.close();
+throw this.#errorFor('It prints too much text.');
+}
       before = (before + text).slice(-KEPT_CHARACTERS);
       if (after !== undefined) return { before, after };
       before += '\n';

@@ -68,12 +68,12 @@ export function decodeMessage(line: string): unknown {
 /** @throws `server.badMessage` as soon as a line is too long */
 export async function* messageLines(
   chunks: AsyncIterable<Buffer>,
-  onData: () => void,
+  onData: (bytes: number) => void,
 ): AsyncGenerator<string, undefined> {
   let parts: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
-    onData();
+    onData(chunk.length);
     for (let start = 0; start < chunk.length;) {
       const lineEnd = chunk.indexOf('\n', start);
       const end = lineEnd < 0 ? chunk.length : lineEnd;

@@ -15,6 +15,8 @@ const NAMESPACES = ['--mount', '--pid', '--cgroup', '--uts', '--ipc'];
 export interface SystemdMachine {
   /** Runs a program as root and returns its output. If it fails, the error includes the output. */
   run(program: string, ...args: string[]): Promise<string>;
+  /** The words to put before a command, to run it on the machine. */
+  enter: readonly string[];
   /** Returns the systemd journal. */
   journal(): Promise<string>;
   stop(): Promise<void>;
@@ -102,10 +104,12 @@ export async function startSystemdMachine(
   await waitUntilReady(holder, 'the namespaces of systemd');
   const pid = await childOf(holder.pid);
   if (pid === undefined) throw new Error(`The namespaces ended: ${holder.output()}`);
+  const enter = ['-t', String(pid), ...NAMESPACES, '--wd=/', '--'];
   const inside = (program: string, ...args: string[]): Promise<string> =>
-    run('nsenter', ['-t', String(pid), ...NAMESPACES, '--wd=/', '--', program, ...args]);
+    run('nsenter', [...enter, program, ...args]);
   const machine: SystemdMachine = {
     run: inside,
+enter: ['nsenter', ...enter],
     journal: () => inside('journalctl', '--no-pager', '--output=cat'),
     async stop() {
       await holder.stop('SIGKILL');
