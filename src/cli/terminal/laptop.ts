@@ -28,5 +28,7 @@ const PROGRAM = /(?<=^|["`]|: | {2})cluster-backup (?=[a-z-])(?!--server )/gm;
 export function withServerOption(text: string, serverName: string): string {
   return text
     .replace(/(cluster-backup agent setup)(?: --config [^|\n]+)? \| sh/g, '$1')
+    .replaceAll(', or keep "cluster-backup agent" running', '')
+    .replaceAll('keep "cluster-backup agent" running', 'run "cluster-backup agent setup"')
     .replace(PROGRAM, `$&--server ${serverName} `);
 }

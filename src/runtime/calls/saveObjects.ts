@@ -106,7 +106,9 @@ function bytesOf(object: ContentsObject, signal: AbortSignal): Fill {
 function folderTarget(into: string): SaveTarget {
   const pathOf = (names: string[]) => join(into, ...names.map(safeFileName));
   return {
-    folder: async (names) => void (await mkdir(pathOf(names), { recursive: true, mode: 0o700 })),
+    async folder(names) {
+      await mkdir(pathOf(names), { recursive: true, mode: 0o700 });
+    },
     file: (names, fill) => writeNewFile(pathOf(names), fill),
   };
 }

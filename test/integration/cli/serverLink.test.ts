@@ -99,6 +99,7 @@ describe('A command on a server, when the laptop goes away', () => {
   });
 
   it('needs no laptop for a new passphrase after the advised setup', async () => {
+    await server.consul?.request('PUT', '/v1/kv/newer', { body: 'a' });
     const { err } = await onLaptop(laptop, 'manage passphrase prod --turn-on');
     const [command = err] = /cluster-backup --server web1 agent setup/.exec(err) ?? [];
     const typed: Reaction = [/\[web1] .*: /, 'seven green lamps on a wet roof'];

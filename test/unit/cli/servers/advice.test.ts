@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { withServerOption } from '../../../../src/cli/terminal/laptop';
+import { START_AGENT } from '../../../../src/core/schedule/scheduleRunner';
+
+describe('The advice of a server', () => {
+  it('starts the schedules there, and not on the laptop', () => {
+    const setup = '"cluster-backup --server web1 agent setup"';
+    assert.equal(withServerOption(START_AGENT, 'web1'), `Run ${setup}.`);
+    assert.equal(withServerOption('keep "cluster-backup agent" running', 'web1'), `run ${setup}`);
+  });
+
+  it('names the server once, and only in our own commands', () => {
+    const text = 'Run "cluster-backup --server web1 list" or "kubectl -n cluster-backup get pods".';
+    assert.equal(withServerOption(text, 'web1'), text);
+  });
+});
