@@ -1,21 +1,23 @@
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { contextKeys, views } from './ids';
+import { THIS_MACHINE } from './runtime/cluster/clusterEntry';
 import { paletteCapabilitiesOf } from './vscode/commands/paletteCapabilities';
-import { activityOwnerLabel } from './runtime/state/activityOwnerLabel';
-import { lazyActivityLog } from './runtime/state/lazyActivityLog';
 import { registerActivityLogs } from './vscode/activity/activityLogDocuments';
 import { registerClusterFolders } from './vscode/documents/clusterFolders';
 import { registerTools } from './vscode/assistant/registerTools';
+import { LocalMachine } from './vscode/machines/localMachine';
+import { Machines } from './vscode/machines/machines';
 import { registerCommands } from './vscode/registerCommands';
 import { registerDefinitionDocuments } from './vscode/documents/definitionDocuments';
 import { registerEditors } from './vscode/contents/registerEditors';
+import { registerServerConfigurations } from './vscode/servers/configurationFiles';
+import { showConfigProblems } from './vscode/status/configDiagnostics';
 import { HealthChecks } from './vscode/tree/healthChecks';
 import { resumeInterruptedRuns } from './vscode/status/resumeInterrupted';
 import { ProblemNotifier } from './vscode/status/problemNotifier';
 import { Schedules } from './vscode/schedules/schedules';
 import { SecretsWatcher } from './vscode/schedules/secretsWatcher';
-import { SecretStore } from './vscode/secrets/secretStore';
 import type { Services } from './vscode/services';
 import { StatusBar } from './vscode/status/statusBar';
 import { ChangesStore } from './vscode/store/changesStore';
@@ -31,60 +33,34 @@ import { FocusedRows } from './vscode/tree/focusedRows';
 import { ActivityTree } from './vscode/activity/activityTree';
 import { registerVerdictBadges } from './vscode/tree/clusterItem';
 import { ClusterTree } from './vscode/tree/clusterTree';
-import { editorUi } from './vscode/ui/ui';
-import { userFolders } from './runtime/environment/userFolders';
-import { OperationsClient } from './runtime/workers/operationsClient';
-import { encryptionConfigPath } from './vscode/settings';
-import { defined } from './core/util/defined';
+import { editorUi, type Ui } from './vscode/ui/ui';
 
 /** Creates and connects the extension's services, without waiting for the network or the disk. */
 export function activate(context: vscode.ExtensionContext): Services | undefined {
   const log = vscode.window.createOutputChannel('Cluster Backup', { log: true });
-  const { activities, state } = userFolders(process.env);
+
   /** Returns the workspace folder whose configuration defines clusters. */
   const configuredFolder = (): string | undefined =>
     vscode.workspace.workspaceFolders
       ?.map(({ uri }) => uri.fsPath)
-      .find((folder) => store.entries.some(({ config }) => dirname(config.file) === folder));
-  const activityLog = lazyActivityLog(activities, configuredFolder);
-  const client = new OperationsClient(
-    context.asAbsolutePath('dist/workers'),
-    {
-      activities,
-      state,
-      by: activityOwnerLabel('editor'),
-      env: {
-        ...process.env,
-        ...defined({ CLUSTER_BACKUP_ENCRYPTION_CONFIG: encryptionConfigPath() || undefined }),
-      },
-      // A getter, so that each new process gets the current value.
-      get from() {
-        return configuredFolder();
-      },
-    },
-    log,
-  );
-  const secrets = new SecretStore(
-    context.secrets,
-    context.globalState,
-    process.env,
-    () => services.ui,
-  );
-  client.storedBucketKeys = () => secrets.buckets.all();
-  context.subscriptions.push(secrets.onDidChange(() => secrets.buckets.invalidate()));
-  const store = new ClusterStore(client, secrets, log, process.env);
-  const contents = new OnDemandStore(store, secrets, async (cluster, id) => ({
+      .find((folder) =>
+        store.entriesOn(THIS_MACHINE).some(({ config }) => dirname(config.file) === folder),
+      );
+  const ui = (): Ui => services.ui;
+  const machines = new Machines(new LocalMachine(context, log, ui, configuredFolder), log, ui);
+  const store = new ClusterStore(machines, log, ui);
+  const contents = new OnDemandStore(store, async (on, cluster, id) => ({
     groups: await (id === undefined
-      ? client.call('contents', { cluster })
-      : client.call('contentsBelow', { cluster, id })),
+      ? machines.of(on).call('contents', { cluster })
+      : machines.of(on).call('contentsBelow', { cluster, id })),
   }));
-  const hosted = new OnDemandStore(store, secrets, (cluster) =>
-    client.call('listHosted', { cluster }),
+  const hosted = new OnDemandStore(store, (on, cluster) =>
+    machines.of(on).call('listHosted', { cluster }),
   );
-  const hostedPolicyBackups = new HostedPolicyBackups({ store, client, secrets, log });
-  const runs = new ScheduledRuns(activityLog);
+  const hostedPolicyBackups = new HostedPolicyBackups({ store, machines, log });
+  const runs = new ScheduledRuns(store);
   const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups, hosted);
-  const changes = new ChangesStore(client, log, async (entry) =>
+  const changes = new ChangesStore(machines, log, async (entry) =>
     (await import('./vscode/secrets/decryption')).configuredDecryption(services, entry),
   );
   const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
@@ -102,10 +78,8 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   };
   const baseServices = {
     context,
-    client,
+    machines,
     log,
-    activityLog,
-    secrets,
     store,
     contents,
     hosted,
@@ -115,7 +89,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     changes,
     healthChecks,
     focusedRows: () => focused.get(),
-    activities: new ActivityTree(activityLog, store),
+    activities: new ActivityTree(machines, store),
     statusBar: new StatusBar({ store, policyStatus }),
     ui: editorUi,
   };
@@ -136,6 +110,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     services.schedules,
     new Observer(services),
     new SecretsWatcher(services),
+    showConfigProblems(services),
     new ProblemNotifier(services, context.globalState),
     tree,
     view,
@@ -147,9 +122,10 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     registerCommands(services),
     registerEditors(services),
     registerTools(services),
-    registerActivityLogs(activityLog),
+    registerActivityLogs(services),
     registerDefinitionDocuments(services),
     registerClusterFolders(services),
+    registerServerConfigurations(services),
     healthChecks,
     view.onDidChangeVisibility(({ visible }) => healthChecks.setVisible(view, visible)),
     vscode.window.registerWebviewPanelSerializer(views.overview, {
@@ -158,12 +134,12 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     }),
     resumeInterruptedRuns(services),
     store.onDidChange(() => updateContextKeys(store)),
-    { dispose: () => void client.dispose() },
+    machines,
   );
   healthChecks.setVisible(view, view.visible);
   updateContextKeys(store);
   void store.reload();
-  void runs.refresh();
+
   // Returned only to this extension's tests, so that other extensions can't reach secrets or clusters.
   return context.extensionMode === vscode.ExtensionMode.Test ? services : undefined;
 }

@@ -3,6 +3,11 @@
 export const commands = {
   addCluster: 'clusterBackup.cluster.add',
   recoverFromLocation: 'clusterBackup.cluster.recoverFromLocation',
+  addServer: 'clusterBackup.server.add',
+  connectServer: 'clusterBackup.server.connect',
+  updateServer: 'clusterBackup.server.update',
+  recoverServer: 'clusterBackup.server.recover',
+  removeServer: 'clusterBackup.server.remove',
   removeCluster: 'clusterBackup.cluster.remove',
   openConfig: 'clusterBackup.cluster.openConfig',
   refreshClusters: 'clusterBackup.cluster.refresh',

@@ -20,7 +20,10 @@ import { isHostedMode } from '../core/backups/hostedPolicy';
 import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
 import { createActivityOperations } from './calls/activityOperations';
+import { createConfigurationOperations } from './calls/configurationOperations';
+import { createReadinessOperations } from './calls/readinessOperations';
 import { SourceComparison } from './calls/sourceComparison';
+import { createWatchOperations } from './calls/watchOperations';
 import { openFolderOrCopies } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
 import { createContentsOperations } from './calls/contentsOperations';
@@ -108,6 +111,20 @@ interface RemoveParams extends ActivityParams {
 export function createOperations(options: OperationsOptions) {
   const runtime = createRuntime(options);
   const { record, onCluster, asActivity, threaded } = runtime;
+  const copies = createCopyOperations(runtime);
+  const makeBackup = asActivity(
+    async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
+      if (newBackupFolder && !isHostedMode(deps, of.mode))
+        await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
+      const made = await backUp(threaded(deps), of, c);
+      if (made.backup === undefined) return made;
+      await stopAwaitingRestore(cluster, c);
+      await storeConfiguration(cluster, c);
+      return made;
+    },
+    ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
+    ({ backup }) => backup?.manifest.id,
+  );
   return {
     ...createClusterOperations(runtime),
     ...createBackupFolderOperations(runtime),
@@ -116,7 +133,7 @@ export function createOperations(options: OperationsOptions) {
     ...createIndexOperations(runtime),
     ...createHistoryOperations(runtime),
     ...createSearchOperations(runtime),
-    ...createCopyOperations(runtime),
+    ...copies,
     ...createRefillOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createDatabaseOperations(runtime),
@@ -128,6 +145,9 @@ export function createOperations(options: OperationsOptions) {
     ...createUndoOperations(runtime),
     ...createVerdictOperations(runtime),
     ...createActivityOperations(runtime),
+    ...createWatchOperations(runtime),
+    ...createConfigurationOperations(runtime),
+    ...createReadinessOperations(runtime),
     findClustersAt,
     openClusterAt,
     prepareRecoveredCluster,
@@ -142,20 +162,33 @@ export function createOperations(options: OperationsOptions) {
 
     surveyFolders: onCluster((deps, _, c) => surveyFolders(deps, c)),
 
-    /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
-    backup: asActivity(
-      async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
-        if (newBackupFolder && !isHostedMode(deps, of.mode))
-          await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
-        const made = await backUp(threaded(deps), of, c);
-        if (made.backup === undefined) return made;
-        await stopAwaitingRestore(cluster, c);
-        await storeConfiguration(cluster, c);
-        return made;
-      },
-      ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
-      ({ backup }) => backup?.manifest.id,
-    ),
+    /**
+     * Backs up into the backup folder, or on the platform if the mode is `hosted`.
+     *
+     * @param params.handOverCopying fails if the caller is gone, and the backup is then copied here
+     */
+    async backup(
+      {
+        handOverCopying,
+        ...params
+      }: BackupParams & ActivityParams & { handOverCopying?: () => Promise<void> },
+      context: RunContext,
+    ) {
+      const made = await makeBackup(params, context);
+      await handOverCopying?.().catch(async () => {
+        const { backupFolder, config } = params.cluster;
+        if (made.backup === undefined || !config?.policy?.copies?.length) return;
+        const request = {
+          backupFolder,
+          cluster: config.name,
+          policy: config.policy,
+          targets: config.policy.copies,
+        };
+        // The backup is made, and the activity log has the failure of its copy.
+        await copies.copyBackups(request, context).catch(() => undefined);
+      });
+      return made;
+    },
 
     /** The answer to `vault.notMounted` before a restore, whose safety backup needs a backup folder. */
     beginBackupFolder: (p: { backupFolder: string }, c: RunContext) =>

@@ -1,4 +1,4 @@
-import { backupFolderErrorOf } from '../runtime/cluster/clusterEntry';
+import { backupFolderErrorOf, entryTitle } from '../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
@@ -32,7 +32,8 @@ export function isCredentialError(
 }
 
 /** A cluster's own health in a few words. */
-export function healthText({ health, definition }: ClusterEntry): string {
+export function healthText({ health, definition, silence }: ClusterEntry): string {
+  if (silence?.error) return 'not connected';
   if (health.state === 'known') return HEALTH_DISPLAY[health.status.health].word;
   if (health.state === 'unknown') return 'connecting…';
   return failureLabel(health.error.code, definition);
@@ -70,7 +71,7 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
     title: config.name,
     subtitle: definition.title,
     spoken: [
-      `Cluster ${config.name}`,
+      `Cluster ${entryTitle(cluster)}`,
       label,
       word,
       ...others,
@@ -91,6 +92,7 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
       ['Next backup', state.next !== undefined && nextBackupText(state.next, now)],
       rehearsalFact(cluster, now),
       ['Health', word, { detail: healthDetail(health) }],
+      ['Server', cluster.server],
       ['Address', definition.secretBinding(config.connection)],
       backupFolderLabels(definition) && ['Backup folder', config.backupFolder],
     ],
@@ -102,12 +104,12 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
  * row's sign shows the verdict, and the rows below it show all problems.
  */
 function rowWords(
-  { verdict, isRestoring, isBackingUp }: ClusterState,
+  { verdict, silence, isRestoring, isBackingUp }: ClusterState,
   label: string,
   health: string | undefined,
   others: List<string>,
 ): List<string> {
-  if (isRestoring) return [label];
+  if (silence ?? isRestoring) return [label];
   if (isBackingUp) return ['Backing up…'];
   const [reason] = verdict?.reasons ?? [];
   if (reason !== undefined) return [capitalised(reason.label), health];

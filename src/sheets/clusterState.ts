@@ -1,5 +1,5 @@
 import { pickNextStep } from '../core/advice';
-import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
+import type { ClusterEntry, Silence } from '../runtime/cluster/clusterEntry';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
 import type { ErrorInfo } from '../core/errors';
@@ -10,7 +10,9 @@ import type { UnfinishedRestore } from '../core/restoreRecord';
 import { applicableEntries } from '../core/sheet';
 import type { Tone } from '../core/sheet';
 import { defined } from '../core/util/defined';
+import { capitalised } from '../text/figures';
 import { timeText, withLocalTimes } from '../text/localTime';
+import { silenceLabel, MACHINE_SILENT } from './silence';
 import { RESTORE_UNFINISHED, waysAdvice } from './unfinished';
 import { verdictLabel, verdictTone } from './verdict';
 
@@ -32,9 +34,11 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   isRunnerUnknown?: true;
   /** Only an editor runs the schedules. */
   needsEditor?: true;
-  /** This window restores the cluster. Its problems are left out until that has ended. */
+  /** The cluster is being restored. Its problems are left out until that has ended. */
   isRestoring?: true;
   isBackingUp?: true;
+  /** Its machine does not respond. */
+  silence?: Silence;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */
@@ -81,10 +85,15 @@ export interface Findings {
 }
 
 export function clusterState(
-  { health, backups = [] }: Pick<ClusterEntry, 'health'> & Partial<Pick<ClusterEntry, 'backups'>>,
+  {
+    health,
+    backups = [],
+    server,
+  }: Pick<ClusterEntry, 'health'> & Partial<Pick<ClusterEntry, 'backups' | 'server'>>,
   findings: Findings,
 ): ClusterState {
   const { policyStatus, idle } = findings;
+  const runSchedules = server === undefined ? RUN_SCHEDULES : `Run them on the server ${server}.`;
   const verdict = findings.verdict && {
     ...findings.verdict,
     reasons: findings.verdict.reasons.map(localized),
@@ -100,7 +109,7 @@ export function clusterState(
     severity,
     // The cluster reports more about it than the manifests do.
     ...(reason.code === RESTORE_UNFINISHED && unfinished),
-    ...(reason.code === SCHEDULES_NOT_RUNNING && { next: RUN_SCHEDULES }),
+    ...(reason.code === SCHEDULES_NOT_RUNNING && { next: runSchedules }),
     isReason: true,
   }));
   const error = health.state === 'unreachable' ? health.error : undefined;
@@ -108,7 +117,10 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
-    !reasons.some(isNotRunning) && !hasOnlyCopies && idle && idleSchedulesProblem(idle),
+    !reasons.some(isNotRunning) &&
+      !hasOnlyCopies &&
+      idle &&
+      idleSchedulesProblem(idle, runSchedules),
     findings.hasOutdatedSecrets === true &&
       problemFromError('warning', 'outdatedSecrets', 'schedules lack secrets', {
         message: outdatedSecretsText('this cluster'),
@@ -155,10 +167,16 @@ export function needsAttention({
 
 /** Returns how every view shows a cluster's verdict. It is green only if there is no problem. */
 export function verdictDisplay(
-  state: Pick<ClusterState, 'verdict' | 'lines' | 'isRestoring'>,
+  state: Pick<ClusterState, 'verdict' | 'lines' | 'isRestoring' | 'silence'>,
   now: Date,
 ): { label: string; tone: Tone; icon: string } {
   const { verdict } = state;
+  if (state.silence)
+    return {
+      label: capitalised(silenceLabel(state.silence, now)),
+      tone: state.silence.error ? 'warning' : 'info',
+      icon: VERDICT_ICONS.unknown,
+    };
   if (state.isRestoring) return { label: 'Being restored', tone: 'info', icon: 'sync' };
   if (verdict === undefined)
     return { label: 'Not checked', tone: 'info', icon: VERDICT_ICONS.unchecked };
@@ -205,7 +223,7 @@ const RUN_SCHEDULES =
 export const outdatedSecretsText = (clusters: string): string =>
   `Scheduled backups or copies of ${clusters} may fail, because systemd or cron lacks the current secrets.`;
 
-function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
+function idleSchedulesProblem({ since }: IdleSchedules, next: string): ClusterProblem {
   const evidence =
     since === undefined
       ? 'none of them has made a backup yet'
@@ -216,7 +234,7 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
     'schedules off',
     {
       message: `Schedules don't seem to be running: ${evidence}.`,
-      next: RUN_SCHEDULES,
+      next,
     },
   );
 }
@@ -255,4 +273,16 @@ function problemFromError(
   error: Pick<ErrorInfo, 'message' | 'next' | 'advice'>,
 ): ClusterProblem {
   return { severity, code, label, text: withLocalTimes(error.message), ...pickNextStep(error) };
+}
+
+/** The state of all that is on a silent machine. It is no problem yet while the machine is being connected to. */
+export function silentState(silence: Silence): ClusterState {
+  const { error } = silence;
+  if (error === undefined) return { lines: [], silence };
+  const reason = { label: silenceLabel(silence), text: error.message, ...pickNextStep(error) };
+  return {
+    silence,
+    verdict: { state: 'unknown', reasons: [{ ...reason, code: 'unreadable' }] },
+    lines: [{ ...reason, code: MACHINE_SILENT, severity: 'warning', isReason: true }],
+  };
 }

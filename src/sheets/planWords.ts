@@ -36,7 +36,11 @@ export function wordsOf(plan: AnyPlan) {
 }
 
 /** The title of a plan's page and of its tab. */
-export function planPageTitle({ plan, outcome }: Pick<ShownPlan, 'plan' | 'outcome'>): string {
+export function planPageTitle({
+  plan,
+  outcome,
+  server,
+}: Pick<ShownPlan, 'server' | 'plan' | 'outcome'>): string {
   const isOver = ['done', 'failed', 'cancelled'].includes(outcome?.kind ?? '');
-  return `${wordsOf(plan).title} ${isOver ? 'result' : 'plan'}: ${plan.cluster}`;
+  return `${wordsOf(plan).title} ${isOver ? 'result' : 'plan'}: ${plan.cluster}${server === undefined ? '' : ` on ${server}`}`;
 }

@@ -121,8 +121,10 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
   return {
     tone: 'info',
     title,
-    text: 'Backups are made only while VS Code, systemd or cron runs the schedules.',
-    actions: applicableEntries([next, agent, run]),
+    text: runs.server
+      ? `Backups are made only once ${runs.server} runs the schedules.`
+      : 'Backups are made only while VS Code, systemd or cron runs the schedules.',
+    actions: applicableEntries([next, agent, !runs.server && run]),
   };
 }
 

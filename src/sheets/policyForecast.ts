@@ -94,8 +94,11 @@ export function forecastSection(
       due &&
         !shown.runs?.byAgent && {
           tone: 'info',
-          title,
-          actions: [AGENT_ACTION, { id: 'setting', title: button, icon: 'settings-gear' }],
+          title: shown.runs?.server ? `${shown.runs.server} must run the schedules.` : title,
+          actions: [
+            AGENT_ACTION,
+            !shown.runs?.server && { id: 'setting', title: button, icon: 'settings-gear' },
+          ],
         },
       stopped && { ...stopped, tone: 'warning', icon: 'shield', title: 'Pruning is paused' },
     ],

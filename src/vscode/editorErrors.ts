@@ -20,6 +20,13 @@ export const editorErrors = errorTable('editor', {
   folderNotChanged: { category: 'refused', next: 'Wait a moment, then try again.' },
   /** The editor's assistant called a tool with an input that can't be used. */
   toolInput: { category: 'usage', next: 'Correct the input, and call the tool again.' },
+  /** A tab or a button belongs to a server that was removed, or the workspace is not trusted. */
+  unknownServer: { category: 'usage', next: 'Add the server again, in a trusted workspace.' },
+  /** A backup or a file can be used only with the clusters and backups of its own machine. */
+  otherMachine: {
+    category: 'usage',
+    next: 'Export the backup, or copy the file, so that both are on one machine.',
+  },
   /** There is nothing to choose from. */
   noItems: {
     category: 'usage',

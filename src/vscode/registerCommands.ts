@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import { aliases, backupEditor, commands, paletteAliases } from '../ids';
 import { toErrorInfo } from '../core/errors';
 import type { CommandId } from '../ids';
+import { THIS_MACHINE } from '../runtime/cluster/clusterEntry';
 import { pathOnDisk } from './documents/pathOnDisk';
 import { runCommand, withCurrentEntry } from './commands/runCommand';
 import { checkSecretPersistence } from './secrets/secretStore';
@@ -49,6 +50,7 @@ const loadRestore = () => import('./restore/restoreBackup');
 const loadVerify = () => import('./backup/verifyBackup');
 const loadManageBackup = () => import('./backup/manageBackup');
 const loadManageCluster = () => import('./clusters/manageCluster');
+const loadManageServer = () => import('./servers/manageServer');
 const loadHosted = () => import('./backup/manageBackup');
 const loadSearch = () => import('./history/searchBackups');
 const loadActivities = () => import('./activity/activities');
@@ -57,16 +59,34 @@ const loadActivities = () => import('./activity/activities');
  * The handler of each command. Its code is loaded on first use, and the type makes a missing command a compile error.
  */
 const HANDLERS: Record<CommandId, Handler> = {
-  [commands.addCluster]: async (s) => (await import('./clusters/addCluster')).addCluster(s),
-  [commands.recoverFromLocation]: async (s) =>
-    (await import('./clusters/recoverFromLocation')).recoverFromLocation(s),
+  [commands.addCluster]: clusterCommand(async (s, a) =>
+    (await import('./clusters/addCluster')).addCluster(s, a),
+  ),
+  [commands.recoverFromLocation]: clusterCommand(async (s, a) =>
+    (await import('./clusters/recoverFromLocation')).recoverFromLocation(s, a),
+  ),
+  [commands.addServer]: async (s) => (await import('./servers/addServer')).addServer(s),
+  [commands.connectServer]: clusterCommand(async (s, a) =>
+    (await loadManageServer()).connectServer(s, a),
+  ),
+  [commands.updateServer]: clusterCommand(async (s, a) =>
+    (await loadManageServer()).updateServer(s, a),
+  ),
+  [commands.recoverServer]: clusterCommand(async (s, a) =>
+    (await loadManageServer()).recoverServer(s, a),
+  ),
+  [commands.removeServer]: clusterCommand(async (s, a) =>
+    (await loadManageServer()).removeServer(s, a),
+  ),
   [commands.removeCluster]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).removeCluster(s, a),
   ),
   [commands.setUpSchedules]: clusterCommand(async (s, a) =>
     (await import('./schedules/setUpSchedules')).setUpSchedules(s, a),
   ),
-  [commands.startSchedules]: async (s) => (await loadManageCluster()).startSchedules(s),
+  [commands.startSchedules]: clusterCommand(async (s, a) =>
+    (await loadManageCluster()).startSchedules(s, a),
+  ),
   [commands.openConfig]: async (s, argument) =>
     (await loadManageCluster()).openConfig(
       s,
@@ -176,7 +196,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.openFile]: fileCommand(async (_, path) =>
     vscode.commands.executeCommand('vscode.openWith', vscode.Uri.file(path), backupEditor),
   ),
-  [commands.verifyFile]: fileCommand(async (s, path) => (await loadVerify()).verifyFile(s, path)),
+  [commands.verifyFile]: fileCommand(async (s, path) =>
+    (await loadVerify()).verifyFile(s, THIS_MACHINE, path),
+  ),
   [commands.restoreBackup]: clusterCommand(async (s, a) =>
     (await loadRestore()).restoreBackup(s, a, { dryRun: false }),
   ),
@@ -191,7 +213,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./restore/undoChanges')).undoChanges(s, a),
   ),
   [commands.restoreFile]: fileCommand(async (s, path) =>
-    (await loadRestore()).restoreFile(s, path),
+    (await loadRestore()).restoreFile(s, THIS_MACHINE, path),
   ),
   [commands.importFile]: fileCommand(async (s, path) =>
     (await import('./import/importFile')).importFile(s, path),
@@ -304,17 +326,15 @@ function multiSelectionOf(selected: unknown): readonly unknown[] {
   return Array.isArray(selected) && selected.length > 1 ? selected : [];
 }
 
-/** Lets the secret store try passphrases on backups, and reports secrets that VS Code has lost or may lose. */
+/** Reports secrets that VS Code has lost or may lose. */
 function prepareSecrets(services: Services): void {
-  const { client, context, log, secrets } = services;
+  const { context, log } = services;
+  const { secrets } = services.machines.local;
   secrets.onLost = () =>
     void runCommand(services, commands.enterSecrets, async () =>
       (await import('./encryption/lostSecrets')).reportLostSecrets(services),
     );
-  secrets.tryPassphrase = async (of, decryption) => {
-    const tried = await client.call('tryPassphrases', { ...of, decryption, newest: true });
-    return tried[0];
-  };
+
   checkSecretPersistence(context).then(
     (reason) => (secrets.persistenceWarning = reason),
     (error: unknown) => log.warn(`Secret storage is not available: ${toErrorInfo(error).message}`),

@@ -1,6 +1,5 @@
 import type * as vscode from 'vscode';
-import type { ActivityStore } from '../core/operations/activity';
-import type { OperationsClient } from '../runtime/workers/operationsClient';
+import type { Machines } from './machines/machines';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 import type { ContentsStore, HostedStore } from './store/onDemandStore';
 import type { ScheduledRuns } from './store/scheduledRuns';
@@ -9,7 +8,6 @@ import type { PolicyStatusStore } from './store/policyStatusStore';
 import type { ClusterTreeNode } from './tree/nodes';
 import type { ActivityTree } from './activity/activityTree';
 import type { HealthChecks } from './tree/healthChecks';
-import type { SecretStore } from './secrets/secretStore';
 import type { AgentState } from '../core/agent/ports';
 import type { StatusBar } from './status/statusBar';
 import type { Ui } from './ui/ui';
@@ -17,8 +15,8 @@ import type { Ui } from './ui/ui';
 /** The shared dependencies of commands, trees, editors and panels. Created once, in `activate`. */
 export interface Services {
   context: vscode.ExtensionContext;
-  /** Runs heavy work in separate processes. */
-  client: OperationsClient;
+  /** The operations and secrets of this machine, and of each server. */
+  machines: Machines;
   /** The detailed log, with secrets removed. */
   log: vscode.LogOutputChannel;
   store: ClusterStore;
@@ -39,10 +37,9 @@ export interface Services {
   reveal: (entry: ClusterEntry) => Promise<void>;
   /** Returns the rows of the *Clusters* view that a key was pressed on. */
   focusedRows: () => readonly ClusterTreeNode[];
-  secrets: SecretStore;
+
   activities: ActivityTree;
-  /** The activities of this window and of other processes. */
-  activityLog: ActivityStore;
+
   /** Tests replace this with a mock. */
   ui: Ui;
 }

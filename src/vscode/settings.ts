@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { settings } from '../ids';
+import type { OnMachine } from '../runtime/cluster/clusterEntry';
 
 function readSetting<T>(id: string, fallback: T): T {
   const dot = id.lastIndexOf('.');
@@ -12,8 +13,9 @@ export const healthIntervalSeconds = () => readSetting<number>(settings.healthIn
 /** Whether a restore first makes a safety backup. */
 export const isSafetyBackupEnabled = () => readSetting<boolean>(settings.safetyBackup, true);
 
-/** Whether this editor runs the schedules while it is open. */
-export const areSchedulesEnabled = () => readSetting<boolean>(settings.runSchedules, false);
+/** Whether this editor runs a machine's schedules while it is open. It never runs a server's. */
+export const areSchedulesEnabled = ({ server }: OnMachine) =>
+  server === undefined && readSetting<boolean>(settings.runSchedules, false);
 
 /** The file with the keys of the values that are encrypted inside a snapshot. Empty if none is set. */
 export const encryptionConfigPath = () => readSetting<string>(settings.encryptionConfig, '');

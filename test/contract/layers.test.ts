@@ -119,6 +119,36 @@ describe('the layers', () => {
     assert.ok(!transitiveImports('runtime/workers/operations.worker.ts').modules.has('vscode'));
   });
 
+  it('let the editor reach clusters, backup folders and configurations only through operations', () => {
+    const filesImporting = (pattern: RegExp) =>
+      under('vscode')
+        .filter((file) => importsOf(file).some((name) => pattern.test(name)))
+        .sort();
+    const work =
+      /^(backupFolder\/(?!fs\/)|restic\/|openpgp\/|runtime\/(operations|calls|reading|storage|notifications|setup\/(configFiles|findNew|followRenames)|state\/activityFolder|cluster\/(clusterBackups|observations|withAdapter|createCluster)|watch\/\w+Watch))/;
+    // These recognize a file that the user has dropped, and run this machine's schedules.
+    assert.deepEqual(filesImporting(work), [
+      'vscode/import/importFile.ts',
+      'vscode/schedules/editorAgent.ts',
+    ]);
+    // Each path in these is the user's choice, or this machine's own. None may come from a server.
+    assert.deepEqual(filesImporting(/^(node:(fs|child_process)|backupFolder\/fs\/)/), [
+      'vscode/backup/deleteBackup.ts',
+      'vscode/clusters/clusterWizard.ts',
+      'vscode/commands/askQuestion.ts',
+      'vscode/commands/download.ts',
+      'vscode/contents/compareBackups.ts',
+      'vscode/contents/shownFile.ts',
+      'vscode/history/openAtTime.ts',
+      'vscode/machines/localMachine.ts',
+      'vscode/machines/serverMemory.ts',
+      'vscode/recovery/saveRecoverySheet.ts',
+      'vscode/schedules/editorAgent.ts',
+      'vscode/schedules/setUpSchedules.ts',
+      'vscode/store/containerBackupFolder.ts',
+    ]);
+  });
+
   it('read files without a size limit only in the listed places', () => {
     const unlimited = /^import \{[^}]*\breadFile(?:Sync)?\b[^}]*\} from 'node:fs(?:\/promises)?'/m;
     const found = [...all].filter((file) => {
@@ -126,14 +156,13 @@ describe('the layers', () => {
       return unlimited.test(text);
     });
     assert.deepEqual(found.sort(), [
-      // These read /proc, our own state, or a configuration that was read before.
+      // These read /proc, or our own state.
       'backupFolder/locks/processOwner.ts',
       'runtime/environment/container.ts',
       'systems/docker/backup/localMounts.ts',
       'systems/docker/cluster/ownContainer.ts',
       'systems/docker/data/pause/pauseRules.ts',
       'systems/docker/swarm/raftState.ts',
-      'vscode/backup/createBackup.ts',
     ]);
   });
 

@@ -70,6 +70,7 @@ export const ALWAYS = [
   ...CRASHES_AND_EMERGENCIES,
   'releases',
   'e2e/mainPaths',
+  'e2e/server',
 ];
 
 /** What `npm test` runs. */

@@ -25,7 +25,7 @@ export async function toolContextOf(
   return {
     entries: clusters.flatMap((config) => createClusterEntry(config, types, []) ?? []),
     configProblems: [],
-    call: (method, params) => client.call(method, params),
+    call: (_, method, params) => client.call(method, params),
     resolve,
     decryptionOf: async (entry) => (await resolve(entry)).decryption,
     logProblem: () => undefined,

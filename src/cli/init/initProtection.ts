@@ -1,7 +1,5 @@
 import { addCopyLocation } from '../../core/config/edit';
-import { editedFields, editPolicy, readPolicy } from '../../core/config/editPolicy';
 import type { ClusterConfig } from '../../core/config/parse';
-import { policyErrors } from '../../core/config/policy';
 import { isRemote, locationsOf, locationText } from '../../core/copies/copyAddress';
 import { parseCopyAddress } from '../../core/copies/copyAddress';
 import { isCancellation, toErrorInfo } from '../../core/errors';
@@ -9,13 +7,16 @@ import type { SystemDefinition } from '../../core/ports';
 import { expandHome } from '../../core/util/home';
 import { isInside, samePath } from '../../core/util/paths';
 import { changeConfigFile } from '../../runtime/setup/configFiles';
+import {
+  NIGHTLY,
+  NIGHTLY_COUNT,
+  mayBecomeNightly,
+  withNightlySchedule,
+} from '../../runtime/setup/nightlySchedule';
 import { withBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
 import { askText, askYesOrNo } from '../terminal/questions';
 import { absolutePath } from '../terminal/terminal';
-
-const KEPT = 14;
-const NIGHTLY = { at: '02:00', schedules: [{ interval: '1d', count: KEPT }] };
 
 /** Offers a nightly schedule to a cluster that has none, and may have one. */
 export async function offerSchedule(
@@ -23,13 +24,13 @@ export async function offerSchedule(
   { name, file, policy = {} }: ClusterConfig,
   system: SystemDefinition,
 ): Promise<void> {
-  if (policy.schedules?.length || policyErrors({ ...policy, ...NIGHTLY }, system).length > 0)
-    return;
+  if (!mayBecomeNightly(policy, system)) return;
   const time = `${NIGHTLY.at} ${policy.timeZone ?? 'UTC'}`;
-  if (!(await askYesOrNo(cli, `Back up every night at ${time}, and keep ${KEPT} backups?`))) return;
-  await changeConfigFile(file, (text) =>
-    editPolicy(text, name, { ...editedFields(readPolicy(text, name).own ?? {}), ...NIGHTLY }),
-  );
+  if (
+    !(await askYesOrNo(cli, `Back up every night at ${time}, and keep ${NIGHTLY_COUNT} backups?`))
+  )
+    return;
+  await changeConfigFile(file, (text) => withNightlySchedule(text, name));
 }
 
 /** Offers a location to a cluster that has none. It is stored only after it has passed its test. */

@@ -28,6 +28,7 @@ import type { BackupRef } from '../cluster/createClusterDependencies';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import { selfContainedExport } from '../reading/selfContained';
+import { moveBackups } from '../storage/moveBackups';
 import type { Runtime, ActivityParams } from './runtime';
 import { isBackupWithGenericEnding, backupFolderOptions } from '../storage/backupFolderOptions';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
@@ -37,9 +38,10 @@ import { verifyErrors } from '../../core/operations/verifySource';
 import type { IncrementalData } from '../../core/incremental/incrementalData';
 import { assertDataIn, dataOfEncryptedFile } from '../reading/importGuard';
 import { acknowledgePlaces } from '../../core/operations/acknowledgePlaces';
+import { type WriteBytes, sendBytes } from './sendBytes';
 
 type ExportParams = ActivityParams &
-  Omit<BackupRef, 'kind'> & { to: string; decryption?: DecryptionSecrets };
+  Omit<BackupRef, 'kind'> & { to: string | WriteBytes; decryption?: DecryptionSecrets };
 type BackupFolderParams = ActivityParams & { backupFolder: string };
 
 /** A cluster that has its backups in a backup folder. */
@@ -188,6 +190,20 @@ export function createBackupFolderOperations({ record }: Runtime) {
       if (lost.length > 0) await backupFolder.acknowledge(cluster, lost);
     },
 
+    /** An empty label removes it. */
+    async label(
+      { backupFolder, id, label }: { backupFolder: string; id: string; label: string },
+      { log }: RunContext,
+    ) {
+      await openBackupFolder(backupFolderOptions(backupFolder, log)).update(
+        id,
+        ({ label: _, ...manifest }) => ({ ...manifest, ...(label !== '' && { label }) }),
+      );
+    },
+
+    moveBackups: (p: { cluster: string; from: string; to: string }, { log }: RunContext) =>
+      moveBackups(p.from, openBackupFolder(backupFolderOptions(p.to, log)), log, p.cluster),
+
     /** See `acknowledgePlaces`. */
     acknowledgePlaces(
       {
@@ -238,7 +254,7 @@ async function importOptionsOf(
  */
 async function exportVerified(
   source: StoredSource & { backup: BackupFile },
-  to: string,
+  to: string | WriteBytes,
   context: RunContext,
 ): Promise<void> {
   const { file, sha256 } = source.backup.manifest;
@@ -257,10 +273,11 @@ async function exportVerified(
  */
 async function copyAtomically(
   source: StoredSource,
-  to: string,
+  to: string | WriteBytes,
   context: RunContext,
   check: (sha256: string) => void = () => undefined,
 ): Promise<void> {
+  if (typeof to !== 'string') return sendSource(source, to, context, check);
   const partial = `${to}.partial`;
   const target = await open(partial, 'w', 0o600);
   const hash = createHash('sha256');
@@ -282,4 +299,21 @@ async function copyAtomically(
     await rm(partial, { force: true });
     throw error;
   }
+}
+
+/** The caller discards what it has received if this fails. */
+async function sendSource(
+  source: StoredSource,
+  to: WriteBytes,
+  context: RunContext,
+  check: (sha256: string) => void,
+): Promise<void> {
+  const hash = createHash('sha256');
+  await sendBytes(to, context, async (write) => {
+    for await (const chunk of (await source.open()) as AsyncIterable<Uint8Array>) {
+      hash.update(chunk);
+      await write(chunk);
+    }
+  });
+  check(hash.digest('hex'));
 }

@@ -3,7 +3,7 @@ import { shownVersionOf } from '../../core/contents/changeTexts';
 import { compareContents, type Comparison } from '../../core/contents/compare';
 import { findObject, isSameObject, listFolder } from '../../core/contents/data/lookUp';
 import { withDatabases } from '../../core/contents/databaseChanges';
-import { pathNotFoundError } from '../../core/contents/errors';
+import { pathNotFoundError, unreadableError } from '../../core/contents/errors';
 import { readCurrentTables } from '../../core/operations/currentTables';
 import { readLiveContents } from '../../core/operations/liveContents';
 import { searchContents } from '../../core/search/search';
@@ -29,6 +29,7 @@ import { openBackupContents, withTempFiles } from './openContents';
 import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
 import { saveObjects, type SaveTarget } from './saveObjects';
+import { type WriteBytes, sendBytes } from './sendBytes';
 
 type Session = OpenContents &
   OpenSide &
@@ -214,6 +215,20 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         exported.push(converted);
       }
       return { exported };
+    },
+
+    /** Sends the real content of one object, however large. @throws `contents.notThere` */
+    async contentsSend(
+      { session, path, to }: PathParams & { to: WriteBytes },
+      context: RunContext,
+    ) {
+      const contents = sessionContents(session);
+      const object = contents.raw?.find(path) ?? (await findObject(contents, path, context));
+      if (object === undefined) throw pathNotFoundError(path);
+      if (object.unreadable) throw unreadableError(path, object.unreadable);
+      await sendBytes(to, context, async (write) =>
+        object.stream ? object.stream(write) : write((await object.content(true)).bytes),
+      );
     },
 
     contentsClose({ session }: { session: number }, _: RunContext) {

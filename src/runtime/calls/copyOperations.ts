@@ -1,7 +1,7 @@
 import { knownRenames } from '../../core/backups/renamedClusters';
 import { assertLocationResponds, listLocation } from '../storage/listLocation';
 import { locationText } from '../../core/copies/copyAddress';
-import { toErrorInfo } from '../../core/errors';
+import { toErrorInfo, hasCode } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
 import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
@@ -86,7 +86,10 @@ export function createCopyOperations({ record }: Runtime) {
                   const leaving = leaveDefects(backupFolder, parts.cluster, report);
                   await writeIfPossible(leaving, 'The lost copies are not notified.', c.log);
                 }
-                await parts.onReport?.(report);
+                // A caller that is gone must not keep the other locations from getting their copies.
+                await Promise.resolve(parts.onReport?.(report)).catch((error: unknown) => {
+                  if (!hasCode(error, /^server\.lost$/)) throw error;
+                });
               },
               expectedAt: (to) => openExpectedCopies(backupFolder, parts.cluster, to),
             },

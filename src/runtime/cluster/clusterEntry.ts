@@ -16,9 +16,25 @@ export type Health =
   | { state: 'known'; status: ClusterStatus; at: Date }
   | { state: 'unreachable'; error: ErrorInfo; at: Date };
 
+/** Says to which machine a cluster, a path or an ID belongs. The editor sets it, and never takes it from a reply. */
+export interface OnMachine {
+  /** The name of a server, or undefined for this machine. */
+  readonly server: string | undefined;
+}
+
+export const THIS_MACHINE: OnMachine = { server: undefined };
+
+/** The present state of a machine is not known. */
+export interface Silence {
+  /** When it last responded, in milliseconds since 1970. Undefined if it never has. */
+  since: number | undefined;
+  /** Absent while it is being connected to. */
+  error?: ErrorInfo;
+}
+
 /** A cluster as the views show it, with the list of its backups in the backup folder and at its locations. */
-export interface ClusterEntry extends BackupList<StoredBackup> {
-  /** Unique even if two files use the same cluster name. */
+export interface ClusterEntry extends BackupList<StoredBackup>, OnMachine {
+  /** Unique even if two files or machines use the same cluster name. */
   key: string;
   config: ClusterConfig;
   definition: SystemDefinition;
@@ -36,6 +52,8 @@ export interface ClusterEntry extends BackupList<StoredBackup> {
   /** The newest restorable backup may be at a location that has not responded yet. */
   awaitsCopies: boolean;
   warnings: string[];
+  /** If set, all else is what was last known. */
+  silence?: Silence | undefined;
 }
 
 /** A backup and its cluster. */
@@ -60,14 +78,17 @@ export function createClusterEntry(
   config: ClusterConfig,
   { systems, judgedCluster, dependsOnPlatform }: ClusterTypes,
   before: readonly ClusterEntry[],
+  { server }: OnMachine = THIS_MACHINE,
 ): ClusterEntry | undefined {
   const definition = systems.find((s) => s.id === config.system);
   if (definition === undefined) return undefined;
-  const key = `${config.file}#${config.name}`;
+  const key = `${server === undefined ? '' : `server ${server} `}${config.file}#${config.name}`;
   const old = before.find((e) => e.key === key);
   const same = old !== undefined && isSameCluster(old, { key, config });
   return {
     key,
+    server,
+    silence: old?.silence,
     config,
     definition,
     judged: judgedCluster(config),
@@ -122,4 +143,13 @@ export function isSameCluster(
   b: Pick<ClusterEntry, 'key' | 'config'>,
 ): boolean {
   return a.key === b.key && JSON.stringify(a.config) === JSON.stringify(b.config);
+}
+
+/** `shop`, or `shop on web1`. */
+export function entryTitle({ config, server }: Pick<ClusterEntry, 'config' | 'server'>): string {
+  return withServer(config.name, { server });
+}
+
+export function withServer(text: string, { server }: OnMachine): string {
+  return server === undefined ? text : `${text} on ${server}`;
 }

@@ -9,6 +9,7 @@ import type {
   EncryptionRequest,
   KeyFile,
   SystemDefinition,
+  KeySource,
 } from '../../core/ports';
 import { readSmallFile, unreadableReasonText } from '../../backupFolder/fs/smallFile';
 
@@ -32,6 +33,7 @@ export async function resolveCluster(
   config: ClusterConfig,
   system: SystemDefinition,
   lookup: SecretLookup,
+  keyOf: (path: string) => Promise<KeySource> = readKeyFile,
 ): Promise<ResolvedCluster> {
   const secrets: Record<string, string> = {};
   let previous: string[] = [];
@@ -57,7 +59,7 @@ export async function resolveCluster(
     },
     backupFolder: config.backupFolder,
     config,
-    ...(await resolveEncryption(config, secrets, previous)),
+    ...(await resolveEncryption(config, secrets, previous, keyOf)),
   };
 }
 
@@ -76,6 +78,7 @@ async function resolveEncryption(
   config: ClusterConfig,
   secrets: Record<string, string>,
   formerPassphrases: string[],
+  keyOf: (path: string) => Promise<KeySource>,
 ): Promise<Pick<ResolvedCluster, 'encryption' | 'decryption'>> {
   const { encryption } = config;
   if (encryption === 'none') return { encryption: { kind: 'none' }, decryption: {} };
@@ -92,11 +95,11 @@ async function resolveEncryption(
   return {
     encryption: {
       kind: 'openpgp',
-      publicKeys: await Promise.all(encryption.publicKeys.map(readKeyFile)),
+      publicKeys: await Promise.all(encryption.publicKeys.map(keyOf)),
     },
     decryption: {
       ...(encryption.privateKeyFile !== undefined && {
-        privateKeys: [await readKeyFile(encryption.privateKeyFile)],
+        privateKeys: [await keyOf(encryption.privateKeyFile)],
       }),
       ...defined({ keyPassphrase }),
     },

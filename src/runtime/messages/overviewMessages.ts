@@ -43,7 +43,7 @@ export interface BackupKey {
 }
 
 export type OverviewRequest =
-  | { type: 'ready' | 'addCluster' | 'openConfiguration' }
+  | { type: 'ready' | 'addCluster' | 'addServer' | 'openConfiguration' }
   /** Runs the command of a button or a fact. */
   | { type: 'run'; cluster: string; id: string }
   | { type: 'open'; backup: BackupKey }

@@ -41,6 +41,8 @@ export interface PlanInputs {
 
 /** A plan as the page shows it. */
 export interface ShownPlan<Plan = AnyPlan> extends PlanInputs {
+  /** Where the cluster is configured, unless on this machine. */
+  server?: string | undefined;
   plan: Plan;
   /** The backup's short name. */
   backupName: string;

@@ -59,7 +59,12 @@ export interface ShownPolicy {
   /** Left out if they could not be read. */
   backups?: NamedBackup[];
   /** Whether this editor or an agent runs the schedules, and the last scheduled run in the activity log. */
-  runs?: { here: boolean; byAgent?: boolean; last?: { started: string; state: string } };
+  runs?: {
+    here: boolean;
+    server?: string;
+    byAgent?: boolean;
+    last?: { started: string; state: string };
+  };
 }
 
 /** From the page to the editor. */

@@ -58,6 +58,17 @@ const endLine = z.object({
     .optional(),
 });
 const anyLine = z.discriminatedUnion('event', [startLine, progressLine, logLine, endLine]);
+/** An activity as another machine sends it. */
+export const activitySchema = startLine.omit({ event: true, at: true }).extend({
+  id: z.string(),
+  started: z.iso.datetime(),
+  finished: z.iso.datetime().optional(),
+  state: z.enum(['running', ...endLine.shape.state.options]),
+  progress: progressLine.omit({ event: true }).optional(),
+  backupId: endLine.shape.backupId,
+  error: endLine.shape.error,
+});
+
 /** One line of an activity's file. */
 export type ActivityLine = z.infer<typeof anyLine>;
 

@@ -18,7 +18,8 @@ const SHARED_THREADS = 128;
 export class OperationsClient implements Connection {
   /** Returns the keys of buckets that the editor has stored, if there are any. */
   storedBucketKeys: () => Promise<BucketKeys> | undefined = () => undefined;
-  #shared: OperationsProcess | undefined;
+  /** The watch has its own process, so that the one for queries can end when it is idle. */
+  readonly #shared = new Map<'queries' | 'watch', OperationsProcess>();
   readonly #dedicated = new Set<OperationsProcess>();
 
   /** @param workerFolder the folder that contains `operations.worker.js` */
@@ -36,8 +37,11 @@ export class OperationsClient implements Connection {
     const stored = this.storedBucketKeys();
     const options = stored === undefined ? given : { bucketKeys: await stored, ...given };
     if (!options.own) {
-      if (this.#shared?.ended !== false) this.#shared = this.#start(IDLE_TIMEOUT_MS);
-      return this.#shared.call(method, params, options) as Promise<ResultOf<Operations[M]>>;
+      const purpose = method === 'watchMachine' || method === 'refreshWatch' ? 'watch' : 'queries';
+      let shared = this.#shared.get(purpose);
+      if (shared?.ended !== false) shared = this.#start(IDLE_TIMEOUT_MS);
+      this.#shared.set(purpose, shared);
+      return shared.call(method, params, options) as Promise<ResultOf<Operations[M]>>;
     }
     const dedicated = this.#start(undefined);
     this.#dedicated.add(dedicated);
@@ -52,10 +56,7 @@ export class OperationsClient implements Connection {
 
   /** Kills all processes. The next start cleans up after interrupted operations. */
   async dispose(): Promise<void> {
-    await Promise.all([
-      this.#shared?.end(),
-      ...[...this.#dedicated].map((dedicated) => dedicated.end()),
-    ]);
+    await Promise.all([...this.#shared.values(), ...this.#dedicated].map((child) => child.end()));
   }
 
   #start(idleMs: number | undefined): OperationsProcess {

@@ -42,7 +42,7 @@ const dcosSetup: readonly SetupQuestion[] = [
     options: [
       {
         label: 'User and password',
-        detail: 'The password is stored in the secret storage, for this address only',
+        detail: 'The password is stored as a secret, outside of the configuration',
         ask: loginQuestions('user', 'password', 'Name of the user.'),
       },
       {

@@ -115,7 +115,7 @@ const ucpSetup: readonly SetupQuestion[] = [
       {
         label: 'Yes, with a user and a password',
         detail:
-          'An administrator. The password is stored in the secret storage, for this address only',
+          'An administrator. The password is stored as a secret, outside of the configuration',
         ask: [
           ...API_QUESTIONS,
           ...loginQuestions('apiUser', 'apiPassword', 'Name of an administrator.'),

@@ -2,14 +2,13 @@ import * as vscode from 'vscode';
 import { ACTIVITY_LOG_SCHEME } from './activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
-import { activityTitle } from './activityRows';
-import type { Activity } from '../../core/operations/activity';
+import { activityTitle, type MachineActivity } from './activityRows';
 import type { ActivityNode } from './activityTree';
 
-/** Cancels an activity that runs in this window. */
+/** Cancels an activity of any window, command or agent. */
 export async function cancelActivity(services: Services, node?: ActivityNode): Promise<void> {
-  const id = node?.activity.id ?? (await pickRunningActivity(services))?.activity.id;
-  if (id !== undefined) services.activities.cancel(id);
+  const activity = (node ?? (await pickRunningActivity(services)))?.activity;
+  if (activity !== undefined) await services.activities.cancel(activity);
 }
 
 /** *Show Log*: opens the log of an activity. The title bar of a view may pass a row that is no activity. */
@@ -23,26 +22,27 @@ export async function showActivityLog(
     scheme: ACTIVITY_LOG_SCHEME,
     path: `/${activityTitle(activity)}.log`,
     query: activity.id,
+    fragment: activity.server ?? '',
   });
   const document = await vscode.workspace.openTextDocument(uri);
   await vscode.window.showTextDocument(document, { preview: true });
 }
 
 async function pickRunningActivity(services: Services): Promise<ActivityNode | undefined> {
-  const all = await services.activities.list();
-  const cancellable = all.filter(({ id }) => services.activities.isLocal(id));
+  const cancellable = services.activities.list().filter(({ state }) => state === 'running');
   if (cancellable.length === 0) {
-    void services.ui.info('Nothing runs in this window.');
+    void services.ui.info('Nothing is running.');
     return undefined;
   }
   const placeHolder = 'Select an activity to cancel';
-  return (await services.ui.pick(cancellable.map(activityItem), { placeHolder }))?.node;
+  return (await services.ui.pick(cancellable.map(activityItem), { placeHolder, isConsent: true }))
+    ?.node;
 }
 
 /** Also offers the full log, and opens it if that is picked or nothing has run yet. */
 async function pickAnyActivity(services: Services): Promise<ActivityNode | undefined> {
   const full = { label: 'Full Log', description: 'all messages of this window', node: undefined };
-  const items = (await services.activities.list()).map(activityItem);
+  const items = services.activities.list().map(activityItem);
   const picked =
     items.length === 0
       ? full
@@ -51,7 +51,7 @@ async function pickAnyActivity(services: Services): Promise<ActivityNode | undef
   return picked?.node;
 }
 
-function activityItem(activity: Activity) {
+function activityItem(activity: MachineActivity) {
   return {
     label: activityTitle(activity),
     description: `${activity.state} · ${ageText(new Date(activity.started), new Date())}`,

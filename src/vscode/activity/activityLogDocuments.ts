@@ -1,12 +1,13 @@
 import * as vscode from 'vscode';
-import type { ActivityStore } from '../../core/operations/activity';
+import type { Services } from '../services';
 
-/** The URI scheme of activity logs. The query is the activity's ID. */
+/** The URI scheme of activity logs. The query is the activity's ID, and the fragment its server. */
 export const ACTIVITY_LOG_SCHEME = 'cluster-backup-log';
 
 /** Serves the log of an activity as a read-only document. */
-export function registerActivityLogs(activityLog: ActivityStore): vscode.Disposable {
+export function registerActivityLogs({ machines }: Services): vscode.Disposable {
   return vscode.workspace.registerTextDocumentContentProvider(ACTIVITY_LOG_SCHEME, {
-    provideTextDocumentContent: (uri) => activityLog.log(uri.query),
+    provideTextDocumentContent: ({ query, fragment }) =>
+      machines.of({ server: fragment || undefined }).call('activityLog', { id: query }),
   });
 }

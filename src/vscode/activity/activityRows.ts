@@ -1,4 +1,7 @@
 import type { Activity } from '../../core/operations/activity';
+import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
+
+export type MachineActivity = Activity & OnMachine;
 
 const TITLES: Record<Activity['kind'], string> = {
   backup: 'Back up',
@@ -17,23 +20,23 @@ const TITLES: Record<Activity['kind'], string> = {
 };
 
 /** The activity log records a refill as an import, and an undo as a restore, so that earlier releases can read it. */
-export function isRefill({ kind, subject }: Activity): boolean {
+export function isRefill({ kind, subject }: MachineActivity): boolean {
   return kind === 'adopt' && subject === 'copies';
 }
 
 /** "Back up prod". */
-export function activityTitle(activity: Activity): string {
+export function activityTitle(activity: MachineActivity): string {
   const { kind, cluster, subject = '' } = activity;
   // The log does not record whether the backups were lost or damaged.
-  if (isRefill(activity)) return `Replace from copies in ${cluster}`;
+  if (isRefill(activity)) return `Replace from copies in ${withServer(cluster, activity)}`;
   const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
-  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${cluster}`;
+  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${withServer(cluster, activity)}`;
 }
 
 /** A row of the Activity view, with the activities that are folded into it. Without `activity`, it only groups. */
 export interface FoldedActivities {
-  activity?: Activity;
-  folded: Activity[];
+  activity?: MachineActivity;
+  folded: MachineActivity[];
 }
 
 /** A copy that starts this soon after a backup or a restore was started by it. */
@@ -45,12 +48,14 @@ const FOLLOWS_MS = 60_000;
  *
  * @param activities newest first
  */
-export function foldActivities(activities: readonly Activity[]): FoldedActivities[] {
+export function foldActivities(activities: readonly MachineActivity[]): FoldedActivities[] {
   const own = activities.filter((one) => !isQuiet(one));
-  const rows = new Map(own.map((activity) => [activity, { activity, folded: [] as Activity[] }]));
+  const rows = new Map(
+    own.map((activity) => [activity, { activity, folded: [] as MachineActivity[] }]),
+  );
   const background: FoldedActivities = { folded: [] };
   for (const one of activities.filter(isQuiet)) {
-    const cause = own.find((other) => isCopyAfter(other, one));
+    const cause = own.find((other) => other.server === one.server && isCopyAfter(other, one));
     ((cause && rows.get(cause)) ?? background).folded.push(one);
   }
   return activities.flatMap(
@@ -58,11 +63,14 @@ export function foldActivities(activities: readonly Activity[]): FoldedActivitie
   );
 }
 
-function isQuiet({ state, scheduled, kind }: Activity): boolean {
+function isQuiet({ state, scheduled, kind }: MachineActivity): boolean {
   return state === 'done' && (scheduled === true || kind === 'copy');
 }
 
-function isCopyAfter({ kind, cluster, from, finished = '' }: Activity, copy: Activity): boolean {
+function isCopyAfter(
+  { kind, cluster, from, finished = '' }: MachineActivity,
+  copy: MachineActivity,
+): boolean {
   if (copy.kind !== 'copy' || copy.scheduled === true) return false;
   if (!['backup', 'restore'].includes(kind) || cluster !== copy.cluster || from !== copy.from)
     return false;

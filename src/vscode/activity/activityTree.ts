@@ -1,9 +1,11 @@
 import { basename, dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../ids';
-import type { Activity, ActivityStore } from '../../core/operations/activity';
+import type { Activity } from '../../core/operations/activity';
 import { samePath } from '../../core/util/paths';
 import type { ProgressUpdate } from '../../core/ports';
+import { withServer } from '../../runtime/cluster/clusterEntry';
+import type { Machines } from '../machines/machines';
 import { progressText } from '../ui/progressText';
 import type { ClusterStore } from '../store/clusterStore';
 import { contextValue } from '../tree/nodes';
@@ -11,26 +13,23 @@ import { amountText, spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
 import { sheetTreeItem } from '../ui/renderSheet';
-import { activityTitle, foldActivities, isRefill } from './activityRows';
+import { activityTitle, foldActivities, isRefill, type MachineActivity } from './activityRows';
 import { editorAdvice } from '../ui/messages/errorMessage';
 
 export interface ActivityNode {
   kind: 'activity';
-  activity: Activity;
+  activity: MachineActivity;
   /** Background work that belongs to the activity, and has succeeded. */
-  folded?: readonly Activity[];
+  folded?: readonly MachineActivity[];
 }
 
 /** The one row for all other background work that has succeeded. */
 interface BackgroundNode {
   kind: 'background';
-  folded: readonly Activity[];
+  folded: readonly MachineActivity[];
 }
 
 type Node = ActivityNode | BackgroundNode;
-
-/** How often the view is refreshed while an activity runs, possibly in another window. */
-const POLL_MS = 2_000;
 
 const ENDINGS: Partial<Record<Activity['state'], string>> = {
   failed: 'Failed',
@@ -48,21 +47,21 @@ const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
   interrupted: { tone: 'warning' },
 };
 
-/** The running and finished activities of this window and of all processes that share the activity log. */
+/** The running and finished activities of all machines, whoever has started them. */
 export class ActivityTree extends Observable<undefined> {
   readonly onDidChangeTreeData = this.changed.event;
   readonly #local = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
 
   /** @param clusters this window's clusters; activities of other clusters are hidden */
   constructor(
-    private readonly activityLog: ActivityStore,
-    private readonly clusters: Pick<ClusterStore, 'entries' | 'onDidChange' | 'configFiles'>,
+    private readonly machines: Machines,
+    private readonly clusters: ClusterStore,
   ) {
     super();
-    const watched = activityLog.watch(() => this.changed.fire(undefined));
+    const watched = clusters.onDidChangeActivities(() => this.changed.fire(undefined));
     const configured = clusters.onDidChange((entry) => entry ?? this.changed.fire(undefined));
     this.subscriptions.push(watched, configured);
-    // This reads nothing while the view is hidden.
+
     this.everyMinute(() => this.changed.fire(undefined));
   }
 
@@ -88,32 +87,28 @@ export class ActivityTree extends Observable<undefined> {
     return this.#local.size > 0;
   }
 
-  /** Whether the activity runs in this window. */
-  isLocal(id: string): boolean {
-    return this.#local.has(id);
-  }
-
-  cancel(id: string): void {
-    this.#local.get(id)?.abort.abort();
+  async cancel(activity: MachineActivity): Promise<void> {
+    const { id } = activity;
+    const own = this.#local.get(id);
+    if (own !== undefined) own.abort.abort();
+    else await this.machines.of(activity).call('cancelActivity', { id });
   }
 
   /** Returns the activities of this window's clusters, newest first. */
-  async list(): Promise<Activity[]> {
-    const names = new Set(this.clusters.entries.map(({ config }) => config.name));
-    const all = await this.activityLog.list();
-    return all.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
+  list(): MachineActivity[] {
+    return this.clusters.mirrors
+      .flatMap(({ entries, activities }) => {
+        const names = new Set(entries.map(({ config }) => config.name));
+        return activities.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
+      })
+      .sort((a, b) => b.id.localeCompare(a.id));
   }
 
-  async getChildren(node?: Node): Promise<Node[]> {
+  getChildren(node?: Node): Node[] {
     if (node !== undefined) {
       return (node.folded ?? []).map((activity) => ({ kind: 'activity', activity }));
     }
-    const activities = await this.list();
-    clearTimeout(this.timer);
-    if (activities.some((a) => a.state === 'running')) {
-      this.timer = setTimeout(() => this.changed.fire(undefined), POLL_MS);
-    }
-    return foldActivities(activities).map(({ activity, folded }) =>
+    return foldActivities(this.list()).map(({ activity, folded }) =>
       activity === undefined
         ? { kind: 'background', folded }
         : { kind: 'activity', activity, folded },
@@ -137,7 +132,9 @@ export class ActivityTree extends Observable<undefined> {
     }
     const { activity } = node;
     const { id, from, state, started, finished = now.toISOString(), error } = activity;
-    const isHere = this.clusters.configFiles().some((file) => samePath(dirname(file), from ?? ''));
+    const isHere =
+      activity.server !== undefined ||
+      this.machines.local.configFiles().some((file) => samePath(dirname(file), from ?? ''));
     // Another folder has a cluster of that name, too.
     const folderSuffix = from === undefined || isHere ? '' : ` in ${basename(from)}`;
     const running = state === 'running';
@@ -158,7 +155,7 @@ export class ActivityTree extends Observable<undefined> {
         ],
         ['Started', started, { as: 'time', row: !running }],
         ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000)],
-        ['Started by', activity.by],
+        ['Started by', activity.by, { row: activity.server !== undefined && !activity.scheduled }],
         ['Folder', from],
         ['Reason', activity.scheduled && 'scheduled by the policy'],
         ['Subject', !isRefill(activity) && activity.subject],
@@ -169,9 +166,9 @@ export class ActivityTree extends Observable<undefined> {
       ],
     };
     return sheetTreeItem(sheet, now, {
-      id: `activity:${id}`,
+      id: `activity:${withServer(id, activity)}`,
       collapsibleState,
-      contextValue: contextValue('activity', { running, own: this.isLocal(id) }),
+      contextValue: contextValue('activity', { running }),
       command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
     });
   }

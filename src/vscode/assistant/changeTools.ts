@@ -27,7 +27,7 @@ export const historyTool = defineTool(
     const decryption = await context.decryptionOf(entry);
     const location = { cluster, backupFolder, locations: locationsOf(entry.config), decryption };
     const [{ versions, unread }, list] = await Promise.all([
-      context.call('contentsHistory', { ...location, path, texts: false }, { own: true }),
+      context.call(entry, 'contentsHistory', { ...location, path, texts: false }, { own: true }),
       listBackups(entry, 'ifNeeded', context),
     ]);
     return {
@@ -70,7 +70,7 @@ export const compareTool = defineTool(
       throw inputError('"before" is later than "after".', 'Swap them.');
     }
     const sides = { before: before.side, after: after.side };
-    const compared = await context.call('contentsDiff', sides, { own: true });
+    const compared = await context.call(entry, 'contentsDiff', sides, { own: true });
     const differences = compared.differences.filter(({ path }) =>
       withoutDigest(path).startsWith(below),
     );

@@ -10,6 +10,7 @@ import { secondsBefore } from '../../core/backups/order';
 import { remedyFor } from '../ui/remedies';
 import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
 import { notListed, parseTime } from './lookup';
+import { reportProblem } from './problems';
 import {
   PAGING,
   firstOf,
@@ -51,7 +52,7 @@ export const verdictsTool = defineTool(
   async ({ cluster, offset }, context) => {
     const entries = findClusters(cluster, context);
     const verdicts = await Promise.all(entries.map((entry) => verdictResult(entry, context)));
-    const { configProblems } = context;
+    const { configProblems, silentMachines = [] } = context;
     return {
       clusters: pageOf(verdicts, { offset, limit: Infinity }, (verdict) => verdict),
       // A cluster with an error may be missing from the list.
@@ -60,7 +61,8 @@ export const verdictsTool = defineTool(
         line,
         cluster: name && shownText(name),
       })),
-      ...(entries.length + configProblems.length === 0 && {
+      machinesThatDoNotRespond: firstOf(silentMachines, 50, (name) => name),
+      ...(entries.length + configProblems.length + silentMachines.length === 0 && {
         next: 'No cluster is configured. The user can run "Cluster Backup: Add Cluster…".',
       }),
     };
@@ -68,8 +70,14 @@ export const verdictsTool = defineTool(
 );
 
 async function verdictResult(entry: ClusterEntry, context: ToolContext) {
+  if (entry.server !== undefined && entry.silence?.error)
+    return {
+      cluster: nameOf(entry, context),
+      verdict: 'unknown',
+      ...reportProblem(entry.silence.error, context),
+    };
   const sources = await verdictSourcesOf(entry.config, () => context.resolve(entry));
-  const list = await context.call('verdictBackups', sources);
+  const list = await context.call(entry, 'verdictBackups', sources);
   const recorded = verdictOf(withUnopened(list, entry.unopened), entry.judged, context.now);
   const verdict = withGoneCopies(recorded, (at) => entry.goneCopies?.get(at), entry.config.name);
   const { state, backup, reasons } = verdict;

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ToolName } from '../../ids';
+import { machineTitle } from '../../sheets/silence';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
@@ -45,12 +46,14 @@ export async function invokeTool(
 }
 
 function toolContext(services: Services, signal: AbortSignal): Omit<ToolContext, 'zone'> {
-  const { store, client, secrets, log } = services;
+  const { store, machines, log } = services;
   return {
     entries: store.entries,
     configProblems: store.problems,
-    call: (method, params, { own = false } = {}) => client.call(method, params, { own, signal }),
-    resolve: (entry) => store.resolve(entry, secrets.stored),
+    silentMachines: store.unknownMachines.map(machineTitle),
+    call: (on, method, params, { own = false } = {}) =>
+      machines.of(on).call(method, params, { own, signal }),
+    resolve: (entry) => store.resolve(entry, 'stored'),
     decryptionOf: (entry) => configuredDecryption(services, entry),
     logProblem: ({ code, message, next }) => log.warn(`Assistant: ${code}: ${message} ${next}`),
     safetyBackup: isSafetyBackupEnabled(),

@@ -61,7 +61,7 @@ export async function listBackups(
   const { name, system, backupFolder, policy } = entry.config;
   const cluster = { name, system, backupFolder, ...defined({ policy }) };
   const [stored, platform] = await Promise.all([
-    context.call('clusterBackups', { cluster, locations }),
+    context.call(entry, 'clusterBackups', { cluster, locations }),
     listOnPlatform(entry, context),
   ]);
   const unread = platform.errors.map((error) => ({
@@ -82,7 +82,9 @@ async function listOnPlatform(
 ): Promise<{ backups: Backup[]; errors: ErrorInfo[] }> {
   if (entry.definition.capabilities.hosted === undefined) return { backups: [], errors: [] };
   try {
-    const listing = await context.call('listHosted', { cluster: await context.resolve(entry) });
+    const listing = await context.call(entry, 'listHosted', {
+      cluster: await context.resolve(entry),
+    });
     const errors = listing.warnings.map((message) => ({ ...PARTLY_LISTED, message }));
     return { backups: platformBackupsOf(listing), errors };
   } catch (error) {

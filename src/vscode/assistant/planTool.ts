@@ -48,6 +48,7 @@ export const restorePlanTool = defineTool(
       ? backupSourceOf(entry, backup.id)
       : { kind: 'hosted', id: backup.id, group: backup.onPlatform.group };
     const plan = await context.call(
+      entry,
       'planRestore',
       {
         source,

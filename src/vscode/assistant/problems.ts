@@ -48,6 +48,7 @@ const PROBLEMS: readonly [code: RegExp, problem: string, next: string][] = [
     `Tell the user, and choose another backup from ${tools.backups}.`,
   ],
   [/^core\.unsupported$/, 'This is not possible for this cluster type or this backup.', SEE_LOG],
+  [/^server\./, 'The server of the cluster does not respond, or can’t be used.', SEE_LOG],
   [/^partlyListed$/, 'There may be more backups on the platform.', SEE_LOG],
   [/^vault\./, 'The backup folder, or a file in it, can’t be read.', SEE_LOG],
   [/^copies\./, 'A location of copies can’t be read.', SEE_LOG],

@@ -1,11 +1,10 @@
 import * as z from 'zod';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { HistoryMatch, NotSearched } from '../../core/search/searchResults';
+import { searchMachines } from '../store/searchMachines';
 import { findClusters, nameOf } from './lookup';
 import { reportProblem } from './problems';
 import { PAGING, firstOf, pageOf, shownBackupRef, shownPath, withoutDigest } from './results';
 import { defineTool, inputText } from './tool';
-import type { ToolContext } from './tool';
 
 /** Limits the memory of the editor's process. */
 const MAX_MATCHES = 2000;
@@ -49,14 +48,17 @@ export const searchTool = defineTool(
     const isVisible = ({ path }: HistoryMatch) =>
       by === 'value' || withoutDigest(path).toLowerCase().includes(text.toLowerCase());
 
-    await context.call(
-      'searchAllBackups',
+    const clusters = await Promise.all(
+      entries.map(async (entry) => ({ entry, decryption: await context.decryptionOf(entry) })),
+    );
+    await searchMachines(
+      clusters,
       {
         text,
         by,
         secrets: false,
         guarded: true,
-        clusters: await Promise.all(entries.map((entry) => searchedCluster(entry, context))),
+
         onFound: (at, found) => {
           for (const match of found.matches.filter(isVisible)) {
             const key = `${at} ${match.path}`;
@@ -70,7 +72,7 @@ export const searchTool = defineTool(
           return Promise.resolve();
         },
       },
-      { own: true },
+      (on, params) => context.call(on, 'searchAllBackups', params, { own: true }),
     );
 
     const sorted = [...matches.values()].sort(
@@ -99,8 +101,3 @@ export const searchTool = defineTool(
     };
   },
 );
-
-async function searchedCluster(entry: ClusterEntry, context: ToolContext) {
-  const { name: cluster, system, backupFolder, policy } = entry.config;
-  return { cluster, system, backupFolder, policy, decryption: await context.decryptionOf(entry) };
-}

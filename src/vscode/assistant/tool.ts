@@ -1,18 +1,21 @@
 import * as z from 'zod';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry, OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
+import type { FileProblem } from '../../runtime/watch/readClusters';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { ErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import { editorErrors } from '../editorErrors';
-import type { FileProblem } from '../store/workspaceConfig';
 
 /** All that a tool may use. Nothing here prompts the user. */
 export interface ToolContext {
   entries: readonly ClusterEntry[];
   configProblems: readonly FileProblem[];
+  /** Those whose clusters are not known at all. */
+  silentMachines?: readonly string[];
   /** Is cancelled with the tool. */
   call: <M extends ReadingOperation>(
+    on: OnMachine,
     method: M,
     params: Parameters<typeof OperationsClient.prototype.call<M>>[1],
     options?: { own?: boolean },

@@ -68,17 +68,17 @@ export async function askBackup(
   companion: string | undefined,
   { quick = false } = {},
 ): Promise<ConfirmedBackup | undefined> {
-  const { ui, store, secrets, log, client } = services;
+  const { ui, store, log, machines } = services;
   const { entry, modes } = request;
   const { capabilities } = entry.definition;
   let chosen: BackupChoices = { mode: modes[0]?.id, ...request.choices };
   const fixed = { parts: chosen.scope !== undefined, on: chosen.on !== undefined };
   let resolved: ResolvedCluster | undefined;
-  const cluster = async () => (resolved ??= await store.resolve(entry, secrets.storedOrPrompt));
+  const cluster = async () => (resolved ??= await store.resolve(entry, 'storedOrPrompt'));
   const callPlanner = async (method: 'planBackup' | 'planUndecidedFolders') => {
     const params = { ...chosen, cluster: await cluster() };
     return withProgress(backupTitleOf(request, chosen.mode), ({ signal, report }) =>
-      client.call(method, params, { signal, progress: ({ phase }) => report(phase) }),
+      machines.of(entry).call(method, params, { signal, progress: ({ phase }) => report(phase) }),
     );
   };
   const loadPlan = async (): Promise<BackupPlan> =>

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
 import { BACKUP_FOLDER_FIELDS } from '../../core/config/backupFolderField';
 import { canChooseServer } from '../../core/backupQuestions';
@@ -9,6 +8,7 @@ import type { SystemDefinition } from '../../core/ports';
 import { commands } from '../../ids';
 import { systemById } from '../../systems/registry';
 import { runCommand, showCommandError, withCurrentEntry } from '../commands/runCommand';
+import { configFileOf, readConfigText } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ensureBackupFolderSurvivesRebuild } from '../store/containerBackupFolder';
@@ -173,10 +173,10 @@ async function findOrAddCompanion(
   companion: Companion,
 ): Promise<ClusterEntry | undefined> {
   const { store, ui } = services;
-  const existing = findCompanion(store.entries, entry, companion);
+  const existing = findCompanion(store.entriesOn(entry), entry, companion);
   if (existing !== undefined) return existing;
   const { file, name: mainName } = entry.config;
-  const taken = store.entries.map(({ config }) => config.name);
+  const taken = store.entriesOn(entry).map(({ config }) => config.name);
   const name = await ui.input({
     title: companion.title,
     prompt: `The ${companion.definition.title} cluster of ${mainName} is not configured yet. Enter a name to add it to ${file}.`,
@@ -184,13 +184,17 @@ async function findOrAddCompanion(
     validateInput: (value) => clusterNameProblem(value, taken),
   });
   if (name === undefined) return undefined;
-  await writeClusterEntry({
-    file,
+  await writeClusterEntry(services, {
+    ...configFileOf(entry),
     name,
-    entry: await buildCompanionEntry(file, mainName, companion),
+    entry: buildCompanionEntry(
+      await readConfigText(services, configFileOf(entry)),
+      mainName,
+      companion,
+    ),
   });
-  await store.reload();
-  return store.entries.find(({ config }) => config.file === file && config.name === name);
+
+  return store.entriesOn(entry).find(({ config }) => config.file === file && config.name === name);
 }
 
 /** Prefers a cluster from the same file, because two files may name the same engine. */
@@ -211,12 +215,12 @@ function findCompanion(
  * Builds the companion's entry from the unresolved text of the main cluster, so that relative paths and secret
  * references are kept.
  */
-async function buildCompanionEntry(
-  file: string,
+function buildCompanionEntry(
+  text: string,
   mainName: string,
   { definition, fields }: Companion,
-): Promise<Record<string, unknown>> {
-  const document = parse(await readFile(file, 'utf8')) as {
+): Record<string, unknown> {
+  const document = parse(text) as {
     clusters?: Record<string, Record<string, unknown>>;
   };
   const mainEntry = document.clusters?.[mainName] ?? {};

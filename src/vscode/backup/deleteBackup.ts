@@ -1,4 +1,6 @@
 import * as vscode from 'vscode';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
+import { decryptionToFreeSpace } from '../secrets/decryption';
 import { backupName } from '../tree/backupItem';
 import { backupDisplayName } from '../../sheets/backup';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
@@ -21,8 +23,6 @@ import { chooseAnyBackup } from '../commands/choose';
 import type { BackupArgument, ChosenBackup } from '../commands/choose';
 import { fitDialog } from '../ui/messages/dialog';
 import { flashStatusMessage } from '../ui/progress';
-import { secretsToFreeSpace } from '../../runtime/storage/unusedData';
-import { configuredDecryption } from '../secrets/decryption';
 
 /** Backups of one cluster that are to be deleted. */
 interface Removal {
@@ -64,7 +64,7 @@ export async function deleteBackup(
       plans.map((plan) => ({
         ...plan,
         name: backupLabel(entry, plan.backup),
-        cluster: entry.config.name,
+        cluster: entryTitle(entry),
       })),
     ),
   );
@@ -74,7 +74,12 @@ export async function deleteBackup(
   const warnings = notices.filter(({ tone }) => tone === 'warning');
   const dialog = fitDialog(
     sheet.title,
-    [sheet.verdict.title, ...warnings.map(({ tone, title }) => noticeText({ tone, title }))],
+    [
+      removals.some(({ entry }) => entry.server)
+        ? 'A server has no trash, so this can’t be undone.'
+        : sheet.verdict.title,
+      ...warnings.map(({ tone, title }) => noticeText({ tone, title })),
+    ],
     [
       dialogText({
         ...sheet,
@@ -99,7 +104,8 @@ function chooseBackupToDelete(
 
 /** Looks a selected row up again, because the tree may be out of date. */
 function resolveRow(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
-  if (backup !== undefined) return [services.store.entryOfBackup(backup.id)];
+  if (entry !== undefined && backup !== undefined)
+    return [services.store.entryOfBackup(entry, backup.id)];
   return entry === undefined || hosted === undefined ? [] : [{ entry, hosted }];
 }
 
@@ -113,12 +119,12 @@ async function planDeletion(
   const hostedBackups = rows.flatMap(({ hosted }) => hosted ?? []);
   const plans: RemovePlan[] = planRemoval(stored, entry.backups, entry.config, new Date());
   if (hostedBackups.length === 0) return { entry, plans };
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   for (const hosted of hostedBackups) {
     const { id, group } = hosted;
     const name = backupLabel(entry, hosted);
     const params = { cluster, ref: { id, group } };
-    const plan = await runOperation(services, `Delete ${name}`, 'planHostedRemove', params);
+    const plan = await runOperation(services, entry, `Delete ${name}`, 'planHostedRemove', params);
     const blockers = plan.items.filter(({ severity }) => severity === 'blocker');
     if (blockers.length > 0) {
       const reasons = blockers.map(planLineText).join(' ');
@@ -140,12 +146,13 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
   const names = plans.map(({ backup }) => backupLabel(entry, backup));
   const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
   try {
-    await runOperation(services, `Delete ${subject}`, 'remove', {
+    await runOperation(services, entry, `Delete ${subject}`, 'remove', {
       plans,
       cluster,
       backupFolder,
-      discard: trashOrDeleteFile,
-      ...(await secretsToFreeSpace(entry.config, () => configuredDecryption(services, entry))),
+      // A server must not name a file to delete here.
+      discard: entry.server === undefined ? trashOrDeleteFile : undefined,
+      decryption: await decryptionToFreeSpace(services, entry),
     });
     if (cluster !== undefined) flashStatusMessage('trash', `Deleted ${subject} of ${clusterName}`);
   } finally {

@@ -1,7 +1,7 @@
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import * as vscode from 'vscode';
+import type { WriteBytes } from '../../runtime/calls/sendBytes';
 import { backupSourceOf, isInFolder } from '../../runtime/cluster/clusterEntry';
+import { askWhereToSave, receiveFile } from '../commands/download';
 import { backupName } from '../tree/backupItem';
 import { filesInFolder } from '../../core/backups/backup';
 import type { StoredBackup } from '../../core/backups/backup';
@@ -32,14 +32,10 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
     validateInput: (value) => labelProblem(value),
   });
   if (label === undefined) return;
-  const backupFolder = await services.store.backupFolderOf(entry);
-  for (const file of filesInFolder(backup)) {
-    await backupFolder.update(file.manifest.id, ({ label: _old, ...manifest }) => ({
-      ...manifest,
-      ...(label !== '' && { label }),
-    }));
-  }
-  await services.store.refreshBackups();
+  const { backupFolder } = entry.config;
+  for (const { manifest } of filesInFolder(backup))
+    await services.machines.of(entry).call('label', { backupFolder, id: manifest.id, label });
+  await services.store.refreshBackups(chosen.entry);
 }
 
 /** Reveals the file in VS Code's Explorer if it is in the workspace, otherwise in the system's file manager. */
@@ -51,6 +47,15 @@ export async function revealBackup(services: Services, argument?: ClusterArgumen
     isInFolder,
   );
   if (chosen === undefined) return;
+  if (chosen.entry.server !== undefined) {
+    notify(
+      services.ui.info,
+      `The file is on the server ${chosen.entry.server}.`,
+      ['Export Backup…', commands.exportBackup, chosen],
+      ['Copy Path', commands.copyBackupPath, chosen],
+    );
+    return;
+  }
   const uri = vscode.Uri.file(chosen.backup.files[0].path);
   await vscode.commands.executeCommand(revealCommandFor(uri), uri);
 }
@@ -75,21 +80,31 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   if (chosen === undefined) return;
   const { entry } = chosen;
   const [backup] = chosen.backup.files;
-  const onDisk = vscode.workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
-  const folder = onDisk?.uri.fsPath ?? homedir();
-  const target = await services.ui.saveFile({
+  const target = await askWhereToSave(services.ui, backup.manifest.file, {
     title: 'Export Backup',
     saveLabel: 'Export',
-    defaultUri: vscode.Uri.file(join(folder, backup.manifest.file)),
   });
   if (target === undefined) return;
   const { id, file, incremental } = backup.manifest;
   const configured = incremental ? await configuredDecryption(services, entry) : {};
-  const isExported = await withDecryption(services, file, configured, async (decryption) => {
-    const params = { ...backupSourceOf(entry, id), to: target.fsPath, decryption };
-    await runOperation(services, `Export ${file}`, 'exportBackup', params);
-    return true;
-  });
+  const isExported = await withDecryption(
+    services,
+    chosen.entry,
+    file,
+    configured,
+    async (decryption) => {
+      const exportTo = (to: string | WriteBytes) =>
+        runOperation(services, entry, `Export ${file}`, 'exportBackup', {
+          ...backupSourceOf(entry, id),
+          to,
+          decryption,
+        });
+      await (entry.server === undefined
+        ? exportTo(target.fsPath)
+        : receiveFile(target.fsPath, exportTo));
+      return true;
+    },
+  );
   if (isExported === undefined) return;
   const state = backup.manifest.encryption.kind === 'none' ? ', not encrypted' : '';
   const text = `Exported to ${target.fsPath}${state}.`;
@@ -115,9 +130,11 @@ export async function pinBackup(
   const { config } = chosen.entry;
   const { backupFolder, name: cluster } = config;
   for (const { manifest } of filesInFolder(chosen.backup)) {
-    await services.client.call('pin', { backupFolder, cluster, id: manifest.id, pin });
+    await services.machines
+      .of(chosen.entry)
+      .call('pin', { backupFolder, cluster, id: manifest.id, pin });
   }
-  await services.store.refreshBackups();
+  await services.store.refreshBackups(chosen.entry);
   const name = backupName(chosen.backup);
   if (pin) {
     const text = `Pinned "${name}", so no policy will delete it.`;
@@ -162,12 +179,12 @@ export async function downloadHosted(services: Services, argument?: BackupArgume
     validateInput: (value) => labelProblem(value),
   });
   if (label === undefined) return;
-  const cluster = await store.resolve(entry, services.secrets.storedOrPrompt);
+  const cluster = await store.resolve(entry, 'storedOrPrompt');
   const start = performance.now();
   const common = { cluster, id: hosted.id, label: label === '' ? undefined : label };
-  const backup = await withDecryption(services, name, {}, (decryption) =>
+  const backup = await withDecryption(services, chosen.entry, name, {}, (decryption) =>
     // The cluster's own passphrase is tried first.
-    runOperation(services, title, 'fetchHosted', {
+    runOperation(services, chosen.entry, title, 'fetchHosted', {
       ...common,
       ...(Object.keys(decryption).length > 0 && { decryption }),
     }),

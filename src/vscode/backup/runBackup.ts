@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupFolderErrorOf } from '../../runtime/cluster/clusterEntry';
+import { backupFolderErrorOf, withServer } from '../../runtime/cluster/clusterEntry';
 import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
@@ -40,7 +40,8 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const { entry, cluster, choices, items } = run;
   const { mode, scope, on } = choices;
   const title = on === undefined ? run.title : `${run.title} on ${on}`;
-  if (!(await askApproval(services, cluster, scope))) return;
+  // A server's configuration is its user's own, and no workspace can change it.
+  if (entry.server === undefined && !(await askApproval(services, cluster, scope))) return;
   const start = performance.now();
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
@@ -50,12 +51,21 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     cluster,
     newBackupFolder,
     newCluster: run.isNewCluster,
+    handOverCopying: () => Promise.resolve(),
     knownPassphrase: run.isNewPassphrase === true,
   };
   const abort = new AbortController();
   let made: MadeBackup;
   try {
-    made = await runOperation(services, title, 'backup', params, abort, initialProgressText(items));
+    made = await runOperation(
+      services,
+      entry,
+      title,
+      'backup',
+      params,
+      abort,
+      initialProgressText(items),
+    );
   } catch (error) {
     const { code, message } = toErrorInfo(error);
     if (code === 'core.otherCluster') {
@@ -107,7 +117,11 @@ function notifyBackupDone(
   const { entry, subject, companion, items } = run;
   // If there was a warning, its dialog already offered the companion.
   const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
-  const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
+  const sheet = newBackupSheet(
+    backedUpTitle(withServer(subject, entry), entry.definition.capabilities),
+    backup,
+    took,
+  );
   const [level, message] = resultMessage(sheet);
   const isUndecided = undecidedFoldersOf(backup.manifest).length > 0;
   const isFirst = entry.backups.every(({ id }) => id === backup.manifest.id);

@@ -13,7 +13,7 @@ import { backupName } from '../tree/backupItem';
 import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ListedBackup } from '../store/clusterStore';
 import { chooseBackup } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
@@ -37,9 +37,9 @@ export async function verifyBackups(
   selected: readonly ClusterArgument[],
 ): Promise<void> {
   let intactCount = 0;
-  for (const { backup: row } of selected) {
-    if (row === undefined) continue;
-    const chosen = services.store.entryOfBackup(row.id);
+  for (const { entry, backup: row } of selected) {
+    if (entry === undefined || row === undefined) continue;
+    const chosen = services.store.entryOfBackup(entry, row.id);
     const result = await verifyStored(services, chosen);
     if (result === undefined) return;
     const { incomplete } = chosen.backup.files[0].manifest;
@@ -59,8 +59,8 @@ async function verifyStored(
 ): Promise<VerifyResult | undefined> {
   const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
-  return withDecryption(services, path, configured, (decryption) =>
-    runOperation(services, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
+  return withDecryption(services, entry, path, configured, (decryption) =>
+    runOperation(services, entry, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
       source: backupSourceOf(entry, manifest.id),
       decryption,
     }),
@@ -74,13 +74,14 @@ async function verifyStored(
  */
 export async function verifyFile(
   services: Services,
+  on: OnMachine,
   path: string,
   knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
-  const folderBackup = findBackupByPath(services.store, path);
+  const folderBackup = findBackupByPath(services.store, on, path);
   if (folderBackup !== undefined) return verifyBackup(services, folderBackup, knownSecrets);
-  const result = await withDecryption(services, path, knownSecrets ?? {}, (decryption) =>
-    runOperation(services, `Verify ${path}`, 'verify', {
+  const result = await withDecryption(services, on, path, knownSecrets ?? {}, (decryption) =>
+    runOperation(services, on, `Verify ${path}`, 'verify', {
       source: { kind: 'file', path },
       decryption,
     }),

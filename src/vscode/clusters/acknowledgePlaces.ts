@@ -41,7 +41,8 @@ export async function acknowledgePlaces(
   if (answer === undefined) return;
   const { name: cluster, backupFolder } = entry.config;
   await services.store.refreshAfter(
-    services.client.call('acknowledgePlaces', {
+    entry,
+    services.machines.of(entry).call('acknowledgePlaces', {
       backupFolder,
       cluster,
       backupId,

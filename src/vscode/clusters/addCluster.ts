@@ -1,20 +1,22 @@
-import * as vscode from 'vscode';
-import { dirname } from 'node:path';
-import { findNewClusters } from '../../runtime/setup/findNewClusters';
-import { readKeyFile, resolveCluster } from '../../runtime/cluster/resolvedCluster';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { SecretLookup } from '../../core/config/secrets';
+import { withServer } from '../../runtime/cluster/clusterEntry';
+import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { newDatabaseFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
-import { parseConfig } from '../../core/config/parse';
 import { newPauseText } from '../../core/protection/allowPause';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { configErrors } from '../../core/config/configErrors';
 import { isCancellation, toErrorInfo, unlessCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
-import { systems } from '../../systems/registry';
+import { systemById } from '../../systems/registry';
+import { type ClusterArgument, chooseMachine } from '../commands/choose';
+import type { Machine } from '../machines/machine';
 import { askPassphrase } from '../secrets/askPassphrase';
 import { commands } from '../../ids';
 import { readConfigText } from '../configText';
-import { withProgress } from '../ui/progress';
+import { setupUiFor } from '../ui/machineUi';
+import { withProgress, withStatusBarProgress } from '../ui/progress';
 import { finishWalkthroughStep } from '../ui/walkthrough';
 import type { Services } from '../services';
 import { chooseUndecidedFolders } from './chooseFolders';
@@ -26,6 +28,7 @@ import type { OptionLoader } from './wizardSteps';
 import { resolveDraft, writeClusterEntry } from './draftCluster';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 import { messageFrom } from '../ui/messages/message';
+import { notify } from '../ui/messages/notify';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { nameDatabases } from './nameDatabases';
 import { proposeIncremental } from './proposeIncremental';
@@ -38,14 +41,36 @@ const ADD_ANYWAY = 'Add Anyway';
 const UNTESTED = { refused: 'no backup is possible yet', unreachable: 'not reachable yet' };
 
 /** *Add Cluster…*: asks for the settings, tests the connection, writes the configuration and reveals the new row. */
-export async function addCluster(services: Services): Promise<void> {
+export async function addCluster(services: Services, argument?: ClusterArgument): Promise<void> {
+  const machine = await chooseMachine(
+    services,
+    argument,
+    'Select the machine that makes the backups',
+  );
+  const added = machine && (await askAndAddCluster(services, machine));
+  if (added === undefined) return;
+  const { entry, message } = added;
+  notify(
+    services.ui.info,
+    message,
+    ['Back Up Now', commands.createBackup, { entry }],
+    ['Open Configuration', commands.openConfig, { entry }],
+  );
+  if (entry !== undefined) await services.reveal(entry);
+}
+
+/** Returns undefined if the user cancels. */
+export async function askAndAddCluster(services: Services, machine: Machine) {
   const { ui, store } = services;
-  const questions = new ClusterWizard(ui, {
-    files: targetFiles(store.configFiles()),
-    takenNames: store.entries.map((e) => e.config.name),
-    loadOptions: createOptionLoader(services),
-    probe: createProbe(services),
-    discovered: await findClusters(services),
+  const questions = new ClusterWizard(setupUiFor(ui, machine), {
+    server: machine.server,
+    files: await targetFiles(machine),
+    takenNames: store.entriesOn(machine).map((e) => e.config.name),
+    loadOptions: createOptionLoader(machine),
+    probe: createProbe(machine),
+    discovered: await withStatusBarProgress('Looking for clusters', () =>
+      findClusters(services, machine),
+    ),
   });
   let cluster: NewCluster | undefined;
   let summary: string | undefined;
@@ -60,16 +85,18 @@ export async function addCluster(services: Services): Promise<void> {
   if (!(await confirmPublicKeys(services, cluster))) return;
   // The secrets come first, because the cluster is checked as soon as the file changes.
   for (const { need, value } of secretsToStore(cluster, await parseInFile(services, cluster))) {
-    if ('secret' in need.reference) await services.secrets.store(need, value);
+    if ('secret' in need.reference) await services.machines.of(cluster).secrets.store(need, value);
   }
-  await writeClusterEntry({
+  await writeClusterEntry(services, {
     ...cluster,
     entry: { ...cluster.entry, ...newDatabaseFields(cluster.system) },
   });
-  await store.reload();
+
   void finishWalkthroughStep('add');
   const { name, file } = cluster;
-  const added = store.entries.find(({ config }) => config.name === name && config.file === file);
+  const added = store
+    .entriesOn(machine)
+    .find(({ config }) => config.name === name && config.file === file);
   const isReached = !Object.values(UNTESTED).includes(summary);
   // The cluster stays added if the user skips this step. Its verdict then names the folders.
   const title = `${WIZARD_TITLE}: Folders`;
@@ -78,15 +105,10 @@ export async function addCluster(services: Services): Promise<void> {
     decided && isReached
       ? await nameDatabases(services, await proposeIncremental(services, decided))
       : added;
-  const backUp = 'Back Up Now';
-  const open = 'Open Configuration';
-  const text = `Added ${name}: ${summary}.`;
+
+  const text = `Added ${withServer(name, machine)}: ${summary}.`;
   const more = cluster.system.capabilities.databases && newPauseText(cluster.system);
-  void ui.info(more ? { text, more } : text, backUp, open).then((answer) => {
-    if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
-    if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
-  });
-  if (entry !== undefined) await services.reveal(entry);
+  return { entry, message: more ? { text, more } : text };
 }
 
 /** @returns a summary of the cluster's status, `CHANGE` or `CHANGE_CREDENTIALS` to go back, or undefined if the user cancels */
@@ -120,22 +142,24 @@ async function testConnectionWithRetry(
   }
 }
 
-function findClusters({ store, log }: Services): Promise<WizardInputs['discovered']> {
-  return findNewClusters({
-    systems,
-    configured: store.entries.map(({ config }) => config),
-    env: process.env,
-    onError: ({ title }, error) => {
-      log.debug(`Looking for clusters of ${title}: ${toErrorInfo(error).message}`);
+async function findClusters(
+  { store }: Services,
+  machine: Machine,
+): Promise<WizardInputs['discovered']> {
+  const configured = store.entriesOn(machine).map(({ config }) => config);
+  return (await machine.call('findNewClusters', { configured })).flatMap(
+    ({ system: id, cluster }) => {
+      const system = systemById(id);
+      return system ? { system, cluster } : [];
     },
-  });
+  );
 }
 
 /** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
-export function createProbe({ client }: Services): Probe {
+export function createProbe(machine: Machine): Probe {
   return async (draft, signal) => {
     const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
-    const status = await client.call('status', { cluster }, { signal });
+    const status = await machine.call('status', { cluster }, { signal });
     const { version, site, health } = status;
     const facts = [version, site?.name, health].filter((fact) => fact !== undefined);
     const offersAnonymous = draft.system.setup?.some(
@@ -144,7 +168,7 @@ export function createProbe({ client }: Services): Probe {
     const allowsAnonymous =
       offersAnonymous === true &&
       health !== 'noLeader' &&
-      (await client.call('status', { cluster, testAccess: true }, { signal }).then(
+      (await machine.call('status', { cluster, testAccess: true }, { signal }).then(
         () => true,
         unlessCancelled(() => false),
       ));
@@ -159,8 +183,13 @@ async function confirmPassphrase(services: Services, cluster: NewCluster): Promi
   const config = await parseInFile(services, cluster);
   const need = secretNeeds(config, cluster.system).find(({ field }) => field === typed.field);
   if (need === undefined) return true;
-  const { tryPassphrase } = services.secrets;
-  const value = await askPassphrase(services.ui, need, tryPassphrase, typed.value);
+  const { tryPassphrase } = services.machines.of(cluster).secrets;
+  const value = await askPassphrase(
+    setupUiFor(services.ui, cluster),
+    need,
+    tryPassphrase,
+    typed.value,
+  );
   if (value === undefined) return false;
   typed.value = value;
   return true;
@@ -169,14 +198,14 @@ async function confirmPassphrase(services: Services, cluster: NewCluster): Promi
 /**
  * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
  */
-export function createOptionLoader({ client, secrets }: Services): OptionLoader {
+export function createOptionLoader(machine: Machine): OptionLoader {
   return async (draft, field, signal) => {
     const cluster = await resolveDraft(draft, (reference) =>
       'env' in reference
-        ? secrets.stored({ field, reference, binding: '', file: undefined, title: field })
+        ? machine.secrets.stored({ field, reference, binding: '', file: undefined, title: field })
         : Promise.resolve(undefined),
     );
-    return client.call('setupOptions', { cluster, field }, { signal });
+    return machine.call('setupOptions', { cluster, field }, { signal });
   };
 }
 
@@ -186,32 +215,34 @@ async function confirmPublicKeys(services: Services, cluster: NewCluster): Promi
   if (publicKeys === undefined) return true;
   const encryption = {
     kind: 'openpgp' as const,
-    publicKeys: await Promise.all(publicKeys.map(readKeyFile)),
+    publicKeys: await Promise.all(publicKeys.map(services.machines.of(cluster).secrets.keyFile)),
   };
-  const warnings = await services.client.call('encryptionWarnings', { encryption });
+  const warnings = await services.machines.of(cluster).call('encryptionWarnings', { encryption });
   if (warnings.length === 0) return true;
   const text = warnings.map(({ message, next }) => `${message} ${next}`).join(' ');
   return (await services.ui.warn(messageFrom(text), 'Add Anyway')) !== undefined;
 }
 
 async function testConnection(services: Services, cluster: NewCluster): Promise<ClusterStatus> {
-  const secrets = secretsToStore(cluster);
-  const resolved = await resolveCluster(parseEntry(cluster), cluster.system, (need) => {
-    const typed = secrets.find((s) => s.need.field === need.field)?.value;
-    return typed === undefined ? services.secrets.stored(need) : Promise.resolve(typed);
-  });
+  const { stored, keyFile } = services.machines.of(cluster).secrets;
+  const lookup: SecretLookup = async (need) =>
+    cluster.secrets.find(({ field }) => field === need.field)?.value ?? stored(need);
+  const resolved = await resolveCluster(
+    await parseEntry(services, cluster),
+    cluster.system,
+    lookup,
+    keyFile,
+  );
   return withProgress(`Connecting to ${cluster.name}`, ({ signal }) =>
-    services.client.call('status', { cluster: resolved, testAccess: true }, { signal }),
+    services.machines
+      .of(cluster)
+      .call('status', { cluster: resolved, testAccess: true }, { signal }),
   );
 }
 
 /** Parses the new entry exactly as it will be parsed from the configuration file. */
-function parseEntry(cluster: NewCluster) {
-  const text = addToText('', cluster.name, cluster.entry);
-  const parsed = parseConfig(text, cluster.file, {
-    systems,
-    defaultBackupFolder: dirname(cluster.file),
-  });
+async function parseEntry(services: Services, cluster: NewCluster) {
+  const parsed = await parseAddedTo('', services, cluster);
   const config = parsed.clusters[0];
   if (config === undefined) {
     const problems = parsed.problems.map((p) => p.message).join(' ');
@@ -222,13 +253,22 @@ function parseEntry(cluster: NewCluster) {
 
 /** Parses the new entry with the settings that it inherits from its file, such as the backup folder. */
 async function parseInFile(services: Services, cluster: NewCluster) {
-  const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
-  const { backupFolder: defaultBackupFolder } = services.store.folders;
-  const { clusters } = parseConfig(text, cluster.file, { systems, defaultBackupFolder });
-  return clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
+  const { clusters } = await parseAddedTo(
+    await readConfigText(services, cluster),
+    services,
+    cluster,
+  );
+  return clusters.find(({ name }) => name === cluster.name) ?? parseEntry(services, cluster);
 }
 
-function secretsToStore(cluster: NewCluster, config = parseEntry(cluster)) {
+function parseAddedTo(text: string, { machines }: Services, cluster: NewCluster) {
+  const { file, name, entry } = cluster;
+  return machines
+    .of(cluster)
+    .call('parseConfiguration', { file, text: addToText(text, name, entry) });
+}
+
+function secretsToStore(cluster: NewCluster, config: ClusterConfig) {
   const needs = secretNeeds(config, cluster.system);
   return cluster.secrets.flatMap(({ field, value }) => {
     const need = needs.find((n) => n.field === field);

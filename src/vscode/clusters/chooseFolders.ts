@@ -4,7 +4,7 @@ import type { FolderRow } from '../../core/mountedFolders/folderRows';
 import { withFolderChoice } from '../../core/mountedFolders/storeChoice';
 import { mountedFoldersOf } from '../../core/operations/backup/surveyFolders';
 import { commands } from '../../ids';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { notify } from '../ui/messages/notify';
@@ -68,15 +68,17 @@ export function currentEntry({ store }: Services, entry: ClusterEntry): ClusterE
 
 /** @returns undefined if the user cancels */
 async function measure(
-  { ui, store, secrets, client }: Services,
+  { ui, store, machines }: Services,
   entry: ClusterEntry,
   title: string,
 ): Promise<FolderRow[] | undefined> {
   // Listing needs no passphrase.
   const config = { ...entry.config, encryption: 'none' as const };
-  const cluster = await store.resolve({ ...entry, config }, secrets.storedOrPrompt);
+  const cluster = await store.resolve({ ...entry, config }, 'storedOrPrompt');
   const abort = new AbortController();
-  const survey = client.call('surveyFolders', { cluster }, { signal: abort.signal, own: true });
+  const survey = machines
+    .of(entry)
+    .call('surveyFolders', { cluster }, { signal: abort.signal, own: true });
   const step = { title, canGoBack: false };
   if ((await ui.busyStep(step, 'Measuring the mounted folders…', survey)) === 'loaded') {
     return folderRows(await survey);
@@ -87,17 +89,17 @@ async function measure(
 
 /** @returns a sentence about the result, or undefined if the user cancels */
 async function askAndStore(
-  { ui, store }: Services,
-  { config, definition }: ClusterEntry,
+  services: Services,
+  entry: ClusterEntry,
   title: string,
   rows: readonly FolderRow[],
 ): Promise<string | undefined> {
+  const { config, definition } = entry;
   const folders = mountedFoldersOf(definition);
-  const picked = await pickFolders(ui, title, { config, folders, rows });
+  const picked = await pickFolders(services.ui, title, { config, folders, rows });
   if (picked === undefined) return undefined;
-  await changeConfigText(config.file, (text) =>
+  await changeConfigText(services, configFileOf(entry), (text) =>
     withFolderChoice(text, config, folders, picked.choice),
   );
-  await store.reload();
   return picked.summary;
 }

@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import { systems } from '../../systems/registry';
 import { clusterNameProblem } from '../../core/model';
 import { isInside } from '../../core/util/paths';
 import type { FoundCluster, SetupQuestion, SystemDefinition } from '../../core/ports';
+import type { Machine } from '../machines/machine';
 import type { PickItem } from '../ui/quickPickItems';
 import { BACK } from '../ui/ui';
 import type { Ui } from '../ui/ui';
@@ -22,7 +24,7 @@ import {
 import type { OptionLoader, StepOutcome, WizardDraft } from './wizardSteps';
 
 /** The result of the wizard: a configuration entry and the secrets that it refers to. */
-export interface NewCluster {
+export interface NewCluster extends OnMachine {
   name: string;
   system: SystemDefinition;
   /** The entry's fields, with secrets as references. */
@@ -33,14 +35,14 @@ export interface NewCluster {
   file: string;
 }
 
-export interface WizardInputs {
+export interface WizardInputs extends OnMachine {
   files: readonly TargetFile[];
   /** Cluster names that are already in use. */
   takenNames: readonly string[];
   loadOptions: OptionLoader;
   /** Tests whether a cluster responds, as soon as its address is entered. */
   probe: Probe;
-  /** Clusters that were discovered on this machine. */
+  /** Clusters that were discovered on the machine. */
   discovered: readonly { system: SystemDefinition; cluster: FoundCluster }[];
 }
 
@@ -78,7 +80,7 @@ export class ClusterWizard {
         continue;
       }
       const outcome = await this.#askNext(probed);
-      if (outcome === 'finished') return toNewCluster(probed);
+      if (outcome === 'finished') return toNewCluster(probed, this.inputs);
       if (outcome === undefined) return undefined;
       if (outcome === BACK) this.back();
       else this.#history.push(outcome);
@@ -141,12 +143,13 @@ export class ClusterWizard {
       this.#history.pop();
       return { ...draft, answers: { ...draft.answers, [open.field]: undefined } };
     }
-    if (open !== undefined) return askSetupQuestion(ui, step, draft, open, previousAnswers);
+    if (open !== undefined) return askSetupQuestion(ui, inputs, step, draft, open, previousAnswers);
     // Only backups that are stored in a backup folder need encryption settings.
     const { exports } = system.capabilities;
     if (system.format !== undefined && draft.answers.encryption === undefined) {
       return askEncryption(
         ui,
+        inputs,
         step,
         draft,
         exports?.plural.toLowerCase() ?? 'backups',
@@ -170,7 +173,8 @@ export class ClusterWizard {
       ...discovered.map((one) => ({
         icon: 'search',
         label: one.cluster.label,
-        description: one.cluster.from,
+        description:
+          this.inputs.server === undefined ? one.cluster.from : `on ${this.inputs.server}`,
         ...one,
       })),
       ...systems.map((system) => ({
@@ -263,7 +267,7 @@ function firstUnanswered(
   return undefined;
 }
 
-function toNewCluster(draft: WizardDraft): NewCluster | undefined {
+function toNewCluster(draft: WizardDraft, { server }: OnMachine): NewCluster | undefined {
   const { name, system, file } = draft;
   if (name === undefined || system === undefined || file === undefined) return undefined;
   const secretName = (field: string) => `${name}.${field.replace('encryption.', '')}`;
@@ -279,6 +283,7 @@ function toNewCluster(draft: WizardDraft): NewCluster | undefined {
     entry.encryption = { passphrase: { secret: secretName('encryption.passphrase') } };
   }
   return {
+    server,
     name,
     system,
     entry,
@@ -293,7 +298,9 @@ interface TargetFile extends PickItem {
 }
 
 /** Lists the files that a cluster can be added to. A folder without a configuration comes after the user's file. */
-export function targetFiles(configFiles: readonly string[]): TargetFile[] {
+export async function targetFiles(machine: Machine): Promise<TargetFile[]> {
+  const configFiles = await machine.configFiles();
+  if (machine.server !== undefined) return configFiles.map((file) => ({ label: file, file }));
   const folders = vscode.workspace.workspaceFolders ?? [];
   const folderOf = (file: string) => folders.find((f) => isInside(f.uri.fsPath, file));
   const isNewInFolder = (file: string) => Number(folderOf(file) !== undefined && !existsSync(file));

@@ -3,8 +3,9 @@ import { addCluster } from '../../core/config/edit';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SecretReference } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
-import { changeConfigText } from '../configText';
+import { changeConfigText, type ConfigFile } from '../configText';
 import { DRAFT_NAME } from '../../core/clusterTitle';
+import type { Services } from '../services';
 
 /** A cluster whose wizard is not finished yet. */
 export interface DraftCluster {
@@ -45,8 +46,7 @@ export async function resolveDraft(
 }
 
 /** A cluster's entry, and the configuration file to add it to. */
-export interface NewEntry {
-  file: string;
+export interface NewEntry extends ConfigFile {
   name: string;
   entry: Record<string, unknown>;
 }
@@ -56,6 +56,9 @@ export interface NewEntry {
  *
  * @throws `config.nameTaken`, `config.unreadable`, `config.notWritten`
  */
-export function writeClusterEntry({ file, name, entry }: NewEntry): Promise<void> {
-  return changeConfigText(file, (text) => addCluster(text, name, entry));
+export function writeClusterEntry(
+  services: Services,
+  { name, entry, ...at }: NewEntry,
+): Promise<void> {
+  return changeConfigText(services, at, (text) => addCluster(text, name, entry));
 }

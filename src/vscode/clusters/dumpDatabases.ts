@@ -4,7 +4,7 @@ import type { ClusterArgument } from '../commands/choose';
 import { chooseCluster } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { fitSummaryDialog } from '../ui/messages/dialog';
@@ -22,7 +22,7 @@ const hasDumps = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.dumps, {
 export async function dumpDatabases(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseCluster(services, argument, 'Select a cluster', hasDumps);
   if (chosen === undefined) return;
-  const { ui, store } = services;
+  const { ui } = services;
   const { config, definition, backups } = currentEntry(services, chosen);
   const pause = planPause(config, definition, backups);
   if (pause.isNeeded) {
@@ -39,10 +39,9 @@ export async function dumpDatabases(services: Services, argument?: ClusterArgume
       buttons: isOn || isPauseOn(config) ? [WITH_PAUSE] : [WITH_PAUSE, WITHOUT_PAUSE],
     });
     if (answer === undefined) return;
-    await changeConfigText(config.file, (text) =>
+    await changeConfigText(services, configFileOf(chosen), (text) =>
       answer === WITH_PAUSE ? pause.apply(text) : withDumpsOn(text, config),
     );
-    await store.reload();
   }
   const entry = currentEntry(services, chosen);
   const next = dumpsObstacle(entry.config, entry.definition);

@@ -1,6 +1,4 @@
 import * as vscode from 'vscode';
-import { mkdir, stat, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { lostFilesOf } from '../../core/backups/lostBackups';
 import type { ClusterEntry } from '../store/clusterStore';
 import { counted, truncatedListText } from '../../text/figures';
@@ -10,11 +8,17 @@ import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { commands, settings } from '../../ids';
 import { SET_UP_SCHEDULES } from '../../sheets/setup';
 import { timeText } from '../../text/localTime';
-import { changeConfigText } from '../configText';
+import {
+  changeConfigText,
+  readConfigText,
+  type ConfigFile,
+  configFileOf,
+  configUri,
+} from '../configText';
 import type { Services } from '../services';
 import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
-import { chooseCluster } from '../commands/choose';
+import { chooseCluster, chooseMachine } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { OPEN_CONFIG, filterOf } from '../commands/filters';
 import { notify } from '../ui/messages/notify';
@@ -24,22 +28,20 @@ export async function openConfig(
   services: Services,
   argument?: ClusterArgument | ProblemNode,
 ): Promise<void> {
-  if (argument !== undefined && 'problem' in argument) {
-    const { file, line } = argument.problem;
-    return showConfigFile(file, line);
-  }
-  if (argument?.entry !== undefined) return showConfigFile(argument.entry.config.file);
-  const files = services.store.configFiles();
-  const items = files.map((file) => ({ label: file, file }));
+  if (argument !== undefined && 'problem' in argument)
+    return showConfigFile(argument.problem, argument.problem.line);
+  if (argument?.entry !== undefined) return showConfigFile(configFileOf(argument.entry));
+  const machine = await chooseMachine(services, argument, 'Select a machine');
+  if (machine === undefined) return;
+  const files = await machine.configFiles();
+  const items = files.map((file) => ({ label: file, file, server: machine.server }));
   const picked = await services.ui.pick(items, {
     placeHolder: 'Select a configuration file to open',
   });
   if (picked === undefined) return;
-  await stat(picked.file).catch(async () => {
-    await mkdir(dirname(picked.file), { recursive: true });
-    await writeFile(picked.file, editConfig('', ['clusters'], {}), { flag: 'wx' });
-  });
-  await showConfigFile(picked.file);
+  if ((await readConfigText(services, picked)) === '')
+    await changeConfigText(services, picked, (text) => text || editConfig('', ['clusters'], {}));
+  await showConfigFile(picked);
 }
 
 /** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
@@ -50,7 +52,7 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   const { length } = backupsInFolder(entry);
   const backups = length === 1 ? 'backup and its ' : `${length} backups and its `;
   const isConfirmed = await services.ui.confirm({
-    message: `Remove cluster "${name}" from the configuration?`,
+    message: `Remove cluster "${name}" from ${entry.server ?? 'the configuration'}?`,
     detail: `Its ${length === 0 ? '' : backups}stored secrets are kept.\nThe cluster itself is not changed.`,
     more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nTo use the backups and secrets, add the cluster again under this name.`,
     accept: 'Remove Cluster',
@@ -58,21 +60,23 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   if (!isConfirmed) return;
   let before = '';
   let after = '';
-  await changeConfigText(file, (text) => {
+  await changeConfigText(services, configFileOf(entry), (text) => {
     [before, after] = [text, editConfig(text, ['clusters', name], undefined)];
     return after;
   });
-  await services.store.reload();
   void services.ui.info(`Removed ${name} from the configuration.`, 'Undo').then(async (answer) => {
     if (answer === undefined) return;
     // Undo only if the file has not changed since, so that later edits are not lost.
-    await changeConfigText(file, (text) => (text === after ? before : text));
-    await services.store.reload();
+    await changeConfigText(services, configFileOf(entry), (text) =>
+      text === after ? before : text,
+    );
   });
 }
 
 /** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
-export async function startSchedules({ ui }: Services): Promise<void> {
+export async function startSchedules({ ui }: Services, argument?: ClusterArgument): Promise<void> {
+  if (argument?.entry?.server !== undefined)
+    return vscode.commands.executeCommand(commands.setUpSchedules, argument);
   await enableSchedules();
   notify(
     ui.info,
@@ -106,7 +110,8 @@ export async function acknowledgeLoss(
   if (!isConfirmed) return;
   const ids = lost.map(({ id }) => id);
   await services.store.refreshAfter(
-    services.client.call('acknowledgeVanished', { backupFolder, cluster: name, ids }),
+    entry,
+    services.machines.of(entry).call('acknowledgeVanished', { backupFolder, cluster: name, ids }),
   );
 }
 
@@ -116,9 +121,10 @@ export async function refreshClusters(
   argument?: ClusterArgument,
 ): Promise<void> {
   if (argument?.entry !== undefined) {
-    await services.store.refreshBackups();
+    await services.store.refreshBackups(argument.entry);
     await services.store.refreshHealth(argument.entry);
   } else {
+    for (const server of services.machines.servers) void services.store.reload(server);
     await services.store.reload();
   }
   const entries = argument?.entry === undefined ? services.store.entries : [argument.entry];
@@ -155,14 +161,14 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
     return;
   }
   for (const need of needs) {
-    if ((await services.secrets.ask(need)) === undefined) return;
+    if ((await services.machines.of(entry).secrets.ask(need)) === undefined) return;
   }
   await (await import('../encryption/previousPassphrases')).askPreviousPassphrases(services, entry);
   await services.store.refreshHealth(entry);
 }
 
-async function showConfigFile(file: string, line?: number): Promise<void> {
+async function showConfigFile(file: ConfigFile, line?: number): Promise<void> {
   const options =
     line === undefined ? {} : { selection: new vscode.Range(line - 1, 0, line - 1, 0) };
-  await vscode.window.showTextDocument(vscode.Uri.file(file), options);
+  await vscode.window.showTextDocument(configUri(file), options);
 }

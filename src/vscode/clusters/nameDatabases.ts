@@ -3,7 +3,7 @@ import { messageOf } from '../../core/errors';
 import type { ListedDatabase } from '../../core/ports';
 import { databaseProblems, foundDatabasesText } from '../../sheets/foundDatabases';
 import { counted } from '../../text/figures';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { currentEntry } from './chooseFolders';
@@ -20,8 +20,9 @@ export async function nameDatabases(
   if (found.length === 0) return entry;
   const setsRehearsal = config.policy?.drill === undefined;
   if (setsRehearsal) {
-    await changeConfigText(config.file, (text) => withWeeklyRehearsal(text, config.name));
-    await services.store.reload();
+    await changeConfigText(services, configFileOf(entry), (text) =>
+      withWeeklyRehearsal(text, config.name),
+    );
   }
   const problems = [dumpsObstacle(config, definition) ?? [], databaseProblems(found)].flat();
   const names = foundDatabasesText(found);
@@ -41,13 +42,14 @@ export async function nameDatabases(
 
 /** A failure is only logged, because each backup looks again. */
 async function find(
-  { client, log, secrets, store, ui }: Services,
+  { machines, log, store, ui }: Services,
   entry: ClusterEntry,
 ): Promise<ListedDatabase[]> {
   const config = { ...entry.config, encryption: 'none' as const };
-  const cluster = await store.resolve({ ...entry, config }, secrets.storedOrPrompt);
+  const cluster = await store.resolve({ ...entry, config }, 'storedOrPrompt');
   const abort = new AbortController();
-  const found = client
+  const found = machines
+    .of(entry)
     .call('listDatabases', { cluster }, { signal: abort.signal, own: true })
     .catch((error: unknown) => {
       log.warn(`Databases of ${config.name}: ${messageOf(error)}`);

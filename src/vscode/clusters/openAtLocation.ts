@@ -2,11 +2,10 @@ import type { EncryptionConfig } from '../../core/config/schema';
 import { passphraseSecretName } from '../../core/config/secrets';
 import { hasCode } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
-import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import type { ClusterAtLocation, OpenedCluster } from '../../runtime/newMachine/findClusters';
-import { keyEncryption } from '../../runtime/newMachine/recoveredCluster';
-import { pathOnDisk } from '../documents/pathOnDisk';
+import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
+import { askFilePath, setupUiFor } from '../ui/machineUi';
 import { withProgress } from '../ui/progress';
 
 export const RECOVER_TITLE = 'Recover from a Location';
@@ -26,15 +25,17 @@ const NEEDS_PASSPHRASE = /^(core\.needsPassphrase|openpgp\.wrongPassphrase)$/;
 
 /** Asks for the passphrase or the private key until it opens a cluster at a location. Undefined if the user cancels. */
 export async function openAtLocation(
-  { client, ui }: Services,
+  services: Services,
+  machine: Machine,
   at: string,
   cluster: ClusterAtLocation,
   file: string,
 ): Promise<Opened | undefined> {
   const { name } = cluster;
+  const ui = setupUiFor(services.ui, machine);
   const open = (decryption: DecryptionSecrets) =>
     withProgress(`Opening the backups of ${name}`, ({ signal }) =>
-      client.call('openClusterAt', { at, cluster, decryption }, { signal }),
+      machine.call('openClusterAt', { at, cluster, decryption }, { signal }),
     ).catch((error: unknown) => {
       if (!hasCode(error, NEEDS_PASSPHRASE)) throw error;
     });
@@ -65,13 +66,10 @@ export async function openAtLocation(
     const encryption = { passphrase: { secret: passphraseSecretName(name) } };
     return { ...result, encryption, secrets: { 'encryption.passphrase': result.typed } };
   }
-  const uri = await ui.openFile({
-    title: `Choose the private key of ${name}`,
-    openLabel: 'Choose',
-  });
-  if (uri === undefined) return undefined;
-  const key = await readKeyFile(pathOnDisk(uri));
-  const encryption = keyEncryption(file, name, key.path);
+  const privateKeyFile = await askFilePath(ui, machine, `Choose the private key of ${name}`);
+  if (privateKeyFile === undefined) return undefined;
+  const key = await machine.secrets.keyFile(privateKeyFile);
+  const encryption = await machine.call('keyEncryption', { file, cluster: name, privateKeyFile });
   const content = await open({ privateKeys: [key] });
   if (content) return { content, encryption, secrets: {} };
   const result = await askUntilOpen('passphrase of the private key', (keyPassphrase) => ({

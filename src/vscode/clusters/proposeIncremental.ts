@@ -1,6 +1,6 @@
 import { editConfig } from '../../core/config/edit';
 import { largeDataText, turnOnAdvice } from '../../core/incremental/advice';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { fitDialog } from '../ui/messages/dialog';
@@ -11,11 +11,11 @@ export async function proposeIncremental(
   services: Services,
   entry: ClusterEntry,
 ): Promise<ClusterEntry> {
-  const { client, store, ui } = services;
+  const { machines, store, ui } = services;
   if (entry.definition.capabilities.dataSize === undefined) return entry;
-  const { name, file, encryption } = entry.config;
+  const { name, encryption } = entry.config;
   const bytes = await measure(services, entry);
-  const proposal = await client.call('proposeIncremental', { name, encryption, bytes });
+  const proposal = await machines.of(entry).call('proposeIncremental', { name, encryption, bytes });
   if (proposal === undefined) return entry;
   if (proposal.missing.length > 0) {
     const missing = proposal.missing.map((one) =>
@@ -40,20 +40,20 @@ export async function proposeIncremental(
     leave: 'Not Now',
   });
   if (answer === undefined) return entry;
-  await changeConfigText(file, (text) => editConfig(text, ['clusters', name, 'incremental'], true));
-  await store.reload();
+  await changeConfigText(services, configFileOf(entry), (text) =>
+    editConfig(text, ['clusters', name, 'incremental'], true),
+  );
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 
 /** @returns 0 if the user cancels */
-async function measure(
-  { client, secrets, store, ui }: Services,
-  entry: ClusterEntry,
-): Promise<number> {
+async function measure({ machines, store, ui }: Services, entry: ClusterEntry): Promise<number> {
   const config = { ...entry.config, encryption: 'none' as const };
-  const cluster = await store.resolve({ ...entry, config }, secrets.storedOrPrompt);
+  const cluster = await store.resolve({ ...entry, config }, 'storedOrPrompt');
   const abort = new AbortController();
-  const bytes = client.call('measureData', { cluster }, { signal: abort.signal, own: true });
+  const bytes = machines
+    .of(entry)
+    .call('measureData', { cluster }, { signal: abort.signal, own: true });
   const step = { title: WIZARD_TITLE, canGoBack: false };
   if ((await ui.busyStep(step, 'Measuring the data…', bytes)) === 'loaded') return bytes;
   abort.abort();

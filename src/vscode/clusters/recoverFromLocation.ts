@@ -1,26 +1,27 @@
-import { existsSync } from 'node:fs';
 import * as vscode from 'vscode';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
-import { resolveConfigPath } from '../../core/config/parse';
+import { locationText } from '../../core/copies/copyAddress';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import type { ClusterAtLocation } from '../../runtime/newMachine/findClusters';
-import { proposeCluster, withRecoveredCluster } from '../../runtime/newMachine/recoveredCluster';
+import { proposeCluster } from '../../runtime/newMachine/recoveredCluster';
 import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
 import { TURN_ON_REHEARSALS } from '../../sheets/policy';
 import { furtherDownText, offText } from '../../sheets/recoveredCluster';
 import { systemById } from '../../systems/registry';
 import { counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
+import { type ClusterArgument, chooseMachine } from '../commands/choose';
 import { runCommand } from '../commands/runCommand';
 import { changeConfigText, readConfigText } from '../configText';
 import { askUntilItWorks, loadRemotes } from '../copies/addLocation';
 import { LocationWizard } from '../copies/locationSteps';
+import type { Machine } from '../machines/machine';
 import { turnOnRehearsals } from '../policy/turnOnRehearsals';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { setupUiFor } from '../ui/machineUi';
 import { notify } from '../ui/messages/notify';
 import { withProgress } from '../ui/progress';
 import { createOptionLoader, createProbe } from './addCluster';
@@ -31,30 +32,50 @@ import type { TypedSecrets } from './openAtLocation';
 import { fieldLines, offWords, recoveryDialog } from './recoveryDialog';
 
 /** *Recover from a Location…*: finds the clusters at a location, adds one, and opens its restore plan. */
-export async function recoverFromLocation(services: Services): Promise<void> {
-  const { client, store, ui } = services;
-  const listing = await askLocation(services);
-  const found = listing && (await pickCluster(services, listing.clusters));
-  const file = found && (await pickFile(services));
+export async function recoverFromLocation(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const machine = await chooseMachine(services, argument, 'Select the machine to recover on');
+  if (machine !== undefined) await recoverOn(services, machine);
+}
+
+/** @param address of the location, if that is known */
+export async function recoverOn(
+  services: Services,
+  machine: Machine,
+  address?: string,
+): Promise<void> {
+  const { store, ui } = services;
+  const listing = await askLocation(services, machine, address);
+  const found = listing && (await pickCluster(services, machine, listing.clusters));
+  const file = found && (await pickFile(services, machine));
   if (!listing || !found || file === undefined) return;
-  const opened = await openAtLocation(services, listing.at, found, file);
+  const opened = await openAtLocation(services, machine, listing.at, found, file);
   if (opened === undefined) return;
   const proposed = proposeCluster(listing.at, found, opened.content);
   const isTest = await askIsTest(services);
   if (isTest === undefined) return;
-  const connection = await askConnection(services, proposed, file);
+  const connection = await askConnection(services, machine, proposed, file);
   const folder = connection && (await askBackupFolder(services, proposed, isTest));
   if (connection === undefined || folder === undefined) return;
   const { encryption } = opened;
   const answers = { file, connection: connection.fields, encryption, isTest, ...folder };
-  const addTo = (text: string) =>
-    withRecoveredCluster(text, proposed, answers, store.folders.backupFolder);
-  const { config } = addTo(await readConfigText(file));
+  const addTo = (before: string) =>
+    machine.call('withRecoveredCluster', {
+      before,
+      at: listing.at,
+      found,
+      opened: opened.content,
+      answers,
+    });
+  const configFile = { server: machine.server, file };
+  const { config } = await addTo(await readConfigText(services, configFile));
   const storedConnection = connection.fields === proposed.connection ? connection.fields : {};
   if (!(await ui.confirm(recoveryDialog(proposed, config, storedConnection)))) return;
   const ids = found.backups.map(({ id }) => id);
   const { publicKey } = proposed;
-  await client.call('prepareRecoveredCluster', {
+  await machine.call('prepareRecoveredCluster', {
     config,
     ids,
     renames: found.renames,
@@ -65,12 +86,10 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   const secrets = { ...connection.secrets, ...opened.secrets };
   for (const need of secretNeeds(config, proposed.system)) {
     const value = secrets[need.field];
-    if (value !== undefined && 'secret' in need.reference)
-      await services.secrets.store(need, value);
+    if (value !== undefined && 'secret' in need.reference) await machine.secrets.store(need, value);
   }
-  await changeConfigText(file, (text) => addTo(text).text);
-  await store.reload();
-  const entry = store.entries.find((one) => one.config.name === found.name);
+  await changeConfigText(services, configFile, async (text) => (await addTo(text)).text);
+  const entry = store.entriesOn(machine).find((one) => one.config.name === found.name);
   if (entry === undefined) return;
   await services.reveal(entry);
   await showPlan(services, entry, proposed.found);
@@ -110,15 +129,22 @@ function offerSettingsThatAreOff(services: Services, entry: ClusterEntry): void 
   );
 }
 
-async function askLocation(services: Services) {
-  const { client, store, ui } = services;
-  const inputs = { title, problemOf: () => undefined, loadRemotes: () => loadRemotes(services) };
+async function askLocation(services: Services, machine: Machine, known?: string) {
+  const { ui } = services;
+  const inputs = {
+    title,
+    problemOf: () => undefined,
+    loadRemotes: () => loadRemotes(machine),
+    known,
+  };
+  const file = (await machine.configFiles()).at(-1) ?? '';
   let found = await askUntilItWorks(
     services,
-    new LocationWizard(ui, inputs),
+    machine,
+    new LocationWizard(setupUiFor(ui, machine), inputs),
     async (address, options) => {
-      const at = isRemote(address) ? address : resolveConfigPath(store.folders.configFile, address);
-      const below = await client.call('findClustersAt', { at }, options);
+      const at = await machine.call('resolveAddress', { file, address });
+      const below = await machine.call('findClustersAt', { at }, options);
       if (below.at !== at) void ui.info(furtherDownText(below.at));
       return below;
     },
@@ -129,14 +155,19 @@ async function askLocation(services: Services) {
       ?.label;
     if (at === undefined) return undefined;
     found = await withProgress(`Listing ${locationText(at)}`, ({ signal }) =>
-      client.call('findClustersAt', { at }, { signal }),
+      machine.call('findClustersAt', { at }, { signal }),
     );
   }
   return found;
 }
 
-async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAtLocation[]) {
-  const isTaken = (name: string) => store.entries.some(({ config }) => config.name === name);
+async function pickCluster(
+  { store, ui }: Services,
+  machine: Machine,
+  clusters: readonly ClusterAtLocation[],
+) {
+  const isTaken = (name: string) =>
+    store.entriesOn(machine).some(({ config }) => config.name === name);
   const items = clusters.map((found) => {
     const { name, system, backups } = found;
     const newest = timeText(backups[0]?.created ?? 0);
@@ -150,7 +181,7 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
   });
   const picked = await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
   if (picked === undefined || !isTaken(picked.label)) return picked?.found;
-  const entry = store.entries.find(({ config }) => config.name === picked.label);
+  const entry = store.entriesOn(machine).find(({ config }) => config.name === picked.label);
   notify(ui.info, `${picked.label} is already configured, and is kept as it is.`, [
     'Add Location…',
     commands.addLocation,
@@ -159,8 +190,8 @@ async function pickCluster({ store, ui }: Services, clusters: readonly ClusterAt
   return undefined;
 }
 
-async function pickFile({ store, ui }: Services): Promise<string | undefined> {
-  const items = targetFiles(store.configFiles());
+async function pickFile({ ui }: Services, machine: Machine): Promise<string | undefined> {
+  const items = await targetFiles(machine);
   return (await ui.pick(items, { title, placeHolder: SELECT_FILE }))?.file;
 }
 
@@ -184,16 +215,18 @@ async function askIsTest({ ui }: Services): Promise<boolean | undefined> {
 
 async function askConnection(
   services: Services,
+  machine: Machine,
   { found: { name }, system, stored, connection }: ProposedCluster,
   file: string,
 ): Promise<{ fields: Record<string, unknown>; secrets: TypedSecrets } | undefined> {
   if (stored !== undefined) {
-    const detail = fieldLines(connection).join(' · ') || 'The default of this machine';
+    const detail =
+      fieldLines(connection).join(' · ') || `The default of ${machine.server ?? 'this machine'}`;
     const items = [
       { icon: 'edit', label: 'Enter the New Address…', isSame: false },
       { icon: 'history', label: 'Connect as Before', detail, isSame: true },
     ];
-    if (isOnThisMachine(connection)) items.reverse();
+    if (await existsOn(machine, connection)) items.reverse();
     const picked = await services.ui.pick(items, {
       title,
       placeHolder: `Select where to restore ${name}`,
@@ -202,25 +235,32 @@ async function askConnection(
     if (picked.isSame) return { fields: connection, secrets: {} };
   }
   const inputs = {
+    server: machine.server,
     files: [],
     takenNames: [],
     discovered: [],
-    loadOptions: createOptionLoader(services),
-    probe: createProbe(services),
+    loadOptions: createOptionLoader(machine),
+    probe: createProbe(machine),
   };
   const known = { system, name, file, answers: { encryption: 'none' }, secrets: [] };
-  const cluster = await new ClusterWizard(services.ui, inputs, known).ask();
+  const cluster = await new ClusterWizard(setupUiFor(services.ui, machine), inputs, known).ask();
   if (cluster === undefined) return undefined;
   const { system: _, encryption: __, ...fields } = cluster.entry;
   const secrets = Object.fromEntries(cluster.secrets.map(({ field, value }) => [field, value]));
   return { fields, secrets };
 }
 
-/** Whether a connection is this machine's default, or a socket that exists here too. */
-function isOnThisMachine({ host, ...others }: ProposedCluster['connection']): boolean {
+/** Whether a connection is the machine's default, or a socket that exists there too. */
+async function existsOn(
+  machine: Machine,
+  { host, ...others }: ProposedCluster['connection'],
+): Promise<boolean> {
   if (Object.keys(others).length > 0) return false;
   if (typeof host !== 'string') return true;
-  return host.startsWith('unix://') && existsSync(host.slice('unix://'.length));
+  return (
+    host.startsWith('unix://') &&
+    (await machine.call('modifiedTime', { path: host.slice('unix://'.length) })) !== undefined
+  );
 }
 
 /** Asks only if the lost machine had a folder of its own choice. */

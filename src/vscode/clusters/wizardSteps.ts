@@ -2,6 +2,8 @@ import * as z from 'zod';
 import { newPassphraseProblem } from '../../core/config/secrets';
 import { defined } from '../../core/util/defined';
 import type { SetupOption, SetupQuestion, SystemDefinition } from '../../core/ports';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
+import { askFilePath } from '../ui/machineUi';
 import { BACK } from '../ui/ui';
 import type { Step, Ui } from '../ui/ui';
 import type { DraftCluster } from './draftCluster';
@@ -64,6 +66,7 @@ export async function askListQuestion(
 /** @param previousAnswers used to fill in the answer again after Back */
 export async function askSetupQuestion(
   ui: Ui,
+  on: OnMachine,
   step: Step,
   draft: WizardDraft,
   question: Exclude<SetupQuestion, { kind: 'list' }>,
@@ -94,8 +97,8 @@ export async function askSetupQuestion(
   }
   const { field, prompt } = question;
   if (question.kind === 'file') {
-    const uri = await ui.openFile({ title: `${titledStep.title}. ${prompt}`, openLabel: 'Choose' });
-    return uri === undefined ? BACK : withAnswer({ [field]: uri.fsPath });
+    const path = await askFilePath(ui, on, `${titledStep.title}. ${prompt}`);
+    return path === undefined ? BACK : withAnswer({ [field]: path });
   }
   const isSecret = question.kind === 'secret';
   const answer = await ui.inputStep(titledStep, {
@@ -121,6 +124,7 @@ export async function askSetupQuestion(
 /** @param storedNoun what the backup folder stores: "backups", or the system's word for exports */
 export async function askEncryption(
   ui: Ui,
+  on: OnMachine,
   step: Step,
   draft: WizardDraft,
   storedNoun: string,
@@ -132,7 +136,7 @@ export async function askEncryption(
       id: 'passphrase',
       icon: 'lock',
       label: 'Passphrase',
-      detail: `VS Code stores it after you enter it. gpg --decrypt can also open the ${storedNoun}`,
+      detail: `${on.server ?? 'VS Code'} stores it after you enter it. gpg --decrypt can also open the ${storedNoun}`,
     },
     {
       id: 'keys',
@@ -161,11 +165,8 @@ export async function askEncryption(
   });
   if (picked.id === 'none') return withAnswer('none');
   if (picked.id === 'keys') {
-    const uri = await ui.openFile({
-      title: `${titledStep.title}: Select the public key`,
-      openLabel: 'Choose',
-    });
-    return uri === undefined ? BACK : withAnswer({ publicKeys: [uri.fsPath] });
+    const path = await askFilePath(ui, on, `${titledStep.title}: Select the public key`);
+    return path === undefined ? BACK : withAnswer({ publicKeys: [path] });
   }
   const field = 'encryption.passphrase';
   const passphrase = await askTwice(

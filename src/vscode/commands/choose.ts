@@ -4,7 +4,10 @@ import type { StoredBackup } from '../../core/backups/backup';
 import type { ContentsItem, HostedBackup } from '../../core/model';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
+import { machineTitle } from '../../sheets/silence';
 import { editorErrors } from '../editorErrors';
+import type { Machine } from '../machines/machine';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
@@ -27,6 +30,8 @@ function assertNotEmpty(items: readonly unknown[], message: string): void {
 /** The argument that a tree passes to a command. The palette passes none. */
 export interface ClusterArgument {
   entry?: ClusterEntry;
+  /** Set in the rows of a server. */
+  server?: string | undefined;
   backup?: Pick<StoredBackup, 'id'>;
 }
 
@@ -51,7 +56,7 @@ export async function chooseCluster(
     const { icon, label } = verdictDisplay(services.policyStatus.of(entry), new Date());
     return {
       icon,
-      label: entry.config.name,
+      label: entryTitle(entry),
       description: `${label} · ${healthText(entry)} · ${entry.definition.title}`,
       detail: entry.definition.secretBinding(entry.config.connection),
       entry,
@@ -104,7 +109,7 @@ export async function chooseBackup(
 ): Promise<ListedBackup | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
-    return services.store.entryOfBackup(argument.backup.id);
+    return services.store.entryOfBackup(argument.entry, argument.backup.id);
   }
   const clusters = withBackups(services, backupFilter, clusterFilter);
   const entry = await chooseCluster(services, argument, 'Select a cluster', clusters);
@@ -273,4 +278,23 @@ export function backupPicks(
     const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
     return { icon, label, description, detail: detail.join(' · '), backup };
   });
+}
+
+/** Returns the server that a command was run on, or lets the user pick a machine if there are servers. */
+export async function chooseMachine(
+  { machines, ui }: Services,
+  argument: ClusterArgument | undefined,
+  placeHolder: string,
+): Promise<Machine | undefined> {
+  if (argument?.server !== undefined) return machines.serverNamed(argument.server);
+  const items = [
+    ...machines.servers.map((machine) => ({
+      icon: 'server',
+      label: machine.server,
+      description: machine.listed.address,
+      machine,
+    })),
+    { icon: 'vm', label: machineTitle(machines.local), machine: machines.local },
+  ];
+  return (await ui.pick(items, { placeHolder }))?.machine;
 }

@@ -18,6 +18,8 @@ const hasPassphrase = ({ config: { encryption } }: ClusterEntry) =>
 
 const hasBucket = (entry: ClusterEntry) => bucketsOf(entry).length > 0;
 
+const isOnServer = ({ server }: ClusterEntry) => server !== undefined;
+
 const OPEN_CONFIGURATION: Member = [
   commands.openConfig,
   'Open Configuration',
@@ -103,7 +105,7 @@ export const COMMAND_GROUPS = {
       commands.startSchedules,
       'Run Schedules in This Editor',
       'while a window is open',
-      CAN.cluster,
+      (entry) => !isOnServer(entry),
     ],
     [
       commands.editRetention,
@@ -130,8 +132,10 @@ export const COMMAND_GROUPS = {
     [commands.unpinBackup, 'Unpin Backup', 'let the policy prune it', CAN.backupFolder],
     [commands.refreshClusters, 'Refresh', 'check the health and the backups again', CAN.cluster],
     OPEN_CONFIGURATION,
+    [commands.updateServer, 'Update Server…', 'to the version of this extension', isOnServer],
     [commands.deleteBackup, 'Delete Backup…', 'select one to delete', CAN.cluster],
     [commands.removeCluster, 'Remove Cluster…', 'and keep its backups', CAN.cluster],
+    [commands.removeServer, 'Remove Server…', 'and keep its backups and schedules', isOnServer],
   ],
 } satisfies Record<string, readonly Member[]>;
 

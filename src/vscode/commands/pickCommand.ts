@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as vscode from 'vscode';
 import { TONE_ICONS } from '../../core/sheet';
 import type { CommandId } from '../../ids';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { sortWorstFirst } from '../../sheets/clusterState';
 import type { Services } from '../services';
 import { fixesOf } from '../ui/fixes';
@@ -44,7 +45,7 @@ export async function pickCommand(
       .filter((one) => !fixes?.some(({ command }) => command === one.command))
       .map((one) => ({ ...one, argument: entry && { entry } })),
   ];
-  const of = entry === undefined ? '' : ` for ${entry.config.name}`;
+  const of = entry === undefined ? '' : ` for ${entryTitle(entry)}`;
   const placeHolder = `${fixes?.length === 0 ? 'No problem is known. ' : ''}Select an action${of}`;
   const picked = await services.ui.pick(items, { placeHolder, matchOnDescription: true });
   if (picked !== undefined) await vscode.commands.executeCommand(picked.command, picked.argument);
@@ -60,7 +61,7 @@ function fixItems({ policyStatus, hosted }: Services, entries: readonly ClusterE
     findings.state.lines.flatMap((problem) =>
       fixesOf(findings, problem).map(({ title, ...action }) => ({
         icon: TONE_ICONS[problem.severity],
-        label: `${findings.entry.config.name}: ${problem.label}`,
+        label: `${entryTitle(findings.entry)}: ${problem.label}`,
         description: title,
         detail: problem.text,
         ...action,

@@ -1,4 +1,5 @@
 import { ulid } from 'ulid';
+import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import type { Operations, ActivityParams } from '../../runtime/operations';
 import type { ParamsOf, ResultOf } from '../../runtime/workers/caller';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
@@ -43,6 +44,7 @@ type Result<M extends LongMethod> = ResultOf<Operations[M]>;
  */
 export function runOperation<M extends LongMethod>(
   services: Services,
+  on: OnMachine,
   title: string,
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
@@ -57,7 +59,7 @@ export function runOperation<M extends LongMethod>(
     const rate = new RateMeter();
     let percent = 0;
     let phase = '';
-    return runTracked(services, method, params, abort, askKey, (update) => {
+    return runTracked(services, on, method, params, abort, askKey, (update) => {
       const perSecond = rate.update(update);
       if (update.phase !== phase) percent = 0;
       phase = update.phase;
@@ -69,7 +71,7 @@ export function runOperation<M extends LongMethod>(
       percent = Math.max(percent, currentPercent ?? percent);
     });
   };
-  return services.store.refreshAfter(withProgress(title, run, abort));
+  return services.store.refreshAfter(on, withProgress(withServer(title, on), run, abort));
 }
 
 export function keyPrompt(services: Services, title: string): AskKey {
@@ -82,16 +84,18 @@ export function keyPrompt(services: Services, title: string): AskKey {
 /** Like `runOperation`, but without a notification. The Activity view shows the progress, and can cancel. */
 export function runInBackground<M extends RecordedMethod>(
   services: Services,
+  on: OnMachine,
   title: string,
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
 ): Promise<Result<M>> {
-  const run = () => runTracked(services, method, params, new AbortController());
-  return services.store.refreshAfter(withStatusBarProgress(title, run));
+  const run = () => runTracked(services, on, method, params, new AbortController());
+  return services.store.refreshAfter(on, withStatusBarProgress(withServer(title, on), run));
 }
 
 async function runTracked<M extends LongMethod>(
-  { activities, client }: Services,
+  { activities, machines }: Services,
+  on: OnMachine,
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
   abort: AbortController,
@@ -101,7 +105,7 @@ async function runTracked<M extends LongMethod>(
   const activityId = ulid();
   const ownership = activities.track(activityId, abort);
   try {
-    return await client.call(method, { ...params, activityId } as unknown as Params<M>, {
+    return await machines.of(on).call(method, { ...params, activityId } as unknown as Params<M>, {
       own: true,
       workId: activityId,
       askKey,

@@ -88,6 +88,10 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     summarize();
   }
 
+  get server(): string | undefined {
+    return this.#file.server;
+  }
+
   get file(): string {
     return this.#file.path;
   }
@@ -159,13 +163,19 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     try {
       await this.#file.markAsRead();
       throwIfCancelled(reading.signal);
-      const owner = findClusterByPath(this.services.store, this.file);
+      const owner = findClusterByPath(this.services.store, this, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
-      const { error, ...file } = await this.services.client.call(
-        'inspect',
-        { source: this.#file.source, editorFormat: this.fallbackFormat, decryption: secrets ?? {} },
-        { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
-      );
+      const { error, ...file } = await this.services.machines
+        .of(this)
+        .call(
+          'inspect',
+          {
+            source: this.#file.source,
+            editorFormat: this.fallbackFormat,
+            decryption: secrets ?? {},
+          },
+          { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
+        );
       if (this.#reading === reading) this.#decryption = secrets;
       show({ kind: 'shown', shown: { ...file, error: error && toShownError(error) } });
       this.#tellStore(error !== undefined, secrets ?? {});
@@ -177,14 +187,15 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   /** The tree has to show what reading the file has found. Damage in the backup folder arrives by its watcher. */
   #tellStore(isDamaged: boolean, decryption: DecryptionSecrets): void {
-    const { store, client, log } = this.services;
+    const { store, machines, log } = this.services;
     const found = this.owner;
     if (found === undefined) return;
     const { entry, backup } = found;
     if (isDamaged) void store.refreshCopies(entry);
     else if (backup.undated && backup.check === 'none' && backup.copyOnly === undefined) {
       // An encrypted import gets its time only when it is verified.
-      client
+      machines
+        .of(this)
         .call('verify', { source: backupSourceOf(entry, backup.id), decryption }, { own: true })
         .catch((error: unknown) => log.warn(`${this.file}: ${toErrorInfo(error).message}`));
     }
@@ -201,7 +212,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   async unlock(): Promise<void> {
     while (this.#page.state.kind === 'locked' && !this.#isDisposed) {
       const { by, wrong } = this.#page.state;
-      const secrets = await askDecryption(this.services, this.file, by, wrong);
+      const secrets = await askDecryption(this.services, this, this.file, by, wrong);
       if (secrets === undefined) return;
       await this.read(secrets);
     }
@@ -209,7 +220,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   async verify(): Promise<void> {
     const { verifyFile } = await import('../backup/verifyBackup');
-    const { verification } = (await verifyFile(this.services, this.file, this.decryption)) ?? {};
+    const { verification } =
+      (await verifyFile(this.services, this, this.file, this.decryption)) ?? {};
     const { state } = this.#page;
     if (verification === undefined || state.kind !== 'shown') return;
     const hasData = verification.dataRead !== undefined;
@@ -221,6 +233,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const { restoreFile } = await import('../restore/restoreBackup');
     await restoreFile(
       this.services,
+      this,
       this.file,
       this.decryption,
       only && { choices: { only: [only] } },
@@ -231,7 +244,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   async copyJson(): Promise<void> {
     const keys = { depth: 2, filter: '' };
     const request = { source: this.#file.source, decryption: this.decryption, keys };
-    const { vendor } = await this.services.client.call('inspect', request);
+    const { vendor } = await this.services.machines.of(this).call('inspect', request);
     await vscode.env.clipboard.writeText(vendor?.json ?? '');
     flashStatusMessage('check', 'JSON copied');
   }
@@ -247,17 +260,19 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   /** Returns a page of a folder's entries or search results. Cancels a search that is still running. */
   async loadRows({ folder, text, sort, from, files }: RowsQuery): Promise<ContentsRows> {
     this.#searching?.abort();
-    const { client } = this.services;
+    const { machines } = this.services;
     const page = from === undefined ? { limit: FIRST_ROWS } : { limit: MORE_ROWS, from };
     if (text === '') {
       const query = { path: folder, sort, facts: true, ...page };
-      return this.withSession((session) => client.call('contentsList', { session, ...query }));
+      return this.withSession((session) =>
+        machines.of(this).call('contentsList', { session, ...query }),
+      );
     }
     const { signal } = (this.#searching = new AbortController());
     const query = { text, below: folder, secrets: false, ...page };
     const operation = files ? 'contentsFindInFiles' : 'contentsFind';
     const { found: entries, ...rest } = await this.withSession((session) =>
-      client.call(operation, { session, ...query }, this.#callOptions(signal)),
+      machines.of(this).call(operation, { session, ...query }, this.#callOptions(signal)),
     );
     // Files are searched only after the last page of the other matches.
     if ('files' in rest && rest.next !== undefined) delete rest.files;
@@ -297,11 +312,13 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   #openSession(): Promise<number> {
     if (this.#contents !== undefined) return this.#contents;
     const { signal } = (this.#opening = new AbortController());
-    const contents = this.services.client.call(
-      'contentsOpen',
-      { source: this.#file.source, decryption: this.decryption, damaged: true },
-      this.#callOptions(signal),
-    );
+    const contents = this.services.machines
+      .of(this)
+      .call(
+        'contentsOpen',
+        { source: this.#file.source, decryption: this.decryption, damaged: true },
+        this.#callOptions(signal),
+      );
     this.#contents = contents;
     contents.catch(() => {
       if (this.#contents === contents) this.#contents = undefined;
@@ -352,7 +369,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     this.#contents = undefined;
     // The session may already have ended with its process.
     contents
-      ?.then((session) => this.services.client.call('contentsClose', { session }))
+      ?.then((session) => this.services.machines.of(this).call('contentsClose', { session }))
       .catch(() => undefined);
   }
 }

@@ -74,7 +74,7 @@ export function connectPanel(
         const backup = owner && services.changes.previousOf(owner.entry, owner.backup);
         await (
           await import('./compareBackups')
-        ).compareBackup(services, owner, backup && { backup });
+        ).compareBackup(services, owner, backup && { ...owner, backup });
       }),
     restoreOnly: (selector) =>
       run(commands.restoreFile, () => document.restore(parseSelector(selector))),

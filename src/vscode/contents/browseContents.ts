@@ -1,5 +1,7 @@
+import { posix } from 'node:path';
 import * as vscode from 'vscode';
 import { parseSelector } from '../../core/model';
+import { askWhereToSave, receiveFile } from '../commands/download';
 import { withReadProgress } from '../documents/definitionContent';
 import { findBackupByPath } from '../store/findByPath';
 import type { Services } from '../services';
@@ -36,7 +38,9 @@ export async function showObjectActions(
 ): Promise<void> {
   // A file that belongs to no cluster can only be viewed.
   const owner =
-    contents.file === undefined ? undefined : findBackupByPath(services.store, contents.file);
+    contents.file === undefined
+      ? undefined
+      : findBackupByPath(services.store, contents, contents.file);
   const { live, restores } = owner?.entry.definition.capabilities.inside ?? {};
   const selector = restores?.(path) === true ? parseSelector(path) : undefined;
   const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
@@ -56,19 +60,25 @@ export async function showObjectActions(
   }
   const share = () => exportFolderAsJson(services, contents, path);
   if (isFolder) items.push(item('export', 'Export as JSON, without Secrets', share));
+  else
+    items.push(
+      item('desktop-download', 'Download…', () => downloadObject(services, contents, path)),
+    );
   items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
   await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
 }
 
 /** Exports everything in a folder, without secrets, as a new JSON document. */
 async function exportFolderAsJson(
-  { client, ui }: Services,
+  { machines, ui }: Services,
   contents: BrowsableContents,
   folder: string,
 ): Promise<void> {
   const query = { folder, limit: MAX_EXPORTED_OBJECTS, secrets: false };
   const { objects, next } = await withReadProgress(folder, (options) =>
-    contents.withSession((session) => client.call('contentsShare', { session, ...query }, options)),
+    contents.withSession((session) =>
+      machines.of(contents).call('contentsShare', { session, ...query }, options),
+    ),
   );
   const content = `${JSON.stringify({ from: contents.name, things: objects }, null, 2)}\n`;
   const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
@@ -79,4 +89,26 @@ async function exportFolderAsJson(
       next: 'To export all of them, run "cluster-backup cat --all".',
     });
   }
+}
+
+/** Saves the real content of an object, with its secrets, as a file of this machine. */
+async function downloadObject(
+  { machines, ui }: Services,
+  contents: BrowsableContents,
+  path: string,
+): Promise<void> {
+  const name = posix.basename(path);
+  const target = await askWhereToSave(ui, name, {
+    title: `Download ${name}`,
+    saveLabel: 'Download',
+  });
+  if (target === undefined) return;
+  await withReadProgress(name, (options) =>
+    contents.withSession((session) =>
+      receiveFile(target.fsPath, (to) =>
+        machines.of(contents).call('contentsSend', { session, path, to }, options),
+      ),
+    ),
+  );
+  void ui.info(`Saved ${target.fsPath}, not encrypted.`);
 }

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import * as vscode from 'vscode';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
 import { DATABASE_KIND } from '../../core/contents/databaseChanges';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { changesText } from '../../sheets/backup';
 import { tablesText } from '../../sheets/databaseChanges';
 import { serverNameOf } from '../../sheets/databases';
@@ -10,6 +11,7 @@ import { cacheComparisonTexts, withReadProgress } from '../documents/definitionC
 import { registerComparison } from '../documents/comparisonTabs';
 import type { ComparedDocument } from '../documents/comparisonTabs';
 import { editorErrors } from '../editorErrors';
+import { assertSameMachine } from '../machines/machines';
 import type { Services } from '../services';
 import { hasFile } from '../tree/backupItem';
 import { backupPicks, chooseBackup } from '../commands/choose';
@@ -43,6 +45,7 @@ export async function compareBackup(
   const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
+  assertSameMachine(entry, second?.entry ?? entry, 'The two backups');
   const { id } = backup;
   const now = {
     icon: 'pulse',
@@ -63,7 +66,7 @@ export async function compareBackup(
   const picked =
     second?.backup === undefined
       ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
-      : { other: services.store.entryOfBackup(second.backup.id).backup };
+      : { other: services.store.entryOfBackup(entry, second.backup.id).backup };
   if (picked === undefined) return;
   const first = await openBackupContents(services, entry, backup);
   if (first === undefined) return;
@@ -96,11 +99,12 @@ export async function compareFiles(
     });
   }
   const timeOf = async (path: string) =>
-    findBackupByPath(services.store, path)?.backup.created ?? (await stat(path)).mtimeMs;
-  const first = await openFileContents(services, one);
+    findBackupByPath(services.store, THIS_MACHINE, path)?.backup.created ??
+    (await stat(path)).mtimeMs;
+  const first = await openFileContents(services, THIS_MACHINE, one);
   let second: OpenContents | undefined;
   try {
-    second = await openFileContents(services, other, first.decryption);
+    second = await openFileContents(services, THIS_MACHINE, other, first.decryption);
     const isOlder = (await timeOf(one)) <= (await timeOf(other));
     await showDifferences(services, isOlder ? [first, second] : [second, first]);
   } finally {
@@ -110,11 +114,11 @@ export async function compareFiles(
 }
 
 async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
-  const { client, ui } = services;
+  const { machines, ui } = services;
   const request = { before: before.session, after: after.session, limit: MAX_DIFFERENCES };
   // The files of an incremental backup are read only now.
   const compared = await withReadProgress('the differences', (options) =>
-    client.call('contentsCompare', request, options),
+    machines.of(before).call('contentsCompare', request, options),
   );
   const { differences, next, databases = [] } = compared;
   const leftOut = notComparedTexts(compared).join(' ');
@@ -153,7 +157,11 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}${next === undefined ? '' : ', and more'}`;
   await vscode.commands.executeCommand(
     'vscode.changes',
-    registerComparison(title, { files: [before.file, after.file], documents }),
+    registerComparison(title, {
+      server: before.server,
+      files: [before.file, after.file],
+      documents,
+    }),
     changes,
   );
   if (next !== undefined) {

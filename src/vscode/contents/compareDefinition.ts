@@ -64,7 +64,7 @@ async function chooseObject(
 /** Reads only the part of the cluster that contains the object. */
 async function compareByPath(services: Services, entry: ClusterEntry, path: string, file: string) {
   const scope = entry.definition.capabilities.inside?.liveScope?.(path)?.scope;
-  const contents = await openFileContents(services, file);
+  const contents = await openFileContents(services, entry, file);
   await compareObjectWithLive(services, entry, contents, path, scope).finally(() =>
     contents.close(),
   );
@@ -73,13 +73,13 @@ async function compareByPath(services: Services, entry: ClusterEntry, path: stri
 /** Compares an object of an open backup with the backup's cluster, or with a cluster that the user picks. */
 export async function compareArchived(
   services: Services,
-  { file: path, decryption }: Pick<BackupDocument, 'file' | 'decryption'>,
+  { server, file: path, decryption }: Pick<BackupDocument, 'server' | 'file' | 'decryption'>,
   id: string,
 ): Promise<void> {
-  const candidates = services.store.entries.filter(
-    ({ definition }) => definition.capabilities.contents?.compare !== undefined,
-  );
-  const owner = findClusterByPath({ entries: candidates }, path);
+  const candidates = services.store
+    .entriesOn({ server })
+    .filter(({ definition }) => definition.capabilities.contents?.compare !== undefined);
+  const owner = findClusterByPath({ entries: candidates }, { server }, path);
   const entry = owner ?? (await pickCluster(services, candidates));
   if (entry !== undefined) await openDiff(services, entry, id, path, decryption);
 }
@@ -93,10 +93,10 @@ async function openDiff(
 ): Promise<void> {
   const { name } = entry.config;
   const noun = backupNounOf(entry);
-  const archived = await readBackupText(services, { path, id, as: 'portable' }, decryption);
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const archived = await readBackupText(services, entry, { path, id, as: 'portable' }, decryption);
+  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   const live = await withStatusBarProgress(`Loading ${objectNameOf(id)} from ${name}`, () =>
-    services.client.call('liveText', { cluster, id }),
+    services.machines.of(entry).call('liveText', { cluster, id }),
   );
   const { text, created } = archived;
   const left =
@@ -104,7 +104,7 @@ async function openDiff(
       ? await openReadOnlyText(`${objectNameOf(id)} (not in the ${noun})`, { of: 'nothing' }, '')
       : await openReadOnlyText(
           backupObjectTitle(id, created, noun),
-          { of: 'backup', path, id, as: 'portable' },
+          { of: 'backup', server: entry.server, path, id, as: 'portable' },
           text,
         );
   const right =

@@ -45,10 +45,10 @@ export function hostedPageUri(entry: ClusterEntry, hosted: HostedBackup): vscode
 export async function openHostedDocument(
   { store, hosted: listings }: Services,
   uri: vscode.Uri,
-  { cluster, id }: PageTarget,
+  { server, cluster, id }: PageTarget,
 ): Promise<HostedDocument> {
   if (requested?.entry.key === cluster && requested.hosted.id === id) return { ...requested, uri };
-  await store.reload();
+  await store.reload({ server });
   const entry = store.entries.find(({ key }) => key === cluster);
   if (entry) await listings.refresh(entry);
   const { backups, error } = entry ? listings.of(entry) : {};

@@ -38,11 +38,11 @@ function storedPageUri({ entry, backup }: ListedBackup): vscode.Uri {
 /** Reads an export as a text document, whose title says that it is not a backup. */
 async function exportUri(
   services: Services,
-  { config, definition }: ClusterEntry,
+  { server, config, definition }: ClusterEntry,
   { path, manifest }: BackupFile,
 ): Promise<vscode.Uri> {
-  const { text = '' } = await readBackupText(services, { path });
+  const { text = '' } = await readBackupText(services, { server }, { path });
   const noun = definition.capabilities.exports?.title ?? 'Export';
   const title = `${noun} of ${config.name} (${timeText(manifest.created)}), not a backup`;
-  return openReadOnlyText(title, { of: 'export', path }, text);
+  return openReadOnlyText(title, { of: 'export', server, path }, text);
 }

@@ -16,5 +16,9 @@ export async function openLiveObject(
     return opened.withSession(question).finally(() => opened.close());
   };
   const name = `${entry.config.name} now`;
-  await openObject(services, { cluster: entry.key, name, decryption: {}, withSession }, path);
+  await openObject(
+    services,
+    { server: entry.server, cluster: entry.key, name, decryption: {}, withSession },
+    path,
+  );
 }

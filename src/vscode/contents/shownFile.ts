@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import type { FilePage } from '../../runtime/messages/fileMessages';
 import { isRemote } from '../../core/copies/copyAddress';
@@ -22,7 +23,8 @@ export interface FileListener {
 }
 
 /** The file that a page shows. For a cluster's backup, it follows re-encryptions, repairs, and the move to a copy. */
-export class ShownFile implements vscode.Disposable {
+export class ShownFile implements vscode.Disposable, OnMachine {
+  readonly server: string | undefined;
   /** Undefined for a file that belongs to no cluster, and for a backup that was deleted. */
   listed: ListedFile | undefined;
   /** A path on disk, or the address of a copy. Empty until a page's backup is listed. */
@@ -39,7 +41,9 @@ export class ShownFile implements vscode.Disposable {
     private readonly store: ClusterStore,
     private readonly listener: FileListener,
   ) {
-    this.#backup = pageTargetOf(uri);
+    const target = pageTargetOf(uri);
+    this.#backup = target;
+    this.server = target?.server;
     this.path = this.#backup === undefined ? uri.fsPath : '';
     this.#locate();
     this.#watch();
@@ -53,7 +57,7 @@ export class ShownFile implements vscode.Disposable {
   /** @throws `core.unsupported` for a version from git, and `core.unknownBackup` */
   get source(): SourceRef {
     if (this.#backup === undefined) return { kind: 'file', path: pathOnDisk(this.uri) };
-    if (this.path !== '') return sourceOfPath(this.store, this.path);
+    if (this.path !== '') return sourceOfPath(this.store, this, this.path);
     throw coreErrors.unknownBackup({
       message: 'This backup was not found.',
       next: 'Select a backup in the Clusters view.',
@@ -64,8 +68,8 @@ export class ShownFile implements vscode.Disposable {
   async markAsRead(): Promise<void> {
     if (this.path === '') {
       // VS Code restores its tabs before the backups are listed.
-      await this.store.reload();
-      if (this.listed === undefined) await this.store.refreshCopies();
+      await this.store.reload(this);
+      if (this.listed === undefined) await this.store.refreshCopies(this);
     }
     this.#stamp = await this.#readStamp();
     this.state = 'same';
@@ -87,6 +91,11 @@ export class ShownFile implements vscode.Disposable {
 
   async #readStamp(): Promise<string | undefined> {
     if (this.isRemote) return this.listed && this.path;
+    // A server reports the changes of its files.
+    if (this.server !== undefined)
+      return this.listed?.file.state === 'present'
+        ? this.listed.file.manifest.sha256.stored
+        : undefined;
     const info = await stat(this.path).catch(() => undefined);
     return info && `${info.size} ${info.mtimeMs}`;
   }
@@ -119,16 +128,16 @@ export class ShownFile implements vscode.Disposable {
 
   #findBackup(): ListedBackup | undefined {
     if (this.#backup === undefined)
-      return this.uri.scheme === 'file' ? findBackupByPath(this.store, this.path) : undefined;
+      return this.uri.scheme === 'file' ? findBackupByPath(this.store, this, this.path) : undefined;
     const { cluster, id } = this.#backup;
-    const entry = this.store.entries.find(({ key }) => key === cluster);
+    const entry = this.store.entriesOn(this).find(({ key }) => key === cluster);
     const backup = entry?.backups.find(({ ids }) => ids.includes(id));
-    return entry && backup ? { entry, backup } : findBackupByPath(this.store, this.path);
+    return entry && backup ? { entry, backup } : findBackupByPath(this.store, this, this.path);
   }
 
   #watch(): void {
     this.#watcher?.dispose();
-    if (this.path === '' || this.isRemote) return;
+    if (this.path === '' || this.isRemote || this.server !== undefined) return;
     // Watch the folder, because a file name may contain glob characters.
     const pattern = new vscode.RelativePattern(vscode.Uri.file(dirname(this.path)), '*');
     const watcher = (this.#watcher = vscode.workspace.createFileSystemWatcher(pattern));

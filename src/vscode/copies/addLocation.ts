@@ -7,10 +7,12 @@ import { isRemote, locationText, locationsOf } from '../../core/copies/copyAddre
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { isInside, samePath } from '../../core/util/paths';
 import { commands } from '../../ids';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import { editorErrors } from '../editorErrors';
+import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { setupUiFor } from '../ui/machineUi';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
 import { errorMessage } from '../ui/messages/errorMessage';
 import { notify } from '../ui/messages/notify';
@@ -33,7 +35,7 @@ const ON_PLATFORM = { text: "The platform stores all backups, so they can't be c
 
 /** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and copies. */
 export async function addLocation(services: Services, argument?: ClusterArgument): Promise<void> {
-  const { ui, store } = services;
+  const { ui } = services;
   const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);
   const entry = await chooseCluster(services, argument, 'Select a cluster to copy', canCopy);
   if (entry === undefined) return;
@@ -41,20 +43,9 @@ export async function addLocation(services: Services, argument?: ClusterArgument
     showAdvice(services, ON_PLATFORM);
     return;
   }
-  const { name, file, backupFolder } = entry.config;
-  const wizard = new LocationWizard(ui, {
-    title: `Add Location for Copies of ${name}`,
-    problemOf: (address) => problemOf(entry, address),
-    loadRemotes: () => loadRemotes(services),
-  });
-  const address = await askUntilItWorks(services, wizard, async (typed, options) => {
-    const params = { backupFolder, cluster: name, at: resolvedAddress(entry, typed) };
-    await services.client.call('testLocation', params, options);
-    return typed;
-  });
-  if (address === undefined || !(await confirmEncryption(services, entry, address))) return;
-  await changeConfigText(file, (text) => addCopyLocation(text, name, address));
-  await store.reload();
+  const { name } = entry.config;
+  const address = await askAndAddLocation(services, entry);
+  if (address === undefined) return;
   const added = withCurrentEntry(services, { entry }) as { entry: ClusterEntry };
   const hasBackups = backupsInFolder(entry).length > 0;
   const step = nextSetupStep(added.entry);
@@ -73,14 +64,38 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   );
 }
 
-/** Returns the address as the configuration will be read. */
-function resolvedAddress({ config }: ClusterEntry, address: string): string {
-  return isRemote(address) ? address : resolveConfigPath(config.file, address);
+/** Returns the address that was added, or undefined if the user cancels. */
+export async function askAndAddLocation(
+  services: Services,
+  entry: ClusterEntry,
+): Promise<string | undefined> {
+  const machine = services.machines.of(entry);
+  const { name, file, backupFolder } = entry.config;
+  const wizard = new LocationWizard(setupUiFor(services.ui, entry), {
+    title: `Add Location for Copies of ${name}`,
+    problemOf: (address) => problemOf(entry, address),
+    loadRemotes: () => loadRemotes(machine),
+  });
+  const address = await askUntilItWorks(services, machine, wizard, async (typed, options) => {
+    const params = {
+      backupFolder,
+      cluster: name,
+      at: await machine.call('resolveAddress', { file, address: typed }),
+    };
+    await machine.call('testLocation', params, options);
+    return typed;
+  });
+  if (address === undefined || !(await confirmEncryption(services, entry, address)))
+    return undefined;
+  await changeConfigText(services, configFileOf(entry), (text) =>
+    addCopyLocation(text, name, address),
+  );
+  return address;
 }
 
 function problemOf(entry: ClusterEntry, address: string): string | undefined {
   const { name, backupFolder } = entry.config;
-  const at = resolvedAddress(entry, address);
+  const at = isRemote(address) ? address : resolveConfigPath(entry.config.file, address);
   const isSame = (other: string) => (isRemote(at) ? other === at : samePath(other, at));
   if (locationsOf(entry.config).some(isSame)) return `${name} already has this location.`;
   const isInBackupFolder = !isRemote(at) && (isSame(backupFolder) || isInside(backupFolder, at));
@@ -88,8 +103,8 @@ function problemOf(entry: ClusterEntry, address: string): string | undefined {
 }
 
 /** @throws `copies.noRclone`, `editor.noItems` */
-export async function loadRemotes({ client }: Services): Promise<string[]> {
-  const remotes = await client.call('rcloneRemotes', {});
+export async function loadRemotes(machine: Machine): Promise<string[]> {
+  const remotes = await machine.call('rcloneRemotes', {});
   if (remotes.length > 0) return remotes;
   throw editorErrors.noItems({
     message: 'rclone has no remote yet: set one up with "rclone config".',
@@ -100,6 +115,7 @@ export async function loadRemotes({ client }: Services): Promise<string[]> {
 /** Asks until an address passes a test, and returns its result. Undefined if the user cancels. */
 export async function askUntilItWorks<T>(
   services: Services,
+  machine: Machine,
   wizard: LocationWizard,
   test: (address: string, options: CallOptions) => Promise<T>,
 ): Promise<T | undefined> {
@@ -109,7 +125,9 @@ export async function askUntilItWorks<T>(
     const typed = address;
     const location = locationText(address);
     try {
-      return await testWithKeys(services, typed, wizard.keys, (options) => test(typed, options));
+      return await testWithKeys(services, machine, typed, wizard.keys, (options) =>
+        test(typed, options),
+      );
     } catch (error) {
       if (isCancellation(error)) throw error;
       const info = toErrorInfo(error);

@@ -35,7 +35,7 @@ export async function copyBackupsNow(
   const { name, backupFolder, policy } = entry.config;
   const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;
   const showActivity = ['Show Activity', `${views.activity}.focus`] as const;
-  const reports = await run(services, `Copy backups of ${name}`, 'copyBackups', {
+  const reports = await run(services, entry, `Copy backups of ${name}`, 'copyBackups', {
     backupFolder,
     cluster: name,
     policy,

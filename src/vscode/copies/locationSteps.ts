@@ -1,4 +1,4 @@
-import { parseCopyAddress } from '../../core/copies/copyAddress';
+import { parseCopyAddress, locationText } from '../../core/copies/copyAddress';
 import { BACK } from '../ui/ui';
 import type { Step, Ui } from '../ui/ui';
 import type { AccessKeys } from '../../core/copies/bucketKeys';
@@ -34,7 +34,7 @@ type Answers = Partial<Record<Field, string>>;
 export const KEY_INPUTS = {
   keyId: { prompt: 'Enter the access key ID.' },
   secretKey: {
-    prompt: 'Enter the secret access key. VS Code stores it in its secret storage.',
+    prompt: 'Enter the secret access key.',
     password: true,
   },
 };
@@ -66,6 +66,8 @@ const LOOKS_LIKE_KEY = /^(A[KS]IA[A-Z0-9]{12,}|[\w/+]{40})$|[=:]/;
 
 export interface LocationInputs {
   title: string;
+  /** An address to try first. Only the keys of its bucket are asked for. */
+  known?: string | undefined;
   /** Returns why a well-formed address can't be added. */
   problemOf: (address: string) => string | undefined;
   loadRemotes: () => Promise<readonly string[]>;
@@ -77,6 +79,7 @@ export class LocationWizard {
   #kind: (typeof KINDS)[number] | undefined;
   /** A single remote is taken without a question, and is no step. */
   #hasOneRemote = false;
+  #hasAsked = false;
 
   constructor(
     private readonly ui: Ui,
@@ -85,6 +88,9 @@ export class LocationWizard {
 
   /** Returns undefined if the user cancels. Another call starts at the first question after the type. */
   async ask(): Promise<string | undefined> {
+    const known = this.#hasAsked ? undefined : this.inputs.known;
+    this.#hasAsked = true;
+    if (known !== undefined) return this.#askKeysOf(known);
     let at = this.#kind === undefined ? 0 : 1;
     for (;;) {
       const step = { title: this.inputs.title, step: at + 1, canGoBack: at > 0 };
@@ -116,6 +122,24 @@ export class LocationWizard {
     const { keyId, secretKey } = this.#answers;
     if (this.#kind?.id !== 's3' || !keyId || !secretKey) return undefined;
     return { accessKeyId: keyId, secretAccessKey: secretKey };
+  }
+
+  async #askKeysOf(address: string): Promise<string | undefined> {
+    const parsed = parseCopyAddress(address);
+    if (typeof parsed === 'string' || parsed.kind !== 's3' || parsed.options.profile !== undefined)
+      return address;
+    this.#kind = KINDS[1];
+    Object.assign(this.#answers, parsed.options, { bucket: address.split('?')[0] });
+    for (const field of ['keyId', 'secretKey'] as const) {
+      const answer = await this.#askField('s3', field, {
+        title: `Keys of ${locationText(address)}`,
+        canGoBack: false,
+      });
+      if (typeof answer !== 'string') return undefined;
+      this.#answers[field] = answer.trim();
+      if (this.#answers[field] === '') break;
+    }
+    return address;
   }
 
   async #askField(kind: Kind, field: Field, step: Step) {

@@ -33,7 +33,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const { name, system, backupFolder, connection } = entry.config;
   const bucket = incrementalSettingsIn(connection)?.bucket;
   const cluster = { name, system, backupFolder, bucket, policy: { copies: copyTargets(entry) } };
-  const plan = await runOperation(services, `List the copies of ${name}`, 'planRefill', {
+  const plan = await runOperation(services, entry, `List the copies of ${name}`, 'planRefill', {
     cluster,
   });
   const { wanted, damaged, unknown, notMounted } = plan;
@@ -79,9 +79,11 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   if (!(await ui.confirm({ ...dialog, accept }))) return;
   const decryption = await configuredDecryption(services, entry);
   const title = `${accept} ${counted(wanted.length, noun)} of ${name}`;
-  const { refilled, failed } = await store.refreshAfter(
-    runOperation(services, title, 'refill', { cluster, plan, decryption }),
-  );
+  const { refilled, failed } = await runOperation(services, entry, title, 'refill', {
+    cluster,
+    plan,
+    decryption,
+  });
   if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
   // A file that can't be verified now stays marked as damaged.
   const { backups } = store.entries.find(({ key }) => key === entry.key) ?? entry;

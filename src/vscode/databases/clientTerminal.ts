@@ -4,10 +4,16 @@ import { printable } from '../../text/escape';
 
 type Input = Awaited<ReturnType<DatabaseUser['read']>>;
 
+/** Starts of control sequences that do more than draw: they could use the clipboard, or make links. */
+// eslint-disable-next-line no-control-regex -- They are what is looked for.
+const BEYOND_THE_SCREEN = /\x1b(?![[(=>78M])|[\x80-\x9f]/g;
+
 /** A terminal of the editor for a program that an operation runs. It has no process, so no secret has to be passed on. */
 export class ClientTerminal {
   readonly #output = new vscode.EventEmitter<string>();
   readonly #decoder = new TextDecoder();
+  /** The start of a control sequence, whose rest is in the next bytes. */
+  #unfinished = '';
   readonly #inputs: Input[] = [];
   #onInput = (): void => undefined;
   #terminal: vscode.Terminal | undefined;
@@ -34,7 +40,9 @@ export class ClientTerminal {
 
   readonly write = async (bytes: Uint8Array): Promise<void> => {
     await this.#open();
-    this.#output.fire(this.#decoder.decode(bytes, { stream: true }));
+    const text = this.#unfinished + this.#decoder.decode(bytes, { stream: true });
+    this.#unfinished = text.endsWith('\x1b') ? '\x1b' : '';
+    this.#output.fire(text.replace(BEYOND_THE_SCREEN, ''));
   };
 
   dispose(): void {

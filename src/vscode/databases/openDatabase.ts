@@ -55,7 +55,9 @@ export async function openDatabase(
       const { running } = await withProgress(`Open ${name}`, async ({ signal, report }) => {
         const progress = (update: ProgressUpdate) => report(progressText(update, undefined));
         const params = { ...request, decryption, read, write };
-        const call = services.client.call('openDatabase', params, { own: true, signal, progress });
+        const call = services.machines
+          .of(entry)
+          .call('openDatabase', params, { own: true, signal, progress });
         await Promise.race([call, shown]);
         return { running: call };
       });
@@ -65,5 +67,5 @@ export async function openDatabase(
     }
   };
   const configured = await configuredDecryption(services, entry);
-  await withDecryption(services, path, { ...configured, ...known }, run);
+  await withDecryption(services, entry, path, { ...configured, ...known }, run);
 }

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import { SPECIAL_KINDS, fileNamesOf } from '../../core/history/fileNames';
 import type { ContentsEntry, DecryptionSecrets } from '../../core/ports';
@@ -69,10 +69,10 @@ export class ClusterFolderFiles {
           message: 'This workspace is not trusted, so the backup was not read.',
         });
       }
-      const id = uri.authority.toUpperCase();
+
       const folder =
         this.#folders.get(uri.authority) ??
-        new BackupFolder(this.services, id, () => this.retry(uri));
+        new BackupFolder(this.services, backupOfFolder(uri), () => this.retry(uri));
       this.#folders.set(uri.authority, folder);
       let entry = ROOT;
       for (const name of names) {
@@ -87,6 +87,12 @@ export class ClusterFolderFiles {
       throw vscode.FileSystemError.Unavailable(editorText(`${message} ${next}`));
     }
   }
+}
+
+/** See `clusterFolderUri`. */
+function backupOfFolder({ authority }: vscode.Uri): OnMachine & { id: string } {
+  const [id = '', server] = authority.split('.');
+  return { id: id.toUpperCase(), server: server && Buffer.from(server, 'hex').toString() };
 }
 
 /** Returns the names below the folder itself. */
@@ -113,7 +119,7 @@ class BackupFolder {
 
   constructor(
     private readonly services: Services,
-    private readonly id: string,
+    private readonly shown: OnMachine & { id: string },
     private readonly retry: () => Promise<void>,
   ) {}
 
@@ -128,7 +134,7 @@ class BackupFolder {
   async read({ path, kind }: ContentsEntry): Promise<Uint8Array> {
     const read = (secrets: boolean) =>
       this.#withSession((session) =>
-        this.services.client.call('contentsRead', { session, path, secrets }),
+        this.services.machines.of(this.shown).call('contentsRead', { session, path, secrets }),
       );
     const { bytes, masked, facts } = await read(false);
     if (SPECIAL_KINDS.has(kind)) return Buffer.from(`${JSON.stringify(facts, null, 2)}\n`);
@@ -158,7 +164,7 @@ class BackupFolder {
   close(): void {
     // The session may already have ended with its process.
     this.#session
-      ?.then((session) => this.services.client.call('contentsClose', { session }))
+      ?.then((session) => this.services.machines.of(this.shown).call('contentsClose', { session }))
       .catch(() => undefined);
   }
 
@@ -168,7 +174,7 @@ class BackupFolder {
     do {
       const query = { path, from, limit: PAGE_SIZE };
       const page = await this.#withSession((session) =>
-        this.services.client.call('contentsList', { session, ...query }),
+        this.services.machines.of(this.shown).call('contentsList', { session, ...query }),
       );
       entries.push(...page.entries);
       from = page.next;
@@ -190,19 +196,19 @@ class BackupFolder {
   }
 
   async #open(): Promise<number> {
-    const { services, id } = this;
+    const { services } = this;
     try {
       const { entry, backup } = await this.#findBackup();
-      const source = backupSourceOf(entry, id);
+      const source = backupSourceOf(entry, this.shown.id);
       const open = async (decryption: DecryptionSecrets) => {
         const session = await withReadProgress(backup.files[0].path, (options) =>
-          services.client.call('contentsOpen', { source, decryption }, options),
+          services.machines.of(this.shown).call('contentsOpen', { source, decryption }, options),
         );
         this.#decryption = decryption;
         return session;
       };
       const known = this.#decryption ?? (await configuredDecryption(services, entry));
-      return await readWithDecryption(services, backup.files[0].path, open, known);
+      return await readWithDecryption(services, this.shown, backup.files[0].path, open, known);
     } catch (cause) {
       const error = isCancellation(cause)
         ? coreErrors.cancelled({
@@ -219,12 +225,12 @@ class BackupFolder {
   async #findBackup() {
     const { store } = this.services;
     // After a window reload, the Explorer asks before the backups are listed.
-    if (!store.findBackup(this.id)) await store.reload();
-    if (!store.findBackup(this.id)) await store.refreshCopies();
-    const found = store.findBackup(this.id);
+    if (!store.findBackup(this.shown, this.shown.id)) await store.reload(this.shown);
+    if (!store.findBackup(this.shown, this.shown.id)) await store.refreshCopies(this.shown);
+    const found = store.findBackup(this.shown, this.shown.id);
     if (found !== undefined) return found;
     throw coreErrors.unknownBackup({
-      message: `The folder shows backup ${this.id}, which is not in the backup folder of a configured cluster.`,
+      message: `The folder shows backup ${this.shown.id}, which is not in the backup folder of a configured cluster.`,
       next: 'Close the folder, and run "Open Cluster at a Time…" again.',
     });
   }

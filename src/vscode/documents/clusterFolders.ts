@@ -1,4 +1,6 @@
 import * as vscode from 'vscode';
+import { applicableEntries } from '../../core/sheet';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { Services } from '../services';
 import type { ClusterFolderFiles } from './clusterFolderFiles';
 
@@ -9,13 +11,20 @@ const changed = new vscode.EventEmitter<vscode.FileChangeEvent[]>();
 let loaded: Promise<ClusterFolderFiles> | undefined;
 
 /**
- * Returns `cluster-backup-at://ID/NAME`. The ID of the backup is all that is needed after a window reload.
+ * Returns `cluster-backup-at://ID.SERVER/NAME`, which has all that is needed after a window reload.
  *
  * @param name the name of the folder when it is copied
  */
-export function clusterFolderUri(backupId: string, name: string): vscode.Uri {
+export function clusterFolderUri(
+  { server }: OnMachine,
+  backupId: string,
+  name: string,
+): vscode.Uri {
   // VS Code writes an authority in lower case.
-  const authority = backupId.toLowerCase();
+  const authority = applicableEntries([
+    backupId.toLowerCase(),
+    server && Buffer.from(server).toString('hex'),
+  ]).join('.');
   return vscode.Uri.from({ scheme: FOLDER_SCHEME, authority, path: `/${name}` });
 }
 

@@ -18,7 +18,12 @@ export async function compareBackupObjectWithLive(
   path: string,
 ): Promise<void> {
   const source = backupSourceOf(entry, backup.id);
-  const details = { file: backup.files[0].path, name: backupName(backup), decryption };
+  const details = {
+    server: entry.server,
+    file: backup.files[0].path,
+    name: backupName(backup),
+    decryption,
+  };
   const contents = await openSource(services, source, details);
   try {
     await compareObjectWithLive(services, entry, contents, path);

@@ -4,6 +4,7 @@ import { parseSelector } from '../../core/model';
 import type { ItemSelector } from '../../core/model';
 import type { UndoChoices } from '../../core/plan';
 import { contextKeys } from '../../ids';
+import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { findBackupByPath } from '../store/findByPath';
@@ -18,7 +19,7 @@ export interface ComparedDocument {
 }
 
 /** An object in a tab that can be restored. */
-export interface RestorableObject extends ComparedDocument {
+export interface RestorableObject extends ComparedDocument, OnMachine {
   file: string;
   /** Set if the object goes back into the cluster of its backup. */
   owner?: { entry: ClusterEntry; backup: StoredBackup };
@@ -27,7 +28,7 @@ export interface RestorableObject extends ComparedDocument {
 }
 
 /** What a tab compares. VS Code does not report the documents of a list, and an empty side has no backup. */
-interface Comparison {
+interface Comparison extends OnMachine {
   /** The files of the earlier and the later backup. A live cluster has none. */
   files: readonly [string | undefined, string | undefined];
   /** Set for a list of differences. */
@@ -72,8 +73,10 @@ function comparisonOf(tab: vscode.Tab): Comparison | undefined {
 /** Returns the changes that the active tab shows, if they can be undone. */
 export function undoableChanges({ store }: Services): BackupChanges | undefined {
   const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
-  const { files = [], path, documents } = (tab && comparisonOf(tab)) ?? {};
-  const [from, to] = files.map((file) => (file ? findBackupByPath(store, file) : undefined));
+  const { server, files = [], path, documents } = (tab && comparisonOf(tab)) ?? {};
+  const [from, to] = files.map((file) =>
+    file ? findBackupByPath(store, { server }, file) : undefined,
+  );
   if (from?.entry.definition.capabilities.undo === undefined) return undefined;
   const isLive = documents !== undefined && files[1] === undefined;
   if (!isLive && from.entry !== to?.entry) return undefined;
@@ -92,12 +95,13 @@ export function restorableObjects({ store }: Services): RestorableObject[] {
   const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
   const owners = new Map<string, ReturnType<typeof findBackupByPath>>();
   return (tab ? documentsOf(tab) : []).flatMap((document) => {
-    const { file, path = '' } = locationOf(document.uri);
+    const { server, file, path = '' } = locationOf(document.uri);
     const selector = parseSelector(path);
     if (file === undefined || selector === undefined) return [];
-    if (!owners.has(file)) owners.set(file, findBackupByPath(store, file));
-    const owner = owners.get(file);
-    const object = { ...document, file, path, selector };
+    if (!owners.has(withServer(file, { server })))
+      owners.set(withServer(file, { server }), findBackupByPath(store, { server }, file));
+    const owner = owners.get(withServer(file, { server }));
+    const object = { ...document, server, file, path, selector };
     const restores = ({ definition }: ClusterEntry) =>
       definition.capabilities.inside?.restores?.(path);
     if (owner && restores(owner.entry)) return { ...object, owner };
@@ -105,7 +109,7 @@ export function restorableObjects({ store }: Services): RestorableObject[] {
     const takesIt = (entry: ClusterEntry) =>
       restores(entry) &&
       entry.definition.capabilities.otherFormats?.some((id) => id === (format ?? id));
-    return store.entries.some(takesIt) ? object : [];
+    return store.entriesOn(object).some(takesIt) ? object : [];
   });
 }
 
@@ -115,11 +119,13 @@ export function objectsWithHistory({ store }: Services): { entry: ClusterEntry; 
   const owners = new Map<string, ClusterEntry | undefined>();
   const objects = new Map<string, { entry: ClusterEntry; path: string }>();
   for (const { uri } of tab ? documentsOf(tab) : []) {
-    const { file, cluster, path } = locationOf(uri);
-    if (file !== undefined && !owners.has(file))
-      owners.set(file, findBackupByPath(store, file)?.entry);
+    const { server, file, cluster, path } = locationOf(uri);
+    if (file !== undefined && !owners.has(withServer(file, { server })))
+      owners.set(withServer(file, { server }), findBackupByPath(store, { server }, file)?.entry);
     const entry =
-      file === undefined ? store.entries.find(({ key }) => key === cluster) : owners.get(file);
+      file === undefined
+        ? store.entries.find(({ key }) => key === cluster)
+        : owners.get(withServer(file, { server }));
     if (path !== undefined && entry?.definition.capabilities.inside !== undefined)
       objects.set(`${entry.key} ${path}`, { entry, path });
   }
@@ -136,13 +142,14 @@ function documentsOf(tab: vscode.Tab): readonly ComparedDocument[] {
 
 /** Returns the object that a document shows, and the file of its backup or the key of its live cluster. */
 export function locationOf(uri: vscode.Uri): {
+  server?: string | undefined;
   file?: string | undefined;
   cluster?: string | undefined;
   path?: string;
 } {
   const query = uri.scheme === DEFINITION_SCHEME ? parseDefinitionUri(uri) : undefined;
   if (query?.of === 'object') return query;
-  return query?.of === 'backup' ? { file: query.path, path: query.id } : {};
+  return query?.of === 'backup' ? { server: query.server, file: query.path, path: query.id } : {};
 }
 
 let isWatching = false;

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { CallOptions } from '../../runtime/workers/caller';
 import { coreErrors } from '../../core/errors';
 import type { DecryptionSecrets, TextForm } from '../../core/ports';
@@ -53,48 +54,52 @@ export async function provideDefinitionText(services: Services, uri: vscode.Uri)
   if (query === undefined) throw sourceGoneError('Cluster Backup did not create this document.');
   if (query.of === 'nothing') return '';
   if (query.of === 'retention' || query.of === 'config') return query.text;
+  const on = { server: 'server' in query ? query.server : undefined };
+  // VS Code restores its tabs before the clusters are known.
+  if (services.store.entriesOn(on).length === 0) await services.store.reload(on);
   if (query.of === 'object')
     return (await import('./objectDocuments')).reloadObjectText(services, query);
   if (query.of === 'backup' || query.of === 'export')
-    return (await readBackupText(services, query)).text ?? '';
+    return (await readBackupText(services, on, query)).text ?? '';
   const entry = services.store.entries.find(({ key }) => key === query.cluster);
   if (entry === undefined) throw sourceGoneError('The cluster is no longer configured.');
   if (query.of === 'prune') return loadPrunePlanText(services, entry);
-  const cluster = await services.store.resolve(entry, services.secrets.stored);
-  return (await services.client.call('liveText', { cluster, id: query.id })) ?? '';
+  const cluster = await services.store.resolve(entry, 'stored');
+  return (await services.machines.of(entry).call('liveText', { cluster, id: query.id })) ?? '';
 }
 
 async function loadPrunePlanText(services: Services, entry: ClusterEntry): Promise<string> {
   const { policy } = entry.config;
   if (policy === undefined) throw sourceGoneError('The cluster no longer has a policy.');
-  const target = await resolvePruneTarget(services.store, entry, services.secrets.stored);
-  const plan = await services.client.call('planPrune', { ...target, policy });
+  const target = await resolvePruneTarget(services.store, entry, 'stored');
+  const plan = await services.machines.of(entry).call('planPrune', { ...target, policy });
   return pruneDocument(prunesOnPlatform(entry) ? withNamesAsLabels(plan) : plan, fullTimeText);
 }
 
 /** Reads a definition from a backup, or a whole export if there is no ID. Asks for the passphrase if needed. */
 export function readBackupText(
   services: Services,
+  on: OnMachine,
   { path, id, as = 'json' }: { path: string; id?: string; as?: TextForm },
   knownSecrets?: DecryptionSecrets,
 ): Promise<{ text?: string; created?: string }> {
-  const request = { source: sourceOfPath(services.store, path), id, as };
+  const request = { source: sourceOfPath(services.store, on, path), id, as };
   const read = (decryption: DecryptionSecrets) =>
     withReadProgress(path, (options) =>
-      services.client.call('backupText', { ...request, decryption }, options),
+      services.machines.of(on).call('backupText', { ...request, decryption }, options),
     );
-  return readWithDecryption(services, path, read, knownSecrets);
+  return readWithDecryption(services, on, path, read, knownSecrets);
 }
 
 /** Opens a definition from an open backup as a separate document. */
 export async function openBackupText(
   services: Services,
-  { file: path, decryption }: { file: string; decryption: DecryptionSecrets },
+  { server, file: path, decryption }: OnMachine & { file: string; decryption: DecryptionSecrets },
   id: string,
   as: 'json' | 'compose',
 ): Promise<void> {
-  const query = { path, id, as };
-  const { text, created } = await readBackupText(services, query, decryption);
+  const query = { server, path, id, as };
+  const { text, created } = await readBackupText(services, { server }, query, decryption);
   if (text === undefined) throw sourceGoneError(`The backup does not contain ${id} in this form.`);
   const uri = await openReadOnlyText(
     backupObjectTitle(id, created),
@@ -111,14 +116,16 @@ export async function openBackupText(
  */
 export async function readWithDecryption<T>(
   services: Services,
+  on: OnMachine,
   path: string,
   read: (decryption: DecryptionSecrets) => Promise<T>,
   knownSecrets?: DecryptionSecrets,
 ): Promise<T> {
-  const owner = knownSecrets === undefined ? findClusterByPath(services.store, path) : undefined;
+  const owner =
+    knownSecrets === undefined ? findClusterByPath(services.store, on, path) : undefined;
   const configured =
     owner === undefined ? (knownSecrets ?? {}) : await configuredDecryption(services, owner);
-  const found = await withDecryption(services, path, configured, read);
+  const found = await withDecryption(services, on, path, configured, read);
   if (found === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
   return found;
 }

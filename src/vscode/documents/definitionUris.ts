@@ -3,9 +3,13 @@ import * as z from 'zod';
 import { DEFINITION_SCHEME } from './definitionDocuments';
 import { timeText } from '../../text/localTime';
 
+/** Where a file is, unless on this machine. */
+const server = z.string().optional();
+
 const querySchema = z.discriminatedUnion('of', [
   z.object({
     of: z.literal('backup'),
+    server,
     /** The backup's file. */
     path: z.string(),
     id: z.string(),
@@ -14,6 +18,7 @@ const querySchema = z.discriminatedUnion('of', [
   /** An object in a backup's contents, by its path. */
   z.object({
     of: z.literal('object'),
+    server,
     /** The backup's file. Missing for an object of a live cluster. */
     file: z.string().optional(),
     /** The key of the live cluster. */
@@ -24,7 +29,7 @@ const querySchema = z.discriminatedUnion('of', [
     secrets: z.literal(true).optional(),
   }),
   /** A whole export. */
-  z.object({ of: z.literal('export'), path: z.string() }),
+  z.object({ of: z.literal('export'), server, path: z.string() }),
   z.object({ of: z.literal('live'), cluster: z.string(), id: z.string() }),
   /**
    * A platform's settings before or after a change. The text is in the URI, because it is short and the new settings

@@ -51,11 +51,17 @@ export async function openObjectOfBackup(
   path: string,
   decryption: DecryptionSecrets,
 ): Promise<void> {
-  const details = { file: backup.files[0].path, name: backupName(backup), decryption };
+  const details = {
+    server: entry.server,
+    file: backup.files[0].path,
+    name: backupName(backup),
+    decryption,
+  };
   const source = backupSourceOf(entry, backup.id);
   const withSession: BrowsableContents['withSession'] = async (question) => {
     const opened = await readWithDecryption(
       services,
+      entry,
       backup.files[0].path,
       (secrets) => openSource(services, source, { ...details, decryption: secrets }),
       decryption,
@@ -68,12 +74,12 @@ export async function openObjectOfBackup(
 /** Reads an object's text again for a document that VS Code reopens, for example after a window reload. */
 export async function reloadObjectText(
   services: Services,
-  { file, path, secrets }: Extract<DefinitionQuery, { of: 'object' }>,
+  { server, file, path, secrets }: Extract<DefinitionQuery, { of: 'object' }>,
 ): Promise<string> {
   if (file === undefined) {
     throw coreErrors.unknownBackup({ message: 'The source of this document no longer exists.' });
   }
-  const opened = await openFileContents(services, file);
+  const opened = await openFileContents(services, { server }, file);
   try {
     return (await readObject(services, opened, path, secrets))?.text ?? '';
   } finally {
@@ -82,14 +88,14 @@ export async function reloadObjectText(
 }
 
 export function objectDocument(
-  { file, cluster, name }: Pick<BrowsableContents, 'file' | 'cluster' | 'name'>,
+  { server, file, cluster, name }: Pick<BrowsableContents, 'server' | 'file' | 'cluster' | 'name'>,
   path: string,
   form: DocumentForm,
   secrets?: true,
 ) {
   const query = {
     ...({ of: 'object', path, form } as const),
-    ...defined({ file, cluster, secrets }),
+    ...defined({ server, file, cluster, secrets }),
   };
   const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
   // The URI has the same name on both sides, or the diff would show a renamed file.
@@ -109,14 +115,14 @@ export function formOf({ content }: ShownVersion): DocumentForm {
 
 /** Reads both sides of a diff. A side is undefined if the object does not exist there. */
 export async function readChange(
-  { client }: Services,
+  { machines }: Services,
   left: BrowsableContents,
   right: BrowsableContents,
   path: string,
 ) {
   const { before, after, isSame } = await left.withSession((before) =>
     right.withSession((after) =>
-      client.call('contentsVersions', { before, after, path, maxBytes: Infinity }),
+      machines.of(left).call('contentsVersions', { before, after, path, maxBytes: Infinity }),
     ),
   );
   const [oldText, newText] = isSame ? [textOf(before), textOf(after)] : changeTexts(before, after);
@@ -128,7 +134,7 @@ export async function readChange(
 
 /** Reads an object as text. Returns undefined if it does not exist. */
 async function readObject(
-  { client }: Services,
+  { machines }: Services,
   contents: BrowsableContents,
   path: string,
   secrets?: true,
@@ -136,7 +142,7 @@ async function readObject(
   try {
     const query = { path, secrets: secrets === true };
     const { bytes, masked } = await contents.withSession((session) =>
-      client.call('contentsRead', { session, ...query }),
+      machines.of(contents).call('contentsRead', { session, ...query }),
     );
     const value = formatValue(Buffer.from(bytes));
     const form = documentFormOf(value);

@@ -7,12 +7,12 @@ import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { readWithDecryption, withReadProgress } from './definitionContent';
 import { findBackupByPath, sourceOfPath } from '../store/findByPath';
 import type { Services } from '../services';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 
 /** The browsable contents of a backup or a cluster. */
-export interface BrowsableContents {
+export interface BrowsableContents extends OnMachine {
   /** The backup's file. Undefined for a live cluster. */
   readonly file?: string;
   /** The key of a live cluster. */
@@ -40,22 +40,33 @@ export async function openBackupContents(
   const [{ path }] = backup.files;
   const source = backupSourceOf(entry, backup.id);
   const configured = await configuredDecryption(services, entry);
-  return withDecryption(services, path, configured, (decryption) =>
-    openSource(services, source, { file: path, name: backupName(backup), decryption }),
+  return withDecryption(services, entry, path, configured, (decryption) =>
+    openSource(services, source, {
+      server: entry.server,
+      file: path,
+      name: backupName(backup),
+      decryption,
+    }),
   );
 }
 
 /** @throws `core.cancelled` if the file is encrypted and the user enters no secret */
 export function openFileContents(
   services: Services,
+  on: OnMachine,
   file: string,
   knownSecrets?: DecryptionSecrets,
 ): Promise<OpenContents> {
-  const listed = findBackupByPath(services.store, file);
+  const listed = findBackupByPath(services.store, on, file);
   const name = listed ? backupName(listed.backup) : basename(file);
   const open = (decryption: DecryptionSecrets) =>
-    openSource(services, sourceOfPath(services.store, file), { file, name, decryption });
-  return readWithDecryption(services, file, open, knownSecrets);
+    openSource(services, sourceOfPath(services.store, on, file), {
+      server: on.server,
+      file,
+      name,
+      decryption,
+    });
+  return readWithDecryption(services, on, file, open, knownSecrets);
 }
 
 export async function openSource(
@@ -64,7 +75,9 @@ export async function openSource(
   details: Omit<BrowsableContents, 'withSession'>,
 ) {
   const session = await withReadProgress(details.file ?? details.name, (options) =>
-    services.client.call('contentsOpen', { source, decryption: details.decryption }, options),
+    services.machines
+      .of(details)
+      .call('contentsOpen', { source, decryption: details.decryption }, options),
   );
   return toOpenContents(services, { ...details, session });
 }
@@ -75,12 +88,13 @@ export async function openLiveContents(
   scope?: BackupScope,
 ): Promise<OpenContents> {
   const { name } = entry.config;
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   const session = await withReadProgress(name, (options) =>
-    services.client.call('contentsOpenLive', { cluster, scope }, options),
+    services.machines.of(entry).call('contentsOpenLive', { cluster, scope }, options),
   );
   return toOpenContents(services, {
     session,
+    server: entry.server,
     cluster: entry.key,
     name: `${name} now`,
     decryption: {},
@@ -88,15 +102,16 @@ export async function openLiveContents(
 }
 
 function toOpenContents(
-  { client, log }: Services,
+  { machines, log }: Services,
   details: Omit<OpenContents, 'withSession' | 'close'>,
 ): OpenContents {
   const { session } = details;
+  const machine = machines.of(details);
   return {
     ...details,
     withSession: (question) => question(session),
     close() {
-      client
+      machine
         .call('contentsClose', { session })
         .catch((error: unknown) => log.debug(`${details.name}: ${String(error)}`));
     },

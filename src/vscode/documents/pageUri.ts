@@ -1,10 +1,12 @@
 import * as vscode from 'vscode';
+import { defined } from '../../core/util/defined';
+import { type OnMachine, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 
 const SCHEME = 'cluster-backup-page';
 
 /** The backup that a page shows. */
-export interface PageTarget {
+export interface PageTarget extends OnMachine {
   /** The cluster's key. */
   cluster: string;
   id: string;
@@ -18,12 +20,16 @@ export interface PageTarget {
  * @param name usually the backup's time
  */
 export function pageUri(
-  { key, config }: Pick<ClusterEntry, 'key' | 'config'>,
+  { key, server, config }: Pick<ClusterEntry, 'server' | 'key' | 'config'>,
   name: string,
-  { id, isHosted }: Omit<PageTarget, 'cluster'>,
+  { id, isHosted }: Omit<PageTarget, 'cluster' | 'server'>,
 ): vscode.Uri {
-  const title = `${config.name} · ${name}`.replace(/[/\\]/g, '∕');
-  const query = new URLSearchParams({ cluster: key, [isHosted ? 'hosted' : 'backup']: id });
+  const title = `${entryTitle({ server, config })} · ${name}`.replace(/[/\\]/g, '∕');
+  const query = new URLSearchParams({
+    cluster: key,
+    [isHosted ? 'hosted' : 'backup']: id,
+    ...defined({ server }),
+  });
   return vscode.Uri.from({ scheme: SCHEME, path: `/${title}`, query: query.toString() });
 }
 
@@ -33,5 +39,10 @@ export function pageTargetOf({ scheme, query }: vscode.Uri): PageTarget | undefi
   const values = new URLSearchParams(query);
   const hosted = values.get('hosted');
   const id = hosted ?? values.get('backup') ?? '';
-  return { cluster: values.get('cluster') ?? '', id, isHosted: hosted !== null };
+  return {
+    server: values.get('server') ?? undefined,
+    cluster: values.get('cluster') ?? '',
+    id,
+    isHosted: hosted !== null,
+  };
 }

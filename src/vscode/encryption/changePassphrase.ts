@@ -2,12 +2,14 @@ import * as vscode from 'vscode';
 import { previousValuesVariable } from '../../core/config/secrets';
 import type { SecretNeed } from '../../core/config/secrets';
 import { commands } from '../../ids';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import { askNewPassphrase } from '../secrets/askPassphrase';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
+import { setupUiFor } from '../ui/machineUi';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
@@ -19,7 +21,7 @@ export async function changePassphrase(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const { secrets, ui } = services;
+  const { ui } = services;
   const hasPassphrase = filterOf((one: ClusterEntry) => passphraseNeedOf(one) !== undefined, {
     text: 'No cluster encrypts its backups with a passphrase.',
     next: { button: 'Encrypt Backups…', command: commands.encryptBackups },
@@ -43,11 +45,12 @@ export async function changePassphrase(
     return;
   }
   const { reference } = need;
-  const sharing = await clustersSharing(services, need);
+  const { secrets } = services.machines.of(entry);
+  const sharing = await clustersSharing(services, entry, need);
   if ('secret' in reference) {
     const clusterNames = sharing.map((one) => one.entry.config.name).join(', ');
     const value = await askNewPassphrase(
-      ui,
+      setupUiFor(ui, entry),
       `Enter the new passphrase for backups of ${clusterNames}.`,
       sharing.find((one) => one.need.rule)?.need.rule,
     );
@@ -58,24 +61,25 @@ export async function changePassphrase(
     const { env } = reference;
     void ui.info({
       text: `The passphrase of "${name}" comes from the environment variable ${env}.`,
-      next: `Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
+      next: `Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, ${entry.server === undefined ? 'then restart VS Code' : `on the server ${entry.server}`}.`,
     });
   }
-  for (const { entry: one } of await clustersSharing(services, need)) {
+  for (const { entry: one } of await clustersSharing(services, entry, need)) {
     // A passphrase from the environment has not changed yet.
     await encryptFiles(services, one, { knownPassphrase: 'secret' in reference });
   }
 }
 
 /** A stored secret of the same name is another one if it is in another configuration file, or has another value. */
-async function clustersSharing({ secrets, store }: Services, changed: SecretNeed) {
+async function clustersSharing({ machines, store }: Services, on: OnMachine, changed: SecretNeed) {
+  const { secrets } = machines.of(on);
   const isSame = async (need: SecretNeed) =>
     JSON.stringify(need.reference) === JSON.stringify(changed.reference) &&
     ('env' in need.reference ||
       (need.file === changed.file &&
         (await secrets.stored(need)) === (await secrets.stored(changed))));
   const sharing: { entry: ClusterEntry; need: SecretNeed }[] = [];
-  for (const entry of store.entries) {
+  for (const entry of store.entriesOn(on)) {
     const need = passphraseNeedOf(entry);
     if (need !== undefined && (await isSame(need))) sharing.push({ entry, need });
   }

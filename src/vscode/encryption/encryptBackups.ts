@@ -1,18 +1,19 @@
 import { basename } from 'node:path';
-import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import { editConfig } from '../../core/config/edit';
 import type { EncryptionConfig } from '../../core/config/schema';
 import { passphraseSecretName, secretVariable } from '../../core/config/secrets';
 import { commands } from '../../ids';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import { listText } from '../../text/figures';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
+import type { Machine } from '../machines/machine';
 import { askNewPassphrase, askPassphrase } from '../secrets/askPassphrase';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
+import { askFilePath, setupUiFor } from '../ui/machineUi';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 import { fitDialog } from '../ui/messages/dialog';
@@ -31,11 +32,11 @@ export async function encryptBackups(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const { store, ui } = services;
+  const { ui } = services;
   const question = 'Select a cluster to encrypt its backups';
   let entry = await chooseCluster(services, argument, question, usesBackupFolder);
   if (entry === undefined) return;
-  const { name, file } = entry.config;
+  const { name } = entry.config;
   if (!usesBackupFolder(entry)) {
     void ui.info(`The platform stores all backups of ${name}, so they can't be encrypted here.`);
     return;
@@ -46,12 +47,15 @@ export async function encryptBackups(
   if (wasOff) {
     const encryption = await askEncryption(services, entry, (text) => warnings.push(text));
     if (encryption === undefined) return;
-    await changeConfigText(file, (text) =>
+    await changeConfigText(services, configFileOf(entry), (text) =>
       editConfig(text, ['clusters', name, 'encryption'], encryption),
     );
-    await store.reload();
     entry = { ...entry, config: { ...entry.config, encryption } };
-    if (passphraseNeedOf(entry) && (entry.config.policy?.schedules ?? []).length > 0) {
+    if (
+      entry.server === undefined &&
+      passphraseNeedOf(entry) &&
+      (entry.config.policy?.schedules ?? []).length > 0
+    ) {
       const variable = secretVariable(passphraseSecretName(name));
       warnings.push(`If systemd or cron backs up ${name}, give it the passphrase in ${variable}.`);
     }
@@ -81,12 +85,14 @@ async function askEncryption(
   entry: ClusterEntry,
   warn: (text: string) => void,
 ): Promise<EncryptionConfig | undefined> {
-  const { secrets, ui } = services;
+  const machine = services.machines.of(entry);
+  const { secrets } = machine;
+  const ui = setupUiFor(services.ui, entry);
   const { name } = entry.config;
   const withPassphrase = {
     icon: 'lock',
     label: 'Passphrase',
-    detail: 'VS Code stores it after you enter it. gpg --decrypt can also open the backups',
+    detail: `${entry.server ?? 'VS Code'} stores it after you enter it. gpg --decrypt can also open the backups`,
   };
   const withKeys = {
     icon: 'key',
@@ -98,7 +104,7 @@ async function askEncryption(
     placeHolder: `Select how to encrypt the backups of ${name}`,
   });
   if (picked === undefined) return undefined;
-  if (picked === withKeys) return askPublicKeys(services);
+  if (picked === withKeys) return askPublicKeys(services, machine);
   const secret = passphraseSecretName(name);
   const encryption = { passphrase: { secret } };
   const need = passphraseNeedOf({ ...entry, config: { ...entry.config, encryption } });
@@ -120,18 +126,21 @@ async function askEncryption(
 }
 
 /** @throws `openpgp.badKey`, `openpgp.keyExpired`, `config.unreadable` */
-async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig | undefined> {
+async function askPublicKeys(
+  { ui }: Services,
+  machine: Machine,
+): Promise<EncryptionConfig | undefined> {
   const use = 'Use These Keys';
   const addMore = 'Add Another Key…';
   const paths = new Set<string>();
   for (;;) {
-    const file = await ui.openFile({ title: `${TITLE}: Select a public key`, openLabel: 'Choose' });
-    if (file !== undefined) paths.add(file.fsPath);
+    const file = await askFilePath(ui, machine, `${TITLE}: Select a public key`);
+    if (file !== undefined) paths.add(file);
     if (paths.size === 0) return undefined;
-    const publicKeys = await Promise.all([...paths].map(readKeyFile));
-    await client.call('tryPublicKeys', { publicKeys });
+    const publicKeys = await Promise.all([...paths].map(machine.secrets.keyFile));
+    await machine.call('tryPublicKeys', { publicKeys });
     const encryption = { kind: 'openpgp', publicKeys } as const;
-    const warnings = await client.call('encryptionWarnings', { encryption });
+    const warnings = await machine.call('encryptionWarnings', { encryption });
     const answer = await ui.decide({
       ...fitDialog(
         `Encrypt backups for the keys in ${listText([...paths].map((path) => basename(path)))}?`,

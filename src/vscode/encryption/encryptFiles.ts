@@ -1,4 +1,3 @@
-import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { isCancellation } from '../../core/errors';
 import type { LeftFile, Replacements } from '../../core/operations/encrypt/encryptionTypes';
 import { applicableEntries } from '../../core/sheet';
@@ -42,21 +41,25 @@ export async function encryptFiles(
   entry: ClusterEntry,
   { knownPassphrase, warnings = [] }: EncryptOptions,
 ): Promise<boolean> {
-  const { secrets, ui } = services;
+  const { ui } = services;
   const { config, definition } = entry;
   const { name, policy } = config;
   // The cluster is not contacted, so its token is not needed.
   const withoutTokens = { ...definition, secretFields: [] };
-  const cluster = await resolveCluster(config, withoutTokens, secrets.storedOrPrompt);
+  const cluster = await services.store.resolve(
+    { ...entry, definition: withoutTokens },
+    'storedOrPrompt',
+  );
   const params = { cluster, targets: policy?.copies ?? [], knownPassphrase };
   const askedFor = new Set<string | undefined>();
   for (;;) {
     const testing = `Testing the encryption of the backups of ${name}`;
-    const plan = await runOperation(services, testing, 'planEncryption', params);
-    if (plan.hasRepositories && askedFor.size === 0) await offerNewRepository(services, cluster);
+    const plan = await runOperation(services, entry, testing, 'planEncryption', params);
+    if (plan.hasRepositories && askedFor.size === 0)
+      await offerNewRepository(services, entry, cluster);
     const hasWork = plan.files.length + plan.copies.length > 0;
     const apply = () =>
-      runOperation(services, `Encrypting backups of ${name}`, 'applyEncryption', {
+      runOperation(services, entry, `Encrypting backups of ${name}`, 'applyEncryption', {
         ...params,
         plan,
       });
@@ -94,7 +97,13 @@ export async function encryptFiles(
     if (answer !== ENTER_SECRET || locked === undefined) return true;
     const isRetry = askedFor.has(locked.file);
     askedFor.add(locked.file);
-    cluster.decryption = await withPreviousSecret(services, cluster.decryption, locked, isRetry);
+    cluster.decryption = await withPreviousSecret(
+      services,
+      entry,
+      cluster.decryption,
+      locked,
+      isRetry,
+    );
   }
 }
 
@@ -106,6 +115,7 @@ function remarkOf(left: readonly LeftFile[], warnings: number): string | undefin
 /** Asks for the secret of a file. It is not stored, because no file needs it afterwards. */
 async function withPreviousSecret(
   services: Services,
+  entry: ClusterEntry,
   known: DecryptionSecrets,
   { file = '', reason }: LeftFile,
   isRetry: boolean,
@@ -115,7 +125,7 @@ async function withPreviousSecret(
     passphrase,
     privateKeys = [],
     ...rest
-  } = (await askDecryption(services, file, kind, isRetry)) ?? {};
+  } = (await askDecryption(services, entry, file, kind, isRetry)) ?? {};
   return {
     ...known,
     ...rest,

@@ -1,6 +1,7 @@
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import type { SecretNeed } from '../../core/config/secrets';
 import { commands } from '../../ids';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { listText } from '../../text/figures';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -9,9 +10,10 @@ import { askPreviousPassphrases } from './previousPassphrases';
 
 /** Tells the user whose secrets VS Code has lost, and offers to enter them again. */
 export async function reportLostSecrets(services: Services): Promise<void> {
-  const { secrets, store, ui } = services;
+  const { store, ui } = services;
+  const { secrets } = services.machines.local;
   const affected: { entry: ClusterEntry; lost: SecretNeed[] }[] = [];
-  for (const entry of store.entries) {
+  for (const entry of store.entriesOn(THIS_MACHINE)) {
     const needs = [...secretNeeds(entry.config, entry.definition), ...webhookNeeds(entry.config)];
     const lost: SecretNeed[] = [];
     for (const need of needs) if (await secrets.isLost(need)) lost.push(need);

@@ -1,3 +1,4 @@
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { EXPOSED_TEXT, NEW_REPOSITORY_TEXT } from '../../core/incremental/advice';
 import type { Services } from '../services';
@@ -5,10 +6,11 @@ import { fitDialog } from '../ui/messages/dialog';
 
 /** After a change of the passphrase, offers to store later incremental backups in a new repository. */
 export async function offerNewRepository(
-  { client, ui }: Services,
+  { machines, ui }: Services,
+  on: OnMachine,
   cluster: ResolvedCluster,
 ): Promise<void> {
-  if (!(await client.call('hasExposedRepository', { cluster }))) return;
+  if (!(await machines.of(on).call('hasExposedRepository', { cluster }))) return;
   const { name } = cluster.connected;
   const answer = await ui.decide({
     ...fitDialog(`Start a new repository for ${name}?`, [EXPOSED_TEXT], [NEW_REPOSITORY_TEXT]),
@@ -16,6 +18,8 @@ export async function offerNewRepository(
     leave: 'Not Now',
   });
   if (answer === undefined) return;
-  await client.call('retireRepositories', { backupFolder: cluster.backupFolder, cluster: name });
+  await machines
+    .of(on)
+    .call('retireRepositories', { backupFolder: cluster.backupFolder, cluster: name });
   void ui.info(`The next backup of ${name} stores all data in a new repository.`);
 }

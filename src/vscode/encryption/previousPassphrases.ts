@@ -6,6 +6,7 @@ import { counted } from '../../text/figures';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { setupUiFor } from '../ui/machineUi';
 import { withProgress } from '../ui/progress';
 import { progressText } from '../ui/progressText';
 import { notify } from '../ui/messages/notify';
@@ -18,16 +19,18 @@ export function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNe
 
 /** Finds out which passphrase opens each backup of a cluster, with cancellable progress. */
 function tryOnAllBackups(
-  { client }: Services,
-  { config: { name, backupFolder } }: ClusterEntry,
+  { machines }: Services,
+  { server, config: { name, backupFolder } }: ClusterEntry,
   decryption: DecryptionSecrets,
 ): Promise<PassphraseTestResult[]> {
   return withProgress(`Testing the passphrase on the backups of ${name}`, ({ signal, report }) =>
-    client.call(
-      'tryPassphrases',
-      { backupFolder, cluster: name, decryption },
-      { signal, progress: (update) => report(progressText(update)) },
-    ),
+    machines
+      .of({ server })
+      .call(
+        'tryPassphrases',
+        { backupFolder, cluster: name, decryption },
+        { signal, progress: (update) => report(progressText(update)) },
+      ),
   );
 }
 
@@ -38,7 +41,8 @@ export async function askPreviousPassphrases(
 ): Promise<void> {
   const need = passphraseNeedOf(entry);
   if (need === undefined || 'env' in need.reference) return;
-  const { secrets, ui } = services;
+  const { secrets } = services.machines.of(entry);
+  const ui = setupUiFor(services.ui, entry);
   const { name } = entry.config;
   const tried = await tryOnAllBackups(services, entry, await configuredDecryption(services, entry));
   let locked = tried.filter(({ opens }) => opens === 'neither');

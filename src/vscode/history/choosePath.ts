@@ -22,7 +22,7 @@ export async function choosePath(
   decryption: DecryptionSecrets,
   title = `History in ${entry.config.name}`,
 ): Promise<{ path: string; decryption: DecryptionSecrets } | undefined> {
-  const { client, store, ui } = services;
+  const { machines, store, ui } = services;
   const { name } = entry.config;
   if (entry.listed && entry.backups.length === 0) {
     // What can't be read may contain backups.
@@ -31,7 +31,8 @@ export async function choosePath(
     return undefined;
   }
   const abort = new AbortController();
-  const itemsFor = client
+  const itemsFor = machines
+    .of(entry)
     .call('listPaths', indexLocationOf(entry, decryption), { signal: abort.signal })
     .then(({ unread, ...paths }) => {
       const leftOut = [...unreadParts(unread), ...notSearchedIn(entry)].map((part): Item => {
@@ -46,6 +47,10 @@ export async function choosePath(
   const picked = await ui.pickOrType<Choice>({ ...options, itemsFor }).finally(() => abort.abort());
   if (picked === undefined) return undefined;
   if ('path' in picked) return { path: picked.path, decryption };
-  const unlocked = await unlockBackup(services, store.entryOfBackup(picked.locked), decryption);
+  const unlocked = await unlockBackup(
+    services,
+    store.entryOfBackup(entry, picked.locked),
+    decryption,
+  );
   return choosePath(services, entry, unlocked ?? decryption, title);
 }

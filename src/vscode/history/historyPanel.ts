@@ -58,7 +58,7 @@ export class HistoryPanel {
     private readonly services: Services,
     subject: HistorySubject,
   ) {
-    const { context, store, activityLog } = services;
+    const { context, store } = services;
     this.#reader = this.#readerOf(subject);
     this.#panel = openPage(
       context.extensionUri,
@@ -69,7 +69,7 @@ export class HistoryPanel {
     const subscriptions = vscode.Disposable.from(
       this.#panel.webview.onDidReceiveMessage((request) => void this.receive(request)),
       store.onDidChange(() => this.#followBackups()),
-      activityLog.watch(() => void this.#followRestores()),
+      store.onDidChangeActivities(() => this.#followRestores()),
     );
     this.#panel.onDidDispose(() => {
       open = undefined;
@@ -109,7 +109,7 @@ export class HistoryPanel {
       show: (id) => reader.show(id),
       openDiff: (id) => this.#openDiff(id),
       openValue: (id) =>
-        openObjectOfBackup(services, services.store.entryOfBackup(id), path, decryption),
+        openObjectOfBackup(services, services.store.entryOfBackup(entry, id), path, decryption),
       restore: (id) => this.#restore(id),
     };
     await runCommand(services, commands.showHistory, async () => {
@@ -118,10 +118,13 @@ export class HistoryPanel {
   }
 
   #readerOf(subject: HistorySubject): HistoryReader {
-    const { client, store, secrets } = this.services;
+    const { machines, store } = this.services;
     const resolve = (entry: ClusterEntry, mayAsk: boolean) =>
-      store.resolve(entry, mayAsk ? secrets.storedOrPrompt : secrets.stored);
-    return new HistoryReader({ client, resolve, onChange: () => this.#postSoon() }, subject);
+      store.resolve(entry, mayAsk ? 'storedOrPrompt' : 'stored');
+    return new HistoryReader(
+      { client: machines.of(subject.entry), resolve, onChange: () => this.#postSoon() },
+      subject,
+    );
   }
 
   #postSoon(): void {
@@ -158,19 +161,17 @@ export class HistoryPanel {
   }
 
   /** A restore changes the cluster after its safety backup, and may have none. */
-  async #followRestores(): Promise<void> {
-    const activities = await this.services.activityLog.list(20).catch(() => []);
-    const { name } = this.#reader.subject.entry.config;
+  #followRestores(): void {
+    const activities = this.services.store.activitiesOf(this.#reader.subject.entry);
     const hasEnded = activities.some(
-      ({ kind, cluster, finished = '' }) =>
-        kind === 'restore' && cluster === name && Date.parse(finished) > this.#refreshed,
+      ({ kind, finished = '' }) => kind === 'restore' && Date.parse(finished) > this.#refreshed,
     );
     if (hasEnded) this.#refreshWhenVisible();
   }
 
   async #unlock(id: string): Promise<void> {
     const reader = this.#reader;
-    const listed = this.services.store.entryOfBackup(id);
+    const listed = this.services.store.entryOfBackup(reader.subject.entry, id);
     const decryption = await unlockBackup(this.services, listed, reader.subject.decryption);
     if (decryption === undefined) return;
     reader.subject = { ...reader.subject, decryption };
@@ -194,7 +195,7 @@ export class HistoryPanel {
     const { version, before, shown, shownBefore } = this.#reader.changeOf(id);
     if (version === undefined && id !== NOW) return;
     const fileOf = (one?: { id: string }) =>
-      one && this.services.store.findBackup(one.id)?.backup.files[0].path;
+      one && this.services.store.findBackup(entry, one.id)?.backup.files[0].path;
     const earlier = version ? version.after : before;
     const from = earlier ? timeText(earlier.created) : 'no backup';
     const to = version ? timeText(version.created) : 'now';
@@ -207,7 +208,11 @@ export class HistoryPanel {
       if (side === undefined)
         return openReadOnlyText(`${path} (missing, ${name})`, { of: 'nothing' }, '');
       const source = file === undefined ? { name, cluster: entry.key } : { name, file };
-      const { title, query } = objectDocument(source, path, formOf(side));
+      const { title, query } = objectDocument(
+        { ...source, server: entry.server },
+        path,
+        formOf(side),
+      );
       return openReadOnlyText(title, query, text);
     };
     const [oldText, newText] = changeTexts(shownBefore, shown);
@@ -216,6 +221,7 @@ export class HistoryPanel {
       await openSide(from, fileOf(before), shownBefore, oldText),
       await openSide(to, fileOf(version), shown, newText),
       registerComparison(`${splitPath(path).name}: ${from} ↔ ${to}`, {
+        server: entry.server,
         files: [fileOf(earlier), fileOf(version)],
         path,
       }),

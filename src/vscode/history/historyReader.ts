@@ -1,11 +1,10 @@
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { IndexLocation, UnreadBackup } from '../../runtime/indexing/clusterIndex';
 import { NOW, VERSIONS_PER_PAGE } from '../../runtime/messages/historyMessages';
 import type { CurrentVersion, ShownHistory } from '../../runtime/messages/historyMessages';
 import type { ReadVersion } from '../../runtime/calls/historyOperations';
-import type { CallOptions } from '../../runtime/workers/caller';
-import type { OperationsClient } from '../../runtime/workers/operationsClient';
+import type { CallOptions, Connection } from '../../runtime/workers/caller';
 import { isSameVersion, lacksValue } from '../../core/contents/fingerprint';
 import { versionBefore } from '../../core/history/objectHistory';
 import type { ObjectVersion } from '../../core/history/objectHistory';
@@ -39,7 +38,7 @@ export interface HistorySubject {
 }
 
 interface Dependencies {
-  client: Pick<OperationsClient, 'call'>;
+  client: Connection;
   /** @param mayAsk a secret that is not stored is asked for */
   resolve: (entry: ClusterEntry, mayAsk: boolean) => Promise<ResolvedCluster>;
   onChange: () => void;
@@ -91,7 +90,7 @@ export class HistoryReader {
     };
     const leftOut = [...unreadParts(unread), ...locked, ...notSearchedIn(entry)];
     return {
-      cluster: entry.config.name,
+      cluster: entryTitle(entry),
       path,
       versions: versions?.toReversed(),
       covering,

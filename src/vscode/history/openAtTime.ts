@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { wallTimeText } from '../../core/time/zonedTime';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { fullTimeText } from '../../text/localTime';
 import { editorErrors } from '../editorErrors';
 import {
@@ -33,7 +34,7 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   if (used === undefined) return;
   const zone = policy?.timeZone ?? 'UTC';
   const copiedName = `${cluster} ${wallTimeText(used.created, zone).replaceAll(':', '.')}`;
-  const uri = clusterFolderUri(used.id, copiedName);
+  const uri = clusterFolderUri(entry, used.id, copiedName);
   const open = openClusterFolders().find((folder) => folder.uri.authority === uri.authority);
   if (open !== undefined) {
     await resetClusterFolder(open.uri);
@@ -42,7 +43,7 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   }
   const count = vscode.workspace.workspaceFolders?.length ?? 0;
   const restarts = count === 0 || vscode.workspace.workspaceFile === undefined;
-  const folder = { uri, name: `${cluster} at ${fullTimeText(used.created)}` };
+  const folder = { uri, name: `${entryTitle(entry)} at ${fullTimeText(used.created)}` };
   if (restarts) {
     const answer = await services.ui.decide({
       message: `Open ${cluster} in a new window?`,

@@ -1,9 +1,11 @@
 import type { HistoryQuery } from '../../core/search/historySearch';
 import { unreadPart } from '../../core/search/searchResults';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
+import { machineTitle } from '../../sheets/silence';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
+import { searchMachines } from '../store/searchMachines';
 import { withProgress } from '../ui/progress';
 import { progressText } from '../ui/progressText';
 import { openObjectOfBackup } from '../documents/objectDocuments';
@@ -61,10 +63,12 @@ export async function searchBackups(
           validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
         });
   if (text === undefined) return undefined;
-  const clusters = [];
-  for (const entry of entries) {
-    clusters.push({ entry, decryption: await configuredDecryption(services, entry) });
-  }
+  const clusters = await Promise.all(
+    entries.map(async (entry) => ({
+      entry,
+      decryption: await configuredDecryption(services, entry),
+    })),
+  );
   return runSearch(services, clusters, { text, by, secrets }, argument?.entry === undefined);
 }
 
@@ -75,13 +79,20 @@ async function runSearch(
   isEverything: boolean,
 ): Promise<SearchResults> {
   const results = new SearchResults(clusters, query, isEverything);
-  for (const { cluster, file, line, message } of isEverything ? services.store.problems : []) {
-    if (clusters.some(({ entry }) => entry.config.name === cluster)) continue;
+  for (const { server, cluster, file, line, message } of isEverything
+    ? services.store.problems
+    : []) {
+    if (clusters.some(({ entry }) => entry.server === server && entry.config.name === cluster))
+      continue;
     const error = coreErrors.unknownCluster({
       message: `${file}:${line}: ${message}`,
       next: 'Correct the configuration.',
     });
     results.notSearched.push({ name: cluster ?? file, part: unreadPart(toErrorInfo(error)) });
+  }
+  for (const machine of isEverything ? services.store.unknownMachines : []) {
+    const { error } = machine.silence;
+    if (error) results.notSearched.push({ name: machineTitle(machine), part: unreadPart(error) });
   }
   if (view === undefined) services.context.subscriptions.push((view = new SearchView()));
   const shown = view;
@@ -92,22 +103,23 @@ async function runSearch(
     return Promise.resolve();
   };
   const search = (signal: AbortSignal, report: (message: string) => void) =>
-    services.client.call(
-      'searchAllBackups',
+    searchMachines(
+      clusters,
       {
         ...query,
         changes: true,
-        clusters: clusters.map(({ entry: { config, definition }, decryption }) => ({
-          backupFolder: config.backupFolder,
-          cluster: config.name,
-          system: definition.id,
-          policy: config.policy,
-          decryption,
-        })),
+
         onFound: (at, found) => update(() => results.addMatches(at, found)),
         onNotSearched: (at, parts) => update(() => results.addNotSearched(at, parts)),
       },
-      { own: true, signal, progress: (progress) => report(progressText(progress)) },
+      (on, params) =>
+        services.machines
+          .of(on)
+          .call('searchAllBackups', params, {
+            own: true,
+            signal,
+            progress: (progress) => report(progressText(progress)),
+          }),
     );
   try {
     await withProgress(
@@ -134,7 +146,7 @@ export async function openSearchResult(
   const results = view?.results;
   if (action === undefined || results === undefined) return undefined;
   const { cluster, backupId } = action;
-  const found = services.store.entryOfBackup(backupId);
+  const found = services.store.entryOfBackup(cluster.entry, backupId);
   if (action.path !== undefined) {
     await openObjectOfBackup(services, found, action.path, cluster.decryption);
     return undefined;

@@ -18,7 +18,7 @@ import {
 } from '../../sheets/search';
 import { capitalised, counted, countText } from '../../text/figures';
 import { clockText, dayText, timeText } from '../../text/localTime';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 
 /** More rows below one row would make the view slow. */
 const MAX_ROWS = 500;
@@ -68,7 +68,7 @@ export class SearchResults {
     const cluster = this.clusters[at];
     if (cluster === undefined) return;
     for (const part of parts)
-      this.notSearched.push({ name: cluster.entry.config.name, part, cluster });
+      this.notSearched.push({ name: entryTitle(cluster.entry), part, cluster });
   }
 
   /** The line above the rows. It never contains a text that may be a password. */
@@ -99,10 +99,10 @@ export class SearchResults {
     const rows = this.clusters.flatMap((cluster, at): SearchRow[] => {
       const matches = this.#matches[at];
       if (matches === undefined || matches.size === 0) return [];
-      const { key, config } = cluster.entry;
+      const { key } = cluster.entry;
       const sheet = {
         icon: 'server',
-        title: config.name,
+        title: entryTitle(cluster.entry),
         words: [counted(matches.size, 'object')],
       };
       const children = () =>

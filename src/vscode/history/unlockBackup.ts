@@ -8,17 +8,17 @@ import type { ListedBackup } from '../store/clusterStore';
 /** Asks for a backup's passphrase or key until it is right, and adds it to the earlier secrets. Undefined if the user cancels. */
 export async function unlockBackup(
   services: Services,
-  { entry: { config }, backup }: ListedBackup,
+  { entry, backup }: ListedBackup,
   earlier: DecryptionSecrets,
 ): Promise<DecryptionSecrets | undefined> {
   const { id, created, encryption } = backup.files[0].manifest;
   const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
   const name = `the backup from ${timeText(created)}`;
-  const stored = { backupFolder: config.backupFolder, cluster: config.name, id };
+  const stored = { backupFolder: entry.config.backupFolder, cluster: entry.config.name, id };
   for (let isRetry = false; ; isRetry = true) {
-    const decryption = await askDecryption(services, name, kind, isRetry);
+    const decryption = await askDecryption(services, entry, name, kind, isRetry);
     if (decryption === undefined) return undefined;
-    if (await services.client.call('canDecrypt', { ...stored, decryption }))
+    if (await services.machines.of(entry).call('canDecrypt', { ...stored, decryption }))
       return withEarlierSecrets(decryption, earlier);
   }
 }

@@ -1,9 +1,12 @@
 import { basename } from 'node:path';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { isBackupWithGenericEnding } from '../../runtime/storage/backupFolderOptions';
 import { commands } from '../../ids';
 import { detectOtherSnapshot, formatOfFile, possibleFormats } from '../../systems/formats';
 import { bytesText } from '../../text/figures';
+import { filterOf } from '../commands/filters';
 import { editorErrors } from '../editorErrors';
+import { assertSameMachine } from '../machines/machines';
 import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
@@ -20,9 +23,10 @@ export async function handleDroppedFile(
   entry: ClusterEntry,
   path: string,
 ): Promise<void> {
+  assertSameMachine(THIS_MACHINE, entry, 'The file and the cluster');
   await assertMatchesCluster(path, entry);
   const { config, definition } = entry;
-  const isInBackupFolder = findBackupByPath(services.store, path)?.entry.key === entry.key;
+  const isInBackupFolder = findBackupByPath(services.store, entry, path)?.entry.key === entry.key;
   const items = [
     ...(restoresFromBackupFolder(definition)
       ? [
@@ -48,7 +52,8 @@ export async function handleDroppedFile(
   const picked = await services.ui.pick(items, {
     placeHolder: `What do you want to do with ${basename(path)}?`,
   });
-  if (picked?.id === 'restore') await restoreFile(services, path, undefined, { into: entry });
+  if (picked?.id === 'restore')
+    await restoreFile(services, entry, path, undefined, { into: entry });
   else if (picked?.id === 'take') await importIntoBackupFolder(services, entry, path);
 }
 
@@ -63,7 +68,9 @@ export async function importFile(services: Services, path: string): Promise<void
     services,
     undefined,
     'Select a cluster to import the backup into its backup folder',
-    matches,
+    filterOf((one: ClusterEntry) => one.server === undefined && matches(one), {
+      text: 'No cluster of this machine can use this file.',
+    }),
   );
   if (entry === undefined) return;
   await assertMatchesCluster(path, entry);
@@ -100,7 +107,7 @@ async function importIntoBackupFolder(
   const mayBeIncremental = entry.definition.capabilities.incremental === true;
   const secrets = mayBeIncremental && { decryption: await configuredDecryption(services, entry) };
   const params = { backupFolder, cluster, path, ...secrets };
-  const backup = await runOperation(services, title, 'importFile', params);
+  const backup = await runOperation(services, entry, title, 'importFile', params);
   const { verification, bytes } = backup.manifest;
   const imported = `Imported ${file} into ${name}`;
   const open = ['Open', commands.openBackup, { entry, backup: backup.manifest }] as const;

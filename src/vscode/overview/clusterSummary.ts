@@ -1,4 +1,10 @@
-import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import { newestRestorable } from '../../core/backups/restorable';
+import {
+  backupsInFolder,
+  type OnMachine,
+  type Silence,
+  entryTitle,
+} from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ShownCluster } from '../../runtime/messages/overviewMessages';
 import { filesInFolder, isStored } from '../../core/backups/backup';
@@ -12,13 +18,15 @@ import {
   SCHEDULES_NOT_RUNNING,
   otherProblemLabels,
   verdictDisplay,
+  silentState,
 } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import { machineTitle } from '../../sheets/silence';
 import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
 import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
-import { fixesOf } from '../ui/fixes';
+import { fixesOf, silenceFixes } from '../ui/fixes';
 import { setupSteps } from '../ui/setupSteps';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
@@ -46,7 +54,7 @@ const MAX_BUTTONS = 2;
 /** Returns a cluster as the overview shows it, and its actions by ID. */
 export function clusterSummary(findings: ClusterFindings, now: Date) {
   const { entry, state } = findings;
-  const { definition, key, config } = entry;
+  const { definition, key } = entry;
   const actions = new Map<string, Action>();
   const register = (id: string, action: Action) => {
     actions.set(id, action);
@@ -58,19 +66,21 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     .toSorted((a, b) => isUnfinished(b) - isUnfinished(a))
     .flatMap((problem) => fixesOf(findings, problem))
     .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
-  const facts = applicableEntries([
-    restoreFact(findings, now),
-    protectionFact(findings),
-    scheduleFact(findings, now),
-    copiesFact(findings),
-    encryptionFact(findings),
-    rehearsalFact(findings, now),
-    ...startedTexts(state.verdict ?? {}, now).map((text): Fact => ({ icon: 'database', text })),
-    countFact(findings),
-  ]);
+  const facts = state.silence
+    ? lastSeenFacts(entry, now)
+    : applicableEntries([
+        restoreFact(findings, now),
+        protectionFact(findings),
+        scheduleFact(findings, now),
+        copiesFact(findings),
+        encryptionFact(findings),
+        rehearsalFact(findings, now),
+        ...startedTexts(state.verdict ?? {}, now).map((text): Fact => ({ icon: 'database', text })),
+        countFact(findings),
+      ]);
   const shown: ShownCluster = {
     key,
-    name: config.name,
+    name: entryTitle(entry),
     type: { title: definition.title, icon: definition.icon },
     state: state.verdict?.state ?? 'unchecked',
     verdict: verdictDisplay(state, now),
@@ -86,14 +96,52 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
       ...fact,
       ...(action && { id: register(fact.icon, action) }),
     })),
-    steps: setupSteps(entry, state, isAutomated(findings)).map(({ title, why, command }) => ({
-      id: register(title, { command, argument: { entry } }),
-      title,
-      hint: why,
-    })),
+    steps: (state.silence ? [] : setupSteps(entry, state, isAutomated(findings))).map(
+      ({ title, why, command }) => ({
+        id: register(title, { command, argument: { entry } }),
+        title,
+        hint: why,
+      }),
+    ),
     canCompare: definition.capabilities.inside !== undefined,
   };
   return { shown, actions };
+}
+
+/** Returns the lane of a machine whose clusters are not known, and its actions by ID. */
+export function machineSummary(
+  machine: OnMachine & { silence: Silence },
+  now: Date,
+): ReturnType<typeof clusterSummary> {
+  const state = silentState(machine.silence);
+  const fixes = silenceFixes(machine);
+  const name = machineTitle(machine);
+  return {
+    shown: {
+      key: `machine ${name}`,
+      name,
+      type: { title: 'Server', icon: 'server' },
+      state: state.verdict?.state ?? 'unchecked',
+      verdict: verdictDisplay(state, now),
+      problems: [],
+      explanation: machine.silence.error?.message ?? '',
+      buttons: fixes.map(({ title }) => ({ id: title, title })),
+      facts: [],
+      canCompare: false,
+    },
+    actions: new Map(fixes.map((fix) => [fix.title, fix])),
+  };
+}
+
+function lastSeenFacts(entry: ClusterEntry, now: Date): Fact[] {
+  const newest = newestRestorable(entry.backups, entry.config, now);
+  return applicableEntries([
+    newest && { icon: 'archive', text: `Last seen backup: ${timeText(newest.created, now)}` },
+    ...copyTargets(entry).map(({ to }) => ({
+      icon: 'cloud',
+      text: `Location: ${locationText(to)}`,
+    })),
+  ]);
 }
 
 /** Returns the backup that the verdict rests on, and the argument with which commands get it. */

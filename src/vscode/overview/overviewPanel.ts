@@ -15,7 +15,7 @@ import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupMarks } from './backupMarks';
-import { backupArgument, clusterSummary } from './clusterSummary';
+import { backupArgument, clusterSummary, machineSummary } from './clusterSummary';
 import type { ClusterFindings } from './clusterSummary';
 
 const TITLE = 'Backup Overview';
@@ -26,7 +26,7 @@ const TICK_MS = 30_000;
 
 const backupKeySchema = z.object({ cluster: z.string(), id: z.string() });
 const requestSchema: z.ZodType<OverviewRequest> = z.union([
-  z.object({ type: z.enum(['ready', 'addCluster', 'openConfiguration']) }),
+  z.object({ type: z.enum(['ready', 'addCluster', 'addServer', 'openConfiguration']) }),
   z.object({ type: z.literal('run'), cluster: z.string(), id: z.string() }),
   z.object({ type: z.literal('open'), backup: backupKeySchema }),
   z.object({ type: z.literal('compare'), backups: z.tuple([backupKeySchema, backupKeySchema]) }),
@@ -109,14 +109,21 @@ class OverviewPanel {
     const marks: OverviewMessage['marks'] = {};
     for (const { entry, backups } of all.filter(({ entry }) => this.#needsMarks(entry))) {
       changes.open(entry);
-      marks[entry.key] = backupMarks(backups, entry.judged, (one) => changes.of(entry, one));
+      const drawn = backupMarks(backups, entry.judged, (one) => changes.of(entry, one));
+      // The backups may be lost with their machine.
+      marks[entry.key] = entry.silence
+        ? drawn.map((mark) => ({ ...mark, style: 'open', text: 'not known now' }))
+        : drawn;
     }
     const message: OverviewMessage = {
       type: 'overview',
       now: now.getTime(),
       marks,
       ...(store.state !== 'loading' && {
-        clusters: all.map((one) => clusterSummary(one, now).shown),
+        clusters: [
+          ...store.unknownMachines.map((machine) => machineSummary(machine, now).shown),
+          ...all.map((one) => clusterSummary(one, now).shown),
+        ],
       }),
       ...defined({ mistake: store.problems[0]?.message, reveal: this.#toReveal }),
     };
@@ -125,7 +132,12 @@ class OverviewPanel {
   }
 
   #needsMarks(entry: ClusterEntry): boolean {
-    const lists = [entry.backups, entry.judged, this.services.hosted.of(entry).backups];
+    const lists = [
+      entry.backups,
+      entry.judged,
+      entry.silence,
+      this.services.hosted.of(entry).backups,
+    ];
     if (this.#drawn.get(entry.key)?.every((list, at) => list === lists[at])) return false;
     this.#drawn.set(entry.key, lists);
     return true;
@@ -163,14 +175,21 @@ class OverviewPanel {
         this.#post();
         break;
       case 'addCluster':
-        await run(commands.addCluster);
+      case 'addServer':
+        await run(commands[request.type]);
         break;
       case 'openConfiguration':
         await run(commands.openConfig, { kind: 'problem', problem: store.problems[0] });
         break;
       case 'run': {
         const findings = findingsOf(request.cluster);
-        const action = findings && clusterSummary(findings, new Date()).actions.get(request.id);
+        const now = new Date();
+        const summary = findings
+          ? clusterSummary(findings, now)
+          : store.unknownMachines
+              .map((machine) => machineSummary(machine, now))
+              .find(({ shown }) => shown.key === request.cluster);
+        const action = summary?.actions.get(request.id);
         if (action) await run(action.command, action.argument);
         break;
       }

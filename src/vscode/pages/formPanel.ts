@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { policyRequestSchema } from '../../runtime/messages/policyMessages';
 import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
@@ -36,7 +37,7 @@ export abstract class FormPanel {
     name: string,
     shown: Partial<ShownPolicy> = {},
   ) {
-    const cluster = entry.config.name;
+    const cluster = entryTitle(entry);
     this.page = new StatefulPage<ShownPolicy>(services, {
       screen: 'policy',
       title: `${name}: ${cluster}`,

@@ -15,7 +15,7 @@ import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
 import { counted } from '../../text/figures';
-import { changeConfigText, readConfigText } from '../configText';
+import { changeConfigText, readConfigText, configFileOf, configUri } from '../configText';
 import { definitionUri } from '../documents/definitionUris';
 import { prunesOnPlatform } from '../store/pruning';
 import type { Services } from '../services';
@@ -81,10 +81,10 @@ export class PolicyPanel extends FormPanel {
     } else if (request.type === 'rehearse') {
       await turnOnRehearsals(services, entry);
     } else if (request.type === 'open') {
-      const { file, name } = entry.config;
-      const text = await readConfigText(file);
+      const { name } = entry.config;
+      const text = await readConfigText(this.services, configFileOf(this.entry));
       const line = text.slice(0, fieldOffset(text, name, request.on)).split('\n').length - 1;
-      await vscode.window.showTextDocument(vscode.Uri.file(file), {
+      await vscode.window.showTextDocument(configUri(configFileOf(this.entry)), {
         selection: new vscode.Range(line, 0, line, 0),
         viewColumn: vscode.ViewColumn.Beside,
       });
@@ -96,11 +96,16 @@ export class PolicyPanel extends FormPanel {
     this.#updateEntry();
     const { config, judged, observed } = this.entry;
     const byAgent = isRunByAgent(judged, observed?.runners, new Date());
-    const written = readPolicy(await readConfigText(config.file), config.name);
+    const written = readPolicy(
+      await readConfigText(this.services, configFileOf(this.entry)),
+      config.name,
+    );
     const [own, inherited] = [written.own, written.inherited].map(
       (one) => one && editedFields(one),
     );
-    const [backups, last] = await Promise.all([this.#loadBackups(), this.#loadLastRun()]);
+    const backups = await this.#loadBackups();
+    const [run] = this.services.runs.of(this.entry);
+    const last = run && { started: run.started, state: run.state };
     // "Saved" is no longer true if the change was undone in the file.
     if (!isDeepStrictEqual(own, this.shown.own)) this.page.clear('saved');
     this.page.clear('own', 'inherited', 'backups', 'nextStep', 'rehearsalsOff');
@@ -109,7 +114,11 @@ export class PolicyPanel extends FormPanel {
       ...defined({ own, inherited, backups }),
       ...defined({ nextStep: this.#nextStep()?.[0], rehearsalsOff: rehearsalsOff(config)?.every }),
       fileSettings: fileSettingsOf(config, written),
-      runs: { here: areSchedulesEnabled(), ...(byAgent && { byAgent }), ...defined({ last }) },
+      runs: {
+        here: areSchedulesEnabled(this.entry),
+        ...(byAgent && { byAgent }),
+        ...defined({ last, server: this.entry.server }),
+      },
       // Backups that stay on a platform are not copied.
       copies: prunesOnPlatform(this.entry) ? [] : (config.policy?.copies ?? []),
     });
@@ -117,7 +126,7 @@ export class PolicyPanel extends FormPanel {
 
   protected override async plan(edited: EditedPolicy): Promise<PlannedChange> {
     const { file, name: cluster } = this.entry.config;
-    const text = await readConfigText(file);
+    const text = await readConfigText(this.services, configFileOf(this.entry));
     const backups = this.shown.platform?.settings ? undefined : this.shown.backups;
     const change = { text, cluster, edited, system: this.entry.definition };
     const { items, goes, after } = planPolicy(change, backups, new Date());
@@ -128,18 +137,17 @@ export class PolicyPanel extends FormPanel {
       items,
       diff: {
         title,
-        before: vscode.Uri.file(file),
+        before: configUri(configFileOf(this.entry)),
         after: definitionUri(`${title} (after)`, { of: 'config', text: after }),
       },
       question: goes.length > 0 ? { message, detail, buttons: ['Save'] } : undefined,
       save: async () => {
-        await changeConfigText(file, (current) => {
+        await changeConfigText(this.services, configFileOf(this.entry), (current) => {
           if (current === text) return after;
           throw coreErrors.planChanged({
             message: `${file} has changed since you reviewed the change.`,
           });
         });
-        await this.services.store.reload();
         await this.read();
       },
     };
@@ -168,7 +176,7 @@ export class PolicyPanel extends FormPanel {
 
   /** Returns undefined if the backups can't be read. Never asks for a secret. */
   async #loadBackups(): Promise<NamedBackup[] | undefined> {
-    const { store, client, secrets, log } = this.services;
+    const { store, machines, log } = this.services;
     const { config } = this.entry;
     if (!prunesOnPlatform(this.entry)) {
       if (backupFolderErrorOf(this.entry) !== undefined) return undefined;
@@ -178,19 +186,13 @@ export class PolicyPanel extends FormPanel {
       }));
     }
     try {
-      const cluster = await store.resolve(this.entry, secrets.stored);
-      return await client.call('policyBackups', { cluster, mode: config.policy?.mode });
+      const cluster = await store.resolve(this.entry, 'stored');
+      return await machines
+        .of(this.entry)
+        .call('policyBackups', { cluster, mode: config.policy?.mode });
     } catch (error) {
       log.debug(`Backups of ${config.name} for its policy: ${toErrorInfo(error).message}`);
       return undefined;
     }
-  }
-
-  async #loadLastRun() {
-    const activities = await this.services.activityLog.list().catch(() => []);
-    const [last] = activities
-      .filter((one) => one.scheduled && one.kind === 'backup' && one.cluster === this.shown.cluster)
-      .sort((a, b) => Date.parse(b.started) - Date.parse(a.started));
-    return last && { started: last.started, state: last.state };
   }
 }

@@ -4,7 +4,9 @@ import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PrunePlan } from '../../core/operations/prune/prune';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
+import { withServer } from '../../runtime/cluster/clusterEntry';
 import { openReadOnlyText } from '../documents/definitionContent';
+import { decryptionToFreeSpace } from '../secrets/decryption';
 import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../store/pruning';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
@@ -25,8 +27,6 @@ import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
-import { secretsToFreeSpace } from '../../runtime/storage/unusedData';
-import { configuredDecryption } from '../secrets/decryption';
 import { noPruningReason } from '../../core/retention/decideHosted';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
@@ -56,10 +56,16 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   }
   const onPlatform = prunesOnPlatform(entry);
   const target = {
-    ...(await resolvePruneTarget(services.store, entry, services.secrets.storedOrPrompt)),
+    ...(await resolvePruneTarget(services.store, entry, 'storedOrPrompt')),
     policy,
   };
-  const rawPlan = await runOperation(services, `Plan the prune of ${name}`, 'planPrune', target);
+  const rawPlan = await runOperation(
+    services,
+    entry,
+    `Plan the prune of ${name}`,
+    'planPrune',
+    target,
+  );
   const plan = onPlatform ? withNamesAsLabels(rawPlan) : rawPlan;
   const showIfAsked = async (answer: string | undefined, shown = plan) => {
     if (answer !== SHOW_PLAN) return;
@@ -88,7 +94,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({
-    message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
+    message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster ${withServer(`"${name}"`, entry)}?`,
     detail: applicableEntries([
       `This permanently deletes ${pruneAmountText(chosenPlan)}.`,
       !!plan.lastGood && `The newest restorable backup (${timeText(plan.lastGood)}) is kept.`,
@@ -102,9 +108,9 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     const params = {
       ...target,
       plan: chosenPlan,
-      ...(await secretsToFreeSpace(entry.config, () => configuredDecryption(services, entry))),
+      decryption: await decryptionToFreeSpace(services, entry),
     };
-    const result = await runOperation(services, `Prune ${name}`, 'prune', params);
+    const result = await runOperation(services, entry, `Prune ${name}`, 'prune', params);
     notify(ui.info, messageFrom(pruneResultText(name, result)), show);
   } catch (error) {
     if (!isCancellation(error)) throw error;

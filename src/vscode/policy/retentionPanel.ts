@@ -17,14 +17,18 @@ export class RetentionPanel extends FormPanel {
   protected override async read(): Promise<void> {
     const cluster = await this.#resolve();
     const { signal } = this.abort;
-    this.#show(await this.services.client.call('retention', { cluster }, { signal }));
+    this.#show(
+      await this.services.machines.of(this.entry).call('retention', { cluster }, { signal }),
+    );
   }
 
   protected override async plan(edited: EditedPolicy, kind: string): Promise<PlannedChange> {
     const { services, shown, abort } = this;
     const change = { kind, policy: retentionPolicyOf(edited) };
     const params = { cluster: await this.#resolve(), change };
-    const plan = await services.client.call('planRetention', params, { signal: abort.signal });
+    const plan = await services.machines
+      .of(this.entry)
+      .call('planRetention', params, { signal: abort.signal });
     const kindTitle = shown.settings?.kinds.find(({ id }) => id === kind)?.title ?? kind;
     const title = `Retention of ${kindTitle} on ${shown.cluster}`;
     const [line = ''] = plan.request.split('\n');
@@ -46,7 +50,9 @@ export class RetentionPanel extends FormPanel {
       },
       save: async () => {
         const write = { cluster: await this.#resolve(), plan };
-        this.#show(await runOperation(services, title, 'writeRetention', write, this.abort));
+        this.#show(
+          await runOperation(services, this.entry, title, 'writeRetention', write, this.abort),
+        );
       },
     };
   }
@@ -56,6 +62,6 @@ export class RetentionPanel extends FormPanel {
   }
 
   #resolve() {
-    return this.services.store.resolve(this.entry, this.services.secrets.storedOrPrompt);
+    return this.services.store.resolve(this.entry, 'storedOrPrompt');
   }
 }

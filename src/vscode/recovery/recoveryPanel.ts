@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import { commands } from '../../ids';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { quorumRecoverySheet, stepQuestions } from '../../sheets/recovery';
 import type { RecoveryState } from '../../sheets/recovery';
 import { flashStatusMessage } from '../ui/progress';
@@ -30,7 +31,7 @@ class RecoveryPanel {
     private entry: ClusterEntry,
     onClose: () => void,
   ) {
-    const { name } = entry.config;
+    const name = entryTitle(entry);
     this.page = new StatefulPage<RecoveryState & PageStatus>(services, {
       screen: 'sheet',
       title: `Recover: ${name}`,
@@ -75,11 +76,11 @@ class RecoveryPanel {
   }
 
   async #read(): Promise<void> {
-    const { store, secrets, client } = this.services;
+    const { store, machines } = this.services;
     const { signal } = (this.#abort = new AbortController());
     await this.page.whileBusy({ kind: 'reading' }, async () => {
-      const cluster = await store.resolve(this.entry, secrets.storedOrPrompt);
-      const recovery = await client.call('recovery', { cluster }, { signal });
+      const cluster = await store.resolve(this.entry, 'storedOrPrompt');
+      const recovery = await machines.of(this.entry).call('recovery', { cluster }, { signal });
       this.page.update({ recovery, at: new Date().toISOString() });
     });
   }
@@ -89,11 +90,18 @@ class RecoveryPanel {
     const title = `Recover ${entry.config.name}: ${step.title}`;
     await page.whileBusy({ kind: 'asked', step: step.title }, async () => {
       const answers = await this.#askStepInputs(step, title);
-      const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+      const cluster = await services.store.resolve(entry, 'storedOrPrompt');
       page.update({ busy: { kind: 'running', step: step.title } });
       this.#abort = new AbortController();
       const params = { cluster, step: step.id, answers };
-      const recovery = await runOperation(services, title, 'recover', params, this.#abort);
+      const recovery = await runOperation(
+        services,
+        this.entry,
+        title,
+        'recover',
+        params,
+        this.#abort,
+      );
       const stepsRun = (page.shown.stepsRun ?? 0) + 1;
       page.update({ recovery, at: new Date().toISOString(), taken: step.title, stepsRun });
     });
@@ -118,7 +126,7 @@ class RecoveryPanel {
       }
       answers[field] = value;
     }
-    const dialog = fitDialog(`${this.entry.config.name}: ${step.title}?`, [step.consequence]);
+    const dialog = fitDialog(`${entryTitle(this.entry)}: ${step.title}?`, [step.consequence]);
     const confirmation = { ...dialog, accept: 'Run Step' };
     if (!step.destructive || (await ui.confirm(confirmation))) return answers;
     throw coreErrors.cancelled({ message });

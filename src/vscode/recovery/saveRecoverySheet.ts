@@ -2,18 +2,14 @@ import * as vscode from 'vscode';
 import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { judgedCluster, verdictSourcesOf } from '../../runtime/cluster/verdictSources';
-import { withUnopened } from '../../core/backups/observations';
-import { verdictOf } from '../../core/verdict/verdict';
-import { describeCopyRemotes } from '../../runtime/storage/copyRemotes';
-import { rememberSheet } from '../../runtime/state/printedSheets';
-import { userFolders } from '../../runtime/environment/userFolders';
-import { recoverySheet, recoverySheetCluster } from '../../core/recovery/recoverySheet';
+import { withServer, entryTitle } from '../../runtime/cluster/clusterEntry';
+import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
+import { recoverySheet } from '../../core/recovery/recoverySheet';
 import { unreadWarning } from '../../core/recovery/sheetAdvice';
+import { machineTitle } from '../../sheets/silence';
 import type { Services } from '../services';
 import type { ClusterArgument } from '../commands/choose';
 import { messageFrom } from '../ui/messages/message';
-import { storageAddressesOf } from '../../core/recovery/repositorySteps';
 
 /** *Save Recovery Sheet…*: saves the sheet for one cluster or for all. */
 export async function saveRecoverySheet(
@@ -29,31 +25,46 @@ export async function saveRecoverySheet(
     filters: { Markdown: ['md'] },
   });
   if (file === undefined) return;
-  const { env } = process;
-  const addresses = entries.flatMap(({ config }) => storageAddressesOf(config));
-  const access = await describeCopyRemotes(addresses, env);
-  const clusters = await Promise.all(
-    entries.map(async (entry) => {
-      const { config, definition } = entry;
-      const resolve = () => services.store.resolve(entry, services.secrets.stored);
-      const sources = await verdictSourcesOf(config, resolve);
-      const list = await services.client.call('clusterBackups', {
-        ...sources,
-        locations: 'always',
-      });
-      const now = new Date();
-      const verdict = verdictOf(withUnopened(list, entry.unopened), judgedCluster(config), now);
-      return recoverySheetCluster(config, definition, { list, verdict, now, access, env });
-    }),
+  const { machines, store } = services;
+  // One lost server must not keep the others off the page.
+  const silent =
+    argument?.entry === undefined ? entries.filter(({ silence }) => silence?.error) : [];
+  const parts = await Promise.all(
+    entries
+      .filter((entry) => !silent.includes(entry))
+      .map(async (entry) => {
+        const { config, unopened } = entry;
+        const sources = await verdictSourcesOf(config, () => store.resolve(entry, 'stored'));
+        return {
+          entry,
+          cluster: await machines
+            .of(entry)
+            .call('recoverySheetCluster', { config, sources, unopened }),
+        };
+      }),
   );
+  const clusters = parts.map(({ entry, cluster }) => ({
+    ...cluster,
+    system: withServer(cluster.system, entry),
+  }));
   const missing =
     argument?.entry === undefined
-      ? services.store.problems.flatMap(({ cluster }) => cluster ?? [])
+      ? [
+          ...store.problems.flatMap(({ cluster }) => cluster ?? []),
+          ...silent.map(entryTitle),
+          ...store.unknownMachines.map(machineTitle),
+        ]
       : [];
   await writeFile(file.fsPath, recoverySheet(clusters, new Date(), missing), { mode: 0o600 });
-  await rememberSheet(userFolders(env).state, clusters, new Date());
+  for (const { entry, cluster } of parts)
+    await machines.of(entry).call('rememberSheet', { cluster });
   for (const settings of clusters.flatMap(({ unread = [] }) => unread)) {
     void services.ui.warn(messageFrom(unreadWarning(settings)));
+  }
+  // A preview would load the pictures that a server's text names.
+  if (parts.some(({ entry }) => entry.server)) {
+    await vscode.window.showTextDocument(file);
+    return;
   }
   // The Markdown preview is an extension, which may be disabled.
   await vscode.commands

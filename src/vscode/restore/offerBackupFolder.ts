@@ -12,7 +12,7 @@ import { isFolderMissing } from '../tree/menus';
  * @throws `core.cancelled`
  */
 export async function offerBackupFolder(
-  { client, ui }: Pick<Services, 'client' | 'ui'>,
+  { machines, ui }: Pick<Services, 'machines' | 'ui'>,
   entry: ClusterEntry,
   { items }: Pick<AnyRestorePlan, 'items'>,
 ): Promise<boolean> {
@@ -21,6 +21,6 @@ export async function offerBackupFolder(
   const text = `The safety backup of ${entry.config.name} needs a backup folder.`;
   if ((await ui.info(text, 'Create New Backup Folder…')) === undefined) return false;
   await confirmNewBackupFolder({ ui }, entry);
-  await client.call('beginBackupFolder', { backupFolder: entry.config.backupFolder });
+  await machines.of(entry).call('beginBackupFolder', { backupFolder: entry.config.backupFolder });
   return true;
 }

@@ -14,19 +14,19 @@ export async function offerProtection({ ui }: Services, entry: ClusterEntry): Pr
   const { config, judged, observed } = entry;
   const needsRunner =
     (config.policy?.schedules ?? []).length > 0 &&
-    !areSchedulesEnabled() &&
+    !areSchedulesEnabled(entry) &&
     !isRunByAgent(judged, observed?.runners, new Date());
   const answer = await ui.warn(
-    `${config.name} has no backup on this machine yet${needsRunner ? ', and nothing runs its schedules here' : ''}.`,
+    `${config.name} has no backup on ${entry.server ?? 'this machine'} yet${needsRunner ? `, and nothing runs its schedules ${entry.server === undefined ? 'here' : 'there'}` : ''}.`,
     ...applicableEntries([BACK_UP.title, needsRunner && SET_UP_SCHEDULES]),
   );
   if (answer === undefined) return;
   const command = answer === BACK_UP.title ? BACK_UP.command : commands.setUpSchedules;
   await vscode.commands.executeCommand(command, { entry });
   if (answer !== BACK_UP.title || !needsRunner) return;
-  notify(ui.warn, `Nothing runs the schedules of ${config.name} on this machine yet.`, [
-    SET_UP_SCHEDULES,
-    commands.setUpSchedules,
-    { entry },
-  ]);
+  notify(
+    ui.warn,
+    `Nothing runs the schedules of ${config.name} on ${entry.server ?? 'this machine'} yet.`,
+    [SET_UP_SCHEDULES, commands.setUpSchedules, { entry }],
+  );
 }

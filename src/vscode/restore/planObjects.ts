@@ -49,7 +49,12 @@ export async function openPlanObject(
     : openLiveContents(services, entry, scope));
   if (now === undefined) return;
   try {
-    const planned = await openSource(services, source, { file, name, decryption });
+    const planned = await openSource(services, source, {
+      server: entry.server,
+      file,
+      name,
+      decryption,
+    });
     const [before, after] = await readChange(services, now, planned, path).finally(() =>
       planned.close(),
     );
@@ -73,13 +78,13 @@ async function compareDefinitions(
 ): Promise<boolean> {
   const kinds = entry.definition.capabilities.contents?.compare?.kinds ?? [];
   if (!kinds.some((kind) => id.startsWith(`${kind}/`))) return false;
-  const saved = { path: file, id, as: 'portable' } as const;
-  const { text } = await readBackupText(services, saved, decryption);
+  const saved = { server: entry.server, path: file, id, as: 'portable' } as const;
+  const { text } = await readBackupText(services, entry, saved, decryption);
   if (text === undefined) return false;
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   const now = `${entry.config.name} now`;
   const live = await withStatusBarProgress(`Loading ${id}`, () =>
-    services.client.call('liveText', { cluster, id }),
+    services.machines.of(entry).call('liveText', { cluster, id }),
   );
   const left = await (live === undefined
     ? openReadOnlyText(`${id} (not in ${now})`, { of: 'nothing' }, '')

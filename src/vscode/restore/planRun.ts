@@ -3,6 +3,7 @@ import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import { commands } from '../../ids';
+import { withServer } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { wordsOf } from '../../sheets/planWords';
 import type { AnySession, ConfirmedPlan, PlanSession } from './planSession';
@@ -36,8 +37,12 @@ export async function runWhenStarted<Plan extends AnyPlan>(
 
 /** Asks the last question. The page then shows the plan as running, or can be edited again. */
 export async function confirmPlan({ ui }: Services, page: AnySession): Promise<boolean> {
-  const { plan, backupName, choices } = page.shown;
-  const isConfirmed = await ui.confirm(restoreDialog(plan, backupName, choices.only));
+  const { plan, backupName, choices, server } = page.shown;
+  const dialog = restoreDialog(plan, backupName, choices.only);
+  const isConfirmed = await ui.confirm({
+    ...dialog,
+    accept: withServer(dialog.accept, { server }),
+  });
   page.setOutcome(isConfirmed ? { kind: 'running' } : undefined);
   return isConfirmed;
 }

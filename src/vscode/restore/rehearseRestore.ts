@@ -56,8 +56,8 @@ export async function rehearseRestore(
   const { manifest, path } = backup.files[0];
   const name = `"${backupName(backup)}"`;
   const configured = await configuredDecryption(services, entry);
-  const rehearsal = await withDecryption(services, path, configured, (decryption) =>
-    runOperation(services, `Rehearse the restore of ${name}`, 'rehearse', {
+  const rehearsal = await withDecryption(services, entry, path, configured, (decryption) =>
+    runOperation(services, entry, `Rehearse the restore of ${name}`, 'rehearse', {
       source: backupSourceOf(entry, manifest.id),
       cluster: entry.config,
       decryption,
@@ -95,9 +95,9 @@ async function rehearseHosted(
 ): Promise<void> {
   const { name } = entry.config;
   const title = `Rehearse a restore of ${name}`;
-  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   const ref = hosted && { id: hosted.id, group: hosted.group };
-  const plan = await runOperation(services, title, 'planHostedRehearsal', { cluster, ref });
+  const plan = await runOperation(services, entry, title, 'planHostedRehearsal', { cluster, ref });
   const { rehearsedIn: place, source: backup } = plan;
   const linesOf = (severity: PlanLine['severity']) =>
     plan.items.filter((line) => line.severity === severity).map(planLineText);
@@ -124,7 +124,7 @@ async function rehearseHosted(
   let outcome: string;
   let failure: string | undefined;
   try {
-    await runOperation(services, title, 'restore', { source, cluster, plan });
+    await runOperation(services, entry, title, 'restore', { source, cluster, plan });
     const took = spanText((performance.now() - start) / 1000);
     outcome = `${backup} can be restored: the rehearsal took ${took}.`;
   } catch (error) {
@@ -143,6 +143,6 @@ async function rehearseHosted(
     accept: 'Remove Environment',
   });
   if (!shouldRemove) return;
-  await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
+  await runOperation(services, entry, `Remove ${place}`, 'removeRehearsal', { cluster, place });
   flashStatusMessage('trash', `Removed ${place}`);
 }

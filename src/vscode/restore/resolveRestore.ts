@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { backupSourceOf, unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { Way } from '../../runtime/messages/planMessages';
@@ -28,17 +27,17 @@ export async function resolveRestore(
   services: Services,
   argument?: ClusterArgument & { way?: Way },
 ): Promise<void> {
-  const { store, client, secrets, ui } = services;
+  const { store, machines, ui } = services;
   const entry = await chooseCluster(services, argument, 'Select a cluster', mayBeUnfinished);
   if (entry === undefined) return;
   const { name } = entry.config;
-  const cluster = await store.resolve(entry, secrets.storedOrPrompt);
+  const cluster = await store.resolve(entry, 'storedOrPrompt');
   const look = () => {
     void store.refreshHealth(entry);
-    return client.call('unfinished', { cluster });
+    return machines.of(entry).call('unfinished', { cluster });
   };
   const resume = (keepsFiles: boolean) =>
-    runOperation(services, `Clean up ${name}`, 'resume', { cluster, keepsFiles });
+    runOperation(services, entry, `Clean up ${name}`, 'resume', { cluster, keepsFiles });
 
   // A button can be much older than the cluster's state.
   const found = await look();
@@ -97,9 +96,12 @@ async function findSource(
   entry: ClusterEntry,
   { backup: id, path }: WayOut,
 ): Promise<ChosenSource> {
-  const listed = services.store.findBackup(id);
+  const listed = services.store.findBackup(entry, id);
   const configured = await configuredDecryption(services, listed?.entry ?? entry);
-  if (path !== undefined && existsSync(path))
+  if (
+    path !== undefined &&
+    (await services.machines.of(entry).call('modifiedTime', { path })) !== undefined
+  )
     return { ref: { kind: 'file', path }, name: path, configured };
   if (listed !== undefined)
     return { ref: backupSourceOf(listed.entry, id), name: listed.backup.files[0].path, configured };

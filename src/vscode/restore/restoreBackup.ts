@@ -2,7 +2,12 @@ import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
 import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import {
+  backupSourceOf,
+  type OnMachine,
+  withServer,
+  entryTitle,
+} from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
 import type { ContentsItem, RestoreChoices } from '../../core/model';
@@ -17,8 +22,10 @@ import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { hostedLabel } from '../../sheets/hosted';
 import { staysLine } from '../../sheets/restoreOutcome';
 import { hasNothingToDo } from '../../sheets/unfinished';
-import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
+import { readsFormat, typesRestoring } from '../../systems/formats';
 import { timeText } from '../../text/localTime';
+import { filterOf } from '../commands/filters';
+import { askFilePath } from '../ui/machineUi';
 import { offerBackupFolder } from './offerBackupFolder';
 import type { PlanSession } from './planSession';
 import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
@@ -96,23 +103,25 @@ export async function restoreSingleObject(
  */
 export async function restoreFile(
   services: Services,
+  on: OnMachine,
   path: string,
   decryptionSecrets?: DecryptionSecrets,
   { into, choices }: { into?: ClusterEntry; choices?: RestoreChoices } = {},
 ): Promise<void> {
-  const folderBackup = findBackupByPath(services.store, path);
-  const takers = typesRestoring(
-    await possibleFormats(path),
-    choices?.only?.map(selectorPath) ?? [],
-  );
+  const folderBackup = findBackupByPath(services.store, on, path);
+  const formats = await services.machines.of(on).call('possibleFormats', { path });
+  const takers = typesRestoring(formats, choices?.only?.map(selectorPath) ?? []);
   const fits = ({ definition }: ClusterEntry) => takers.length === 0 || takers.includes(definition);
   const target =
     into ?? (folderBackup && fits(folderBackup.entry) ? folderBackup.entry : undefined);
+  const takesIt = takers.length > 0 ? fits : targetFilterFor(services.store.entriesOn(on), formats);
   const entry = await chooseCluster(
     services,
     target && { entry: target },
     SELECT_TARGET,
-    takers.length > 0 ? fits : await targetFilterFor(services, path),
+    filterOf((one: ClusterEntry) => one.server === on.server && takesIt(one), {
+      text: `No cluster of ${on.server ?? 'this machine'} can be restored from this file.`,
+    }),
   );
   if (entry === undefined) return;
   const ref: SourceRef =
@@ -130,15 +139,15 @@ export async function restoreFile(
 }
 
 /** Offers the clusters that can read the file, or else all that can be restored from a file. */
-async function targetFilterFor(
-  { store }: Services,
-  path: string,
-): Promise<(entry: ClusterEntry) => boolean> {
+function targetFilterFor(
+  entries: readonly ClusterEntry[],
+  formats: readonly string[],
+): (entry: ClusterEntry) => boolean {
   const takesFiles = ({ definition }: ClusterEntry) => restoresFromBackupFolder(definition);
-  const formats = await possibleFormats(path);
+
   const matches = (entry: ClusterEntry) =>
     takesFiles(entry) && formats.some((id) => readsFormat(entry.definition, id));
-  return store.entries.some(matches) ? matches : takesFiles;
+  return entries.some(matches) ? matches : takesFiles;
 }
 
 function canRestore({ definition }: ClusterEntry): boolean {
@@ -153,8 +162,8 @@ function runInBackground(services: Services, run: () => Promise<unknown>): void 
 
 /** Returns a function that plans the restore into a cluster that the user picks, if there is another of this type. */
 function otherTargetChooser(services: Services, entry: ClusterEntry, source: ChosenSource) {
-  const isOther = ({ key, definition }: ClusterEntry) =>
-    key !== entry.key && definition.id === entry.definition.id;
+  const isOther = ({ key, server, definition }: ClusterEntry) =>
+    server === entry.server && key !== entry.key && definition.id === entry.definition.id;
   if (source.ref.kind === 'hosted' || !services.store.entries.some(isOther)) return undefined;
   return ({ choices: { only, except } = {}, ...options }: RestoreOptions) =>
     runInBackground(services, async () => {
@@ -175,23 +184,34 @@ async function firstPlan(
 ) {
   const { name } = entry.config;
   try {
-    const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
-    return await withDecryption(services, source.name, source.configured, async (decryption) => {
-      const target = { source: source.ref, cluster, decryption };
-      const params = { ...target, choices: options.choices, safetyBackup: isSafetyBackupEnabled() };
-      const title = `Plan the restore of ${name}`;
-      const askKey = options.choices?.only && rememberKeys(keyPrompt(services, title));
-      const plan = await runOperation(
-        services,
-        title,
-        'planRestore',
-        params,
-        undefined,
-        undefined,
-        askKey,
-      );
-      return { target, plan, askKey };
-    });
+    const cluster = await services.store.resolve(entry, 'storedOrPrompt');
+    return await withDecryption(
+      services,
+      entry,
+      source.name,
+      source.configured,
+      async (decryption) => {
+        const target = { source: source.ref, cluster, decryption };
+        const params = {
+          ...target,
+          choices: options.choices,
+          safetyBackup: isSafetyBackupEnabled(),
+        };
+        const title = `Plan the restore of ${name}`;
+        const askKey = options.choices?.only && rememberKeys(keyPrompt(services, title));
+        const plan = await runOperation(
+          services,
+          entry,
+          title,
+          'planRestore',
+          params,
+          undefined,
+          undefined,
+          askKey,
+        );
+        return { target, plan, askKey };
+      },
+    );
   } catch (error) {
     // If the backup's cluster is lost, there is no page on which to choose another one.
     const chooseOther = otherTargetChooser(services, entry, source);
@@ -223,7 +243,7 @@ export async function restoreFrom(
   const chooseOther = (reverts ?? way) ? undefined : otherTargetChooser(services, entry, opened);
   const name = isHostedPlan(plan)
     ? hostedLabel({ entry, hosted: plan.backup })
-    : shortNameOf(services, source);
+    : shortNameOf(services, entry, source);
   const planRevert = (revert: Revert) =>
     runInBackground(services, () =>
       showRevertPlan(services, entry, page.shown.plan, revert, target.decryption),
@@ -232,6 +252,7 @@ export async function restoreFrom(
     services.log.info(`Restore plan of ${plan.cluster}: ${severity} ${code}: ${title}`);
   if (replaces !== undefined) closeUnusedPlan(replaces);
   const page: PlanSession<AnyRestorePlan> = showRestorePlan(services, plan, {
+    server: entry.server,
     dryRun,
     reverts,
     way,
@@ -242,16 +263,16 @@ export async function restoreFrom(
     openObject: objectOpener(services, entry, plan, opened),
     safetyBackup: isSafetyBackupEnabled(),
     replan: ({ known, isOutdated, ...planOptions }, signal) =>
-      services.client.call(
-        'planRestore',
-        { ...target, ...planOptions, known: isOutdated ? undefined : known },
-        { signal, askKey },
-      ),
-    askSecretValue: (asked, from) => askSecretValue(services, asked, from),
-    askPatchFile: async () => {
-      const title = 'Select a kustomization or a patch';
-      return (await services.ui.openFile({ title, openLabel: 'Choose' }))?.fsPath;
-    },
+      services.machines
+        .of(entry)
+        .call(
+          'planRestore',
+          { ...target, ...planOptions, known: isOutdated ? undefined : known },
+          { signal, askKey },
+        ),
+    askSecretValue: (asked, from) =>
+      askSecretValue(services, { title: withServer(asked.title, entry) }, from),
+    askPatchFile: () => askFilePath(services.ui, entry, 'Select a kustomization or a patch'),
     planOther: (only) =>
       runInBackground(services, () =>
         restoreFrom(services, entry, opened, { dryRun: false, choices: { only } }),
@@ -276,8 +297,12 @@ export async function restoreFrom(
   return false;
 }
 
-function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
-  const listed = ref.kind === 'backup' ? store.findBackup(ref.id) : undefined;
+function shortNameOf(
+  { store }: Services,
+  entry: ClusterEntry,
+  { ref, name }: ChosenSource,
+): string {
+  const listed = ref.kind === 'backup' ? store.findBackup(entry, ref.id) : undefined;
   if (listed === undefined) return basename(name);
   const { backup } = listed;
   // Safety backups share their name.
@@ -297,7 +322,7 @@ function objectOpener(
     entry,
     file: source.name,
     source: source.ref,
-    name: shortNameOf(services, source),
+    name: shortNameOf(services, entry, source),
     decryption: source.configured,
     newest: entry.backups.find(({ created }) => created === comparedAt),
   };
@@ -333,7 +358,7 @@ async function showRevertPlan(
       }
     : {
         ref: backupSourceOf(entry, id),
-        name: services.store.entryOfBackup(id).backup.files[0].path,
+        name: services.store.entryOfBackup(entry, id).backup.files[0].path,
         configured: withEarlierSecrets(await configuredDecryption(services, entry), knownSecrets),
       };
   await restoreFrom(services, entry, source, {
@@ -364,7 +389,7 @@ async function chooseSource(
   const configured = argument?.decryption ?? (await configuredDecryption(services, entry));
   const ref = (id: string) => backupSourceOf(entry, id);
   if (argument?.backup !== undefined) {
-    const { backup } = services.store.entryOfBackup(argument.backup.id);
+    const { backup } = services.store.entryOfBackup(entry, argument.backup.id);
     return { ref: ref(backup.id), name: backup.files[0].path, configured };
   }
   const file: PickItem & { backup?: undefined } = {
@@ -377,7 +402,7 @@ async function chooseSource(
     Number(backup.files[0].manifest.origin.kind === 'safety');
   const items = [...backupPicks(entry, hasFile).sort((a, b) => isSafety(a) - isSafety(b)), file];
   const picked = await services.ui.pick(items, {
-    title: `Restore ${entry.config.name}`,
+    title: `Restore ${entryTitle(entry)}`,
     placeHolder: 'Select a backup to restore (newest first, safety backups last)',
     matchOnDescription: true,
     matchOnDetail: true,
@@ -386,6 +411,6 @@ async function chooseSource(
   if (picked.backup !== undefined) {
     return { ref: ref(picked.backup.id), name: picked.backup.files[0].path, configured };
   }
-  const uri = await services.ui.openFile({ title: 'Restore from file', openLabel: 'Choose' });
-  return uri && { ref: { kind: 'file', path: uri.fsPath }, name: uri.fsPath, configured };
+  const path = await askFilePath(services.ui, entry, 'Restore from file');
+  return path === undefined ? undefined : { ref: { kind: 'file', path }, name: path, configured };
 }

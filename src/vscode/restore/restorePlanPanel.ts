@@ -1,4 +1,5 @@
 import type * as vscode from 'vscode';
+import { applicableEntries } from '../../core/sheet';
 import type { PlanRequest, ShownPlan, Way } from '../../runtime/messages/planMessages';
 import type { ItemSelector } from '../../core/model';
 import type { Revert } from '../../core/operations/restore/revert';
@@ -14,7 +15,7 @@ import { openPage } from '../ui/webviewPage';
 /** How a plan is shown, and what can be done with it. */
 export interface PlanPageOptions<Plan = AnyPlan> extends Pick<
   ShownPlan,
-  'baseName' | 'dryRun' | 'reverts' | 'way'
+  'server' | 'baseName' | 'dryRun' | 'reverts' | 'way'
 > {
   /** The backup's short name. Default: that of its file. */
   backupName?: string;
@@ -54,7 +55,7 @@ let series = 0;
  * paths that revert it.
  */
 export function pageKey({ shown }: AnySession): string {
-  const { cluster } = shown.plan;
+  const cluster = applicableEntries([shown.server, shown.plan.cluster]).join(':');
   return isUndoPlan(shown.plan) ? `${cluster}/${shown.series}` : cluster;
 }
 
@@ -74,6 +75,7 @@ export function showRestorePlan<Plan extends AnyPlan>(
       backupName: options.backupName ?? plan.source,
       objects: options.openObject && { kinds },
       baseName: options.baseName,
+      server: options.server,
       reverts,
       way: options.way,
       system,

@@ -22,7 +22,8 @@ export async function restoreThis(services: Services): Promise<void> {
   const only = objects.map(({ selector }) => selector);
   // The user has seen the difference, and wants the version from the backup.
   const choices = { only, conflict: 'replace' } as const;
-  if (first.owner === undefined) await restoreFile(services, first.file, undefined, { choices });
+  if (first.owner === undefined)
+    await restoreFile(services, first, first.file, undefined, { choices });
   else await restoreBackup(services, first.owner, { dryRun: false, choices });
 }
 

@@ -1,3 +1,4 @@
+import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import { messageOf, toErrorInfo } from '../../core/errors';
@@ -50,7 +51,7 @@ export async function confirmAndRestore(
   { plan, payloads }: ConfirmedPlan<AnyRestorePlan>,
 ): Promise<'over' | 'again'> {
   const { entry, target, page } = shown;
-  const checkSecrets = await askCheckSecret(services, plan);
+  const checkSecrets = await askCheckSecret(services, entry, plan);
   if (checkSecrets === undefined) {
     page.setOutcome(undefined);
     return 'again';
@@ -62,6 +63,7 @@ export async function confirmAndRestore(
     const params = { ...target, plan, checkSecrets, payloads, keepsToPlan: !shown.wasOutdated };
     const running = runOperation(
       services,
+      entry,
       `Restore ${plan.cluster}`,
       'restore',
       params,
@@ -74,7 +76,7 @@ export async function confirmAndRestore(
     if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
     if (isRecovery && !copyTargets(entry).some(({ readOnly }) => readOnly)) {
       void runCommand(services, commands.restoreBackup, async () => {
-        await services.store.refreshBackups();
+        await services.store.refreshBackups(entry);
         await offerProtection(services, entry);
       });
     }
@@ -133,8 +135,8 @@ export async function confirmAndRestore(
 
 /** A process that was killed, as after a slow cancel, has neither cleaned up nor reported what it left. */
 async function withUnfinished(
-  { client, log }: Services,
-  { target: { cluster }, page }: ShownRestore,
+  { machines, log }: Services,
+  { entry, target: { cluster }, page }: ShownRestore,
   error: ErrorInfo,
 ): Promise<ErrorInfo> {
   const mayBeKilled = error.code === 'core.cancelled' || error.code === 'core.unexpected';
@@ -143,8 +145,8 @@ async function withUnfinished(
     log.warn(`The restore could not be cleaned up: ${messageOf(cause)}`);
     return [];
   };
-  await client.call('resume', { cluster, isLocalOnly: true }).catch(orNothing);
-  const unfinished = await client.call('unfinished', { cluster }).catch(orNothing);
+  await machines.of(entry).call('resume', { cluster, isLocalOnly: true }).catch(orNothing);
+  const unfinished = await machines.of(entry).call('unfinished', { cluster }).catch(orNothing);
   if (unfinished.length === 0) return error;
   return { ...error, message: `${error.message} ${unfinishedText(unfinished)}`, unfinished };
 }
@@ -199,12 +201,13 @@ async function reportIncomplete(
 /** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
 async function askCheckSecret(
   services: Services,
+  entry: ClusterEntry,
   plan: AnyRestorePlan,
 ): Promise<Record<string, string> | undefined> {
   if (plan.asksForSecret === undefined) return {};
   const { field, reason } = plan.asksForSecret;
   const value = await services.ui.input({
-    title: `Restore ${plan.cluster}`,
+    title: `Restore ${entryTitle(entry)}`,
     prompt: `${reason}. Enter a ${field} from the time of the backup to check the restore with. Leave it empty to keep using the current one.`,
     password: true,
   });

@@ -5,6 +5,7 @@ import type { UndoPlan } from '../../core/plan';
 import { withConflictPolicy } from '../../core/restoreChoices';
 import { commands } from '../../ids';
 import type { UndoTarget } from '../../runtime/calls/undoOperations';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { undoneMessage } from '../../sheets/undo';
 import { truncatedListText } from '../../text/figures';
@@ -29,14 +30,18 @@ interface ShownUndo extends PlanPage<UndoPlan> {
 }
 
 /** Plans edited choices. A conflict is overwritten only in the version that the page has shown. */
-export function undoReplanner(services: Services, target: UndoTarget): Replan<UndoPlan> {
+export function undoReplanner(
+  services: Services,
+  entry: ClusterEntry,
+  target: UndoTarget,
+): Replan<UndoPlan> {
   return async ({ choices, known }, signal) => {
     const safetyBackup = isSafetyBackupEnabled();
     let wanted = choices;
     let listed = known;
     for (;;) {
       const params = { ...target, safetyBackup, choices: choicesByPath(listed, wanted) };
-      listed = await services.client.call('planUndo', params, { signal });
+      listed = await services.machines.of(entry).call('planUndo', params, { signal });
       const unseen = unseenOverwrites(known, listed);
       if (unseen.length === 0 || signal.aborted) return listed;
       void services.ui.warn(
@@ -57,7 +62,7 @@ export async function confirmAndUndo(
   if (!(await confirmPlan(services, page))) return 'again';
   try {
     const title = `Undo changes in ${plan.cluster}`;
-    const result = await runOperation(services, title, 'undo', { ...target, plan }, abort);
+    const result = await runOperation(services, entry, title, 'undo', { ...target, plan }, abort);
     const { error, safetyBackup, dataBackup } = result;
     const revert = revertOfUndo(result);
     const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };

@@ -85,20 +85,20 @@ export async function showUndoPlan(
   request: UndoRequest,
   known?: DecryptionSecrets,
 ): Promise<PlanSession<UndoPlan> | undefined> {
-  const { store, secrets } = services;
+  const { store } = services;
   const { entry, from, to, choices, paths = [] } = request;
-  const cluster = await store.resolve(entry, secrets.storedOrPrompt);
+  const cluster = await store.resolve(entry, 'storedOrPrompt');
   const configured = await configuredDecryption(services, entry);
   let decryption = known === undefined ? configured : withEarlierSecrets(configured, known);
   const subject = `the backups of ${entry.config.name}`;
-  return withDecryption(services, subject, decryption, async (entered) => {
+  return withDecryption(services, entry, subject, decryption, async (entered) => {
     decryption = withEarlierSecrets(entered, decryption);
     const side = (id: string) => ({ source: backupSourceOf(entry, id), decryption });
     const target = { cluster, from: side(from), to: to === undefined ? undefined : side(to) };
     const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
     const title = `Plan the undo in ${entry.config.name}`;
     const planWith = (chosen: UndoChoices) =>
-      runOperation(services, title, 'planUndo', { ...params, choices: chosen });
+      runOperation(services, entry, title, 'planUndo', { ...params, choices: chosen });
     let plan = await planWith(choices);
     // A key can have the path of a folder, which also chooses the keys below it.
     if (paths.some((path) => path.endsWith('/'))) {
@@ -117,8 +117,9 @@ function openUndoPage(
 ): PlanSession<UndoPlan> {
   const { store } = services;
   const { decryption = {} } = target.from;
-  const { backup } = store.entryOfBackup(plan.from.backupId ?? from);
-  const base = to === undefined ? undefined : store.entryOfBackup(plan.to.backupId ?? to).backup;
+  const { backup } = store.entryOfBackup(entry, plan.from.backupId ?? from);
+  const base =
+    to === undefined ? undefined : store.entryOfBackup(entry, plan.to.backupId ?? to).backup;
   const sides = {
     entry,
     source: backupSourceOf(entry, backup.id),
@@ -145,12 +146,13 @@ function openUndoPage(
   };
   const abort = new AbortController();
   const page: PlanSession<UndoPlan> = showRestorePlan(services, plan, {
+    server: entry.server,
     dryRun: false,
     reverts,
     backupName: sides.name,
     baseName: base && backupName(base),
     safetyBackup: isSafetyBackupEnabled(),
-    replan: undoReplanner(services, target),
+    replan: undoReplanner(services, entry, target),
     planAgain: () => inBackground(planAgain),
     planRevert,
     cancel: () => abort.abort(),

@@ -2,13 +2,14 @@ import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { previousValuesVariable, secretVariable } from '../../core/config/secrets';
 import type { SecretLookup } from '../../core/config/secrets';
 import { bucketIdOf } from '../../core/copies/bucketKeys';
-import type { AccessKeys, BucketKeys } from '../../core/copies/bucketKeys';
+import type { BucketKeys } from '../../core/copies/bucketKeys';
 import { coreErrors } from '../../core/errors';
 import { storageAddressesOf } from '../../core/recovery/repositorySteps';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { findInstalledAgent } from '../../runtime/environment/installedAgent';
 import type { InstalledAgent } from '../../runtime/environment/installedAgent';
 import { editorErrors } from '../editorErrors';
+import { keyVariables } from '../secrets/bucketKeyStore';
 import type { Services } from '../services';
 
 type Cluster = Pick<ClusterEntry, 'config' | 'definition'>;
@@ -21,11 +22,6 @@ const needsOf = ({ config, definition }: Cluster) => [
 
 const bucketIdsOf = ({ config }: Cluster) =>
   storageAddressesOf(config).flatMap((address) => bucketIdOf(address) ?? []);
-
-const keyVariables = ({ accessKeyId, secretAccessKey }: AccessKeys) => ({
-  AWS_ACCESS_KEY_ID: accessKeyId,
-  AWS_SECRET_ACCESS_KEY: secretAccessKey,
-});
 
 /**
  * Returns the stored secrets of clusters as the variables that an agent reads. A variable is not bound to an address, so
@@ -82,11 +78,12 @@ export interface OutdatedSecrets<C> {
 
 /** Compares the editor's secrets with those of the agent of a configuration file. Undefined if there is nothing to update. */
 export async function findOutdatedSecrets<C extends Cluster>(
-  { store, secrets }: Pick<Services, 'store' | 'secrets'>,
+  { machines }: Pick<Services, 'machines'>,
   file: string,
   candidates: readonly C[],
 ): Promise<OutdatedSecrets<C> | undefined> {
-  const machine = { userConfigFile: store.folders.configFile, env: process.env };
+  const { folders, secrets } = machines.local;
+  const machine = { userConfigFile: folders.configFile, env: process.env };
   const agent = await findInstalledAgent(file, machine);
   if (agent === undefined) return undefined;
   const buckets = await secrets.buckets.all();

@@ -15,7 +15,8 @@ import { openAgentMemory } from '../../runtime/state/agentMemory';
 import { createAgent } from '../../core/agent/agent';
 import type { Agent } from '../../core/agent/ports';
 import type { SecretNeed } from '../../core/config/secrets';
-import type { Log, RunContext } from '../../core/ports';
+import type { RunContext } from '../../core/ports';
+import { withLogPrefix } from '../logPrefix';
 import { assertApproved } from '../secrets/approvals';
 import type { Services } from '../services';
 import { messageFrom } from '../ui/messages/message';
@@ -32,12 +33,14 @@ export function createEditorAgent(
   services: AgentServices,
   signal: AbortSignal,
 ): { agent: Agent; dispose(): void } {
-  const { store, secrets } = services;
-  const log = withLogPrefix(services.log);
+  const { store } = services;
+  const { local } = services.machines;
+  const { secrets } = local;
+  const log = withLogPrefix(services.log, 'Schedules');
   const lookup = secrets.stored;
   const configuration = createAgentConfiguration({
-    files: () => store.configFiles().filter((file) => existsSync(file)),
-    defaultBackupFolder: store.folders.backupFolder,
+    files: () => local.configFiles().filter((file) => existsSync(file)),
+    defaultBackupFolder: local.folders.backupFolder,
     log,
   });
   const shared = { configuration, lookup, log, listings: new ListingGuard() };
@@ -47,13 +50,13 @@ export function createEditorAgent(
     runner: 'editor',
     clock: systemClock,
   });
-  const { state } = store.folders;
+  const { state } = local.folders;
   const hooks = createHooks({ ...shared, env: process.env, signal, state });
   const memory = openAgentMemory(state);
   const agent = createAgent({ work, hooks, memory, clock: systemClock, log, random: Math.random });
   const reported = new Set<string>();
   const reportMissingSecrets = async () => {
-    for (const { config } of store.entries) {
+    for (const { config } of store.entriesOn(local)) {
       if (config.policy === undefined) continue;
       for (const { need, message } of await findMissingSecrets(config, lookup)) {
         const key = JSON.stringify([need.reference, need.binding]);
@@ -85,7 +88,8 @@ export function createEditorAgent(
 
 /** Runs long operations in their own process, so that they can be cancelled in the Activity view. */
 function createAgentOperations(services: AgentServices): AgentOperations {
-  const { client, activities } = services;
+  const { activities } = services;
+  const { local } = services.machines;
   const runAsActivity = async <T>(
     { signal, progress }: RunContext,
     run: (
@@ -113,30 +117,30 @@ function createAgentOperations(services: AgentServices): AgentOperations {
     scheduledBackup: async (p, c) => {
       await assertApproved(services, p.cluster, p.scope);
       return runAsActivity(c, (activityId, o) =>
-        client.call('scheduledBackup', { ...p, activityId }, o),
+        local.call('scheduledBackup', { ...p, activityId }, o),
       );
     },
     prune: (p, c) =>
-      runAsActivity(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => local.call('prune', { ...p, activityId }, o)),
     scheduledCheck: (p, c) =>
-      runAsActivity(c, (activityId, o) => client.call('scheduledCheck', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => local.call('scheduledCheck', { ...p, activityId }, o)),
     verifyCopies: (p, c) =>
-      runAsActivity(c, (activityId, o) => client.call('verifyCopies', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => local.call('verifyCopies', { ...p, activityId }, o)),
     rehearse: (p, c) =>
-      runAsActivity(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
+      runAsActivity(c, (activityId, o) => local.call('rehearse', { ...p, activityId }, o)),
     copyBackups: (p, c) =>
-      runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
-    cleanUpBackupFolder: (p, { signal }) => client.call('cleanUpBackupFolder', p, { signal }),
-    verdictBackups: (p, { signal }) => client.call('verdictBackups', p, { signal }),
-    listLocation: (p, { signal }) => client.call('listLocation', p, { signal }),
-    status: (p, { signal }) => client.call('status', p, { signal }),
-    resume: (p, { signal }) => client.call('resume', p, { signal }),
+      runAsActivity(c, (activityId, o) => local.call('copyBackups', { ...p, activityId }, o)),
+    cleanUpBackupFolder: (p, { signal }) => local.call('cleanUpBackupFolder', p, { signal }),
+    verdictBackups: (p, { signal }) => local.call('verdictBackups', p, { signal }),
+    listLocation: (p, { signal }) => local.call('listLocation', p, { signal }),
+    status: (p, { signal }) => local.call('status', p, { signal }),
+    resume: (p, { signal }) => local.call('resume', p, { signal }),
   };
 }
 
 /** @returns whether the user entered the secret */
 async function notifyMissingSecret(
-  { ui, secrets, log }: AgentServices,
+  { ui, machines, log }: AgentServices,
   cluster: string,
   need: SecretNeed,
   message: string,
@@ -149,15 +153,5 @@ async function notifyMissingSecret(
   }
   const enter = 'Enter Secret…';
   if ((await ui.warn(messageFrom(text), enter)) !== enter) return false;
-  return (await secrets.ask(need)) !== undefined;
-}
-
-function withLogPrefix(log: Log): Log {
-  const write = (level: keyof Log) => (message: string) => log[level](`Schedules: ${message}`);
-  return {
-    debug: write('debug'),
-    info: write('info'),
-    warn: write('warn'),
-    error: write('error'),
-  };
+  return (await machines.local.secrets.ask(need)) !== undefined;
 }

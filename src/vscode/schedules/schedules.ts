@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import type { AgentState } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
 import { settings } from '../../ids';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import type { Services } from '../services';
 import { areSchedulesEnabled } from '../settings';
 import { errorMessage } from '../ui/messages/errorMessage';
@@ -43,7 +44,8 @@ export class Schedules implements vscode.Disposable {
   }
 
   #applySetting(): void {
-    const shouldRun = !this.#disposed && vscode.workspace.isTrusted && areSchedulesEnabled();
+    const shouldRun =
+      !this.#disposed && vscode.workspace.isTrusted && areSchedulesEnabled(THIS_MACHINE);
     if (!shouldRun) this.#running?.stop.abort();
     else if (this.#running === undefined) this.#start();
   }

@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { messageOf } from '../../core/errors';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { outdatedSecretsText } from '../../sheets/clusterState';
 import { listText } from '../../text/figures';
 import type { Services } from '../services';
@@ -35,7 +36,7 @@ export class SecretsWatcher extends Observable {
     const checkIfOutdated = () => this.#reported.size > 0 && checkSoon();
     this.subscriptions.push(
       services.store.onDidChange((entry) => entry === undefined && checkSoon()),
-      services.secrets.onDidChange(checkSoon),
+      services.machines.local.secrets.onDidChange(checkSoon),
       vscode.window.onDidOpenTerminal(() => this.#reported.size > 0 && checkIn(UPDATE_MS)),
       vscode.window.onDidCloseTerminal(checkSoon),
     );
@@ -44,7 +45,7 @@ export class SecretsWatcher extends Observable {
 
   async #check(): Promise<void> {
     const { store, policyStatus, ui } = this.services;
-    const scheduled = store.entries.filter(({ config }) => config.policy);
+    const scheduled = store.entriesOn(THIS_MACHINE).filter(({ config }) => config.policy);
     const outdated = new Map<string, OutdatedSecrets<ClusterEntry>>();
     for (const file of new Set(scheduled.map(({ config }) => config.file))) {
       const { findOutdatedSecrets } = await import('./agentSecrets');

@@ -3,13 +3,16 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../ids';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { cronSecretsFile, systemdSecretsFolder } from '../../runtime/environment/userFolders';
-import type { ClusterArgument } from '../commands/choose';
+import { type ClusterArgument, chooseCluster } from '../commands/choose';
+import type { ServerMachine } from '../machines/serverMachine';
 import { askApproval } from '../secrets/approvals';
 import type { Services } from '../services';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
 import { bucketVariables, findOutdatedSecrets, secretVariables } from './agentSecrets';
+import { startServerSchedules } from './serverSchedules';
 
 const INSTALL = 'npm pack && npm install --global --ignore-scripts ./cluster-*.tgz';
 
@@ -21,7 +24,15 @@ export async function setUpSchedules(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const { secrets, store, ui } = services;
+  const { store, ui } = services;
+  const { secrets, folders } = services.machines.local;
+  const hasServers = services.machines.servers.length > 0;
+  const entry =
+    argument?.entry ??
+    (hasServers ? await chooseCluster(services, argument, 'Select a cluster') : undefined);
+  if (hasServers && entry === undefined) return;
+  if (entry?.server !== undefined)
+    return setUpOnServer(services, services.machines.serverNamed(entry.server));
   if (process.platform === 'win32') {
     void ui.info({
       text: `Windows has neither systemd nor cron, so install the command in a clone with "${INSTALL}", and keep "cluster-backup agent" running.`,
@@ -29,9 +40,11 @@ export async function setUpSchedules(
     });
     return;
   }
-  const file = argument?.entry?.config.file ?? (await pickFile(services));
+  const file = entry?.config.file ?? (await pickFile(services));
   if (file === undefined) return;
-  const clusters = store.entries.filter(({ config }) => config.file === file && config.policy);
+  const clusters = store
+    .entriesOn(THIS_MACHINE)
+    .filter(({ config }) => config.file === file && config.policy);
   if (clusters.length === 0) {
     notify(ui.info, 'There is no schedule yet.', [
       'Schedule Backups…',
@@ -56,11 +69,11 @@ export async function setUpSchedules(
   // An agent asks for no approval.
   for (const entry of clusters) {
     const { parts } = entry.config.policy ?? {};
-    const cluster = await store.resolve(entry, secrets.stored);
+    const cluster = await store.resolve(entry, 'stored');
     if (!(await askApproval(services, cluster, parts && { parts }))) return;
   }
   const outdated = (await findOutdatedSecrets(services, file, clusters))?.variables ?? [];
-  if (!(await ui.confirm(setupDialog(file, store.folders.configFile, outdated)))) return;
+  if (!(await ui.confirm(setupDialog(file, folders.configFile, outdated)))) return;
   const { env, decode } = encodeVariables({ ...process.env, ...variables });
   const terminal = vscode.window.createTerminal({
     name: 'Run Schedules',
@@ -81,6 +94,15 @@ export async function setUpSchedules(
   });
 }
 
+async function setUpOnServer(services: Services, machine: ServerMachine): Promise<void> {
+  const dialog = fitDialog(`Run the schedules on ${machine.server}?`, [
+    'Its systemd or cron then runs all its policies and hooks.',
+    'What is due starts now.',
+  ]);
+  if (await services.ui.confirm({ ...dialog, accept: 'Run Schedules' }))
+    await startServerSchedules(services, machine);
+}
+
 /** VS Code replaces `${…}` in a terminal's variables. So such a value is passed with octal escapes, which the shell decodes. */
 function encodeVariables(variables: NodeJS.ProcessEnv) {
   const env = { ...variables };
@@ -94,10 +116,12 @@ function encodeVariables(variables: NodeJS.ProcessEnv) {
 }
 
 /** An agent runs the policies of one configuration file. */
-async function pickFile({ store, ui }: Services): Promise<string | undefined> {
-  const files = new Set(store.entries.flatMap(({ config }) => (config.policy ? config.file : [])));
+async function pickFile({ machines, store, ui }: Services): Promise<string | undefined> {
+  const files = new Set(
+    store.entriesOn(THIS_MACHINE).flatMap(({ config }) => (config.policy ? config.file : [])),
+  );
   const items = [...files].map((label) => ({ label }));
-  if (items.length === 0) return store.folders.configFile;
+  if (items.length === 0) return machines.local.folders.configFile;
   return (await ui.pick(items, { placeHolder: 'Select a configuration file' }))?.label;
 }
 

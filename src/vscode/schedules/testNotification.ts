@@ -1,4 +1,4 @@
-import { testNotifications } from '../../runtime/notifications/testNotifications';
+import type { SecretNeed } from '../../core/config/secrets';
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
@@ -21,7 +21,7 @@ export async function sendTestNotification(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const { ui, store, secrets, log } = services;
+  const { ui, store } = services;
   const entry = await chooseCluster(
     services,
     argument,
@@ -38,20 +38,12 @@ export async function sendTestNotification(
       accept: 'Run',
     }));
   if (!isAllowed) return;
+  const machine = services.machines.of(entry);
+  const secrets: { need: SecretNeed; value: string | undefined }[] = [];
   for (const need of webhookNeeds({ ...entry.config, policy: { notices } }))
-    await secrets.storedOrPrompt(need);
-  const { backupFolder: defaultBackupFolder, state } = store.folders;
-  const { signal } = new AbortController();
-  const options = {
-    lookup: secrets.stored,
-    env: process.env,
-    log,
-    signal,
-    defaultBackupFolder,
-    state,
-  };
+    secrets.push({ need, value: await machine.secrets.storedOrPrompt(need) });
   const reports = await withStatusBarProgress(`Sending a test notification for ${name}`, () =>
-    store.refreshAfter(testNotifications([entry.config], options)),
+    store.refreshAfter(entry, machine.call('testNotifications', { config: entry.config, secrets })),
   );
   const configure = ['Open Configuration', commands.openConfig, { entry }] as const;
   if (reports.length === 0) {

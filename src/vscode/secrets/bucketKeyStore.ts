@@ -42,3 +42,9 @@ export class BucketKeyStore {
     return all;
   }
 }
+
+/** The variables from which an agent reads the keys. */
+export const keyVariables = ({ accessKeyId, secretAccessKey }: AccessKeys) => ({
+  AWS_ACCESS_KEY_ID: accessKeyId,
+  AWS_SECRET_ACCESS_KEY: secretAccessKey,
+});

@@ -1,10 +1,9 @@
 import { defined } from '../../core/util/defined';
 import type { DecryptionSecrets } from '../../core/ports';
-import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry, OnMachine } from '../../runtime/cluster/clusterEntry';
 import { basename } from 'node:path';
 import { toErrorInfo } from '../../core/errors';
 
@@ -14,15 +13,17 @@ export async function configuredDecryption(
   entry: ClusterEntry,
 ): Promise<DecryptionSecrets> {
   const { encryption } = entry.config;
-  if (encryption === 'none') return {};
+  if (encryption === 'none' || (entry.server !== undefined && entry.silence?.error)) return {};
   const secrets: Record<string, string> = {};
   let formerPassphrases: string[] = [];
   try {
     for (const need of secretNeeds(entry.config, entry.definition)) {
       // Decryption does not need the connection's secrets.
       if (need.binding !== ENCRYPTION_BINDING) continue;
-      if (need.opens) formerPassphrases = (await services.secrets.stored.previous?.(need)) ?? [];
-      const value = await services.secrets.stored(need);
+      if (need.opens)
+        formerPassphrases =
+          (await services.machines.of(entry).secrets.stored.previous?.(need)) ?? [];
+      const value = await services.machines.of(entry).secrets.stored(need);
       if (value !== undefined) secrets[need.field] = value;
     }
     const passphrase = secrets['encryption.passphrase'];
@@ -32,7 +33,7 @@ export async function configuredDecryption(
     if (!('publicKeys' in encryption) || encryption.privateKeyFile === undefined) return previous;
     const keyPassphrase = secrets['encryption.privateKeyPassphrase'];
     return {
-      privateKeys: [await readKeyFile(encryption.privateKeyFile)],
+      privateKeys: [await services.machines.of(entry).secrets.keyFile(encryption.privateKeyFile)],
       ...defined({ keyPassphrase }),
     };
   } catch (error) {
@@ -44,12 +45,14 @@ export async function configuredDecryption(
 /** Asks for the passphrase or key of an encrypted file, without storing it. Returns undefined if the user cancels. */
 export async function askDecryption(
   services: Services,
+  on: OnMachine,
   path: string,
   kind: 'passphrase' | 'openpgp',
   isRetry: boolean,
 ): Promise<DecryptionSecrets | undefined> {
   const name = basename(path);
-  const title = `Cluster Backup: Open ${name}`;
+  // The user must see who gets the secret.
+  const title = `${on.server === undefined ? 'Cluster Backup' : `For the server ${on.server}`}: Open ${name}`;
   if (kind === 'passphrase') {
     const passphrase = await services.ui.input({
       title,
@@ -68,7 +71,7 @@ export async function askDecryption(
     filters: { 'OpenPGP keys': ['asc', 'key', 'pgp', 'gpg'], 'All files': ['*'] },
   });
   if (file === undefined) return undefined;
-  const privateKey = await readKeyFile(file.fsPath);
+  const privateKey = await services.machines.local.secrets.keyFile(file.fsPath);
   const keyPassphrase = await services.ui.input({
     title,
     prompt: `Enter the passphrase of ${basename(file.fsPath)}. Leave it empty if there is none.`,
@@ -84,6 +87,7 @@ export async function askDecryption(
  */
 export async function withDecryption<T>(
   services: Services,
+  on: OnMachine,
   path: string,
   configured: DecryptionSecrets,
   run: (secrets: DecryptionSecrets) => Promise<T>,
@@ -101,8 +105,16 @@ export async function withDecryption<T>(
         needsKey || (isWrongPassphrase && secrets.privateKeys !== undefined)
           ? 'openpgp'
           : 'passphrase';
-      secrets = await askDecryption(services, path, kind, isRetry || isWrongPassphrase);
+      secrets = await askDecryption(services, on, path, kind, isRetry || isWrongPassphrase);
       if (secrets === undefined) return undefined;
     }
   }
+}
+
+/** Returns the secrets that free the space of deleted incremental backups. */
+export async function decryptionToFreeSpace(
+  services: Services,
+  entry: ClusterEntry,
+): Promise<DecryptionSecrets> {
+  return entry.definition.capabilities.incremental ? configuredDecryption(services, entry) : {};
 }

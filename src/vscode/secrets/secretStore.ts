@@ -1,16 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import * as vscode from 'vscode';
-import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
-import type { TryPassphrase } from './askPassphrase';
+import type { SecretNeed } from '../../core/config/secrets';
+import type { AccessKeys } from '../../core/copies/bucketKeys';
+import type { Connection } from '../../runtime/workers/caller';
 import { OwnedSecrets } from './ownedSecrets';
 import type { Ui } from '../ui/ui';
 import { messageFrom } from '../ui/messages/message';
 import { BucketKeyStore } from './bucketKeyStore';
+import { MachineSecrets } from './machineSecrets';
 
-/** Looks up, asks for and stores the secrets that a configuration refers to. */
-export class SecretStore {
-  /** Set when the commands are registered. */
-  tryPassphrase: TryPassphrase | undefined;
+/** The secrets of this machine's clusters: in VS Code's secret storage, and in its environment. */
+export class SecretStore extends MachineSecrets {
+  readonly server = undefined;
   /** A warning that VS Code may not keep secrets. It is shown once, when the next secret is stored. */
   persistenceWarning: string | undefined;
   /** Called once, when a secret that was stored turns out to be missing. */
@@ -23,11 +24,13 @@ export class SecretStore {
     private readonly storage: vscode.SecretStorage,
     state: vscode.Memento,
     private readonly env: Readonly<Record<string, string | undefined>>,
-    private readonly ui: () => Ui,
+    ui: () => Ui,
+    connection: Connection,
   ) {
+    super(ui, connection);
     this.buckets = new BucketKeyStore(storage, state);
     this.#owned = new OwnedSecrets(storage, state, {
-      tryPassphrase: async (...given) => this.tryPassphrase?.(...given),
+      tryPassphrase: this.tryPassphrase,
       onLost: () => {
         this.onLost?.();
         this.onLost = undefined;
@@ -35,49 +38,19 @@ export class SecretStore {
     });
   }
 
-  /** Looks up a secret without prompting. */
-  readonly stored: SecretLookup = Object.assign(
-    async (need: SecretNeed) =>
-      'env' in need.reference
-        ? (await import('../../runtime/secrets/environmentSecret')).readEnvironmentSecret(
-            this.env,
-            need.reference.env,
-          )
-        : this.#owned.get(need),
-    { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
-  );
-
-  /** Looks up a secret, and prompts if it is not stored. Returns undefined if the user cancels. */
-  readonly storedOrPrompt: SecretLookup = Object.assign(
-    async (need: SecretNeed) =>
-      (await this.stored(need)) ?? ('env' in need.reference ? undefined : this.ask(need)),
-    { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
-  );
-
-  /** Asks for a secret and stores it. */
-  async ask(need: SecretNeed): Promise<string | undefined> {
-    const { reference } = need;
-    if ('env' in reference) return undefined;
-    const value =
-      need.opens === undefined
-        ? await this.ui().input({
-            title: 'Cluster Backup: Enter Secret',
-            prompt: `Enter the ${need.title}. It will be stored as "${reference.secret}" and used only for this purpose.`,
-            password: true,
-          })
-        : await (
-            await import('./askPassphrase')
-          ).askPassphrase(this.ui(), need, this.tryPassphrase);
-    if (value === undefined || value === '') return undefined;
-    await this.store(need, value);
-    return value;
+  protected async current(need: SecretNeed): Promise<string | undefined> {
+    if ('secret' in need.reference) return this.#owned.get(need);
+    const { readEnvironmentSecret } = await import('../../runtime/secrets/environmentSecret');
+    return readEnvironmentSecret(this.env, need.reference.env);
   }
 
-  /**
-   * Stores a secret. A replaced passphrase is kept, to open old backups.
-   *
-   * @param warn tells the user that VS Code may lose the secret
-   */
+  readonly keyFile = async (path: string) =>
+    (await import('../../runtime/cluster/resolvedCluster')).readKeyFile(path);
+
+  storeBucketKeys(id: string, keys: AccessKeys): Promise<void> {
+    return this.buckets.store(id, keys);
+  }
+
   async store(
     need: SecretNeed,
     value: string,
@@ -90,18 +63,16 @@ export class SecretStore {
     this.persistenceWarning = undefined;
   }
 
-  /** Accepts the stored previous passphrases as complete, so that lost ones are no longer reported. Can add one. */
   async acceptPrevious(need: SecretNeed, added?: string): Promise<void> {
     if ('secret' in need.reference)
       await this.#owned.addPrevious(need, added === undefined ? [] : [added]);
   }
 
-  /** Whether a secret, or its previous passphrases, were stored and are now missing. */
   async isLost(need: SecretNeed): Promise<boolean> {
     return 'secret' in need.reference && this.#owned.isLost(need);
   }
 
-  async #previousPassphrases(need: SecretNeed): Promise<string[]> {
+  protected async previous(need: SecretNeed): Promise<string[]> {
     if ('secret' in need.reference) return this.#owned.previous(need);
     const { readPreviousSecrets } = await import('../../runtime/secrets/environmentSecret');
     return readPreviousSecrets(this.env, need.reference.env);

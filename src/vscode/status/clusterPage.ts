@@ -3,11 +3,12 @@ import { canAcknowledge } from '../../core/protection/protection';
 import { applicableEntries, type Action, type Notice, type Sheet } from '../../core/sheet';
 import { reasonsByCause } from '../../core/verdict/reasonsByCause';
 import type { VerdictReason } from '../../core/verdict/verdict';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { entryKey, protectionSheet } from '../../sheets/protection';
 import { verdictDisplay, type ClusterState } from '../../sheets/clusterState';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { BACK_UP, REVIEW } from '../ui/remedies';
-import { fixesOf, type Fix, type FixContext } from '../ui/fixes';
+import { fixesOf, type Fix, type FixContext, silenceFixes } from '../ui/fixes';
 
 /** Runs a command, or acknowledges places. */
 type PageButton = Fix | { title: string; places: string[] };
@@ -18,7 +19,7 @@ export function clusterPage(
   now: Date,
 ) {
   const { verdict, lines } = context.state;
-  const { name } = context.entry.config;
+  const name = entryTitle(context.entry);
   const buttons = new Map<string, PageButton>();
   if (verdict === undefined) {
     const sheet: Sheet = { title: name, verdict: { tone: 'info', title: 'Listing the backups…' } };
@@ -59,6 +60,7 @@ export function clusterPage(
 
 function buttonsOf(context: FixContext, reason: VerdictReason): PageButton[] {
   const { entry, state } = context;
+  if (entry.silence) return silenceFixes(entry);
   const backUp = { title: BACK_UP.title, command: BACK_UP.command, argument: { entry } };
   // Once the cause is removed, a new backup ends such a reason.
   const fixes = fixesOf(context, { ...reason, isReason: true }).map((fix) =>

@@ -43,7 +43,7 @@ export async function explainProblem(
   // Not awaited, because a notification stays until it is closed.
   if (error !== undefined) void showError(services, entry, error);
   else if (backup !== undefined)
-    void showMissingBackup(services, services.store.entryOfBackup(backup.id));
+    void showMissingBackup(services, services.store.entryOfBackup(entry, backup.id));
 }
 
 function storedSecretNeeds({ config, definition }: ClusterEntry) {
@@ -52,9 +52,10 @@ function storedSecretNeeds({ config, definition }: ClusterEntry) {
 
 /** @returns false if there was nothing to ask for, because the secret comes from the environment */
 async function askMissingSecrets(
-  { secrets, store }: Services,
+  { machines, store }: Services,
   entry: ClusterEntry,
 ): Promise<boolean> {
+  const { secrets } = machines.of(entry);
   let hasAsked = false;
   for (const need of storedSecretNeeds(entry)) {
     if (await secrets.stored(need)) continue;
@@ -97,7 +98,7 @@ async function recheck({ store, contents, hosted }: Services, entry: ClusterEntr
   const failed = [contents, hosted].filter((list) => list.of(entry).error !== undefined);
   await Promise.all([
     store.refreshCopies(entry),
-    store.refreshBackups(),
+    store.refreshBackups(entry),
     store.refreshHealth(entry),
     ...failed.map((list) => list.refresh(entry)),
   ]);

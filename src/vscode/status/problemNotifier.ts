@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
-import { basename } from 'node:path';
 import { commands } from '../../ids';
 import { VERDICT_TITLES } from '../../core/verdict/verdictReport';
+import { withServer, entryTitle } from '../../runtime/cluster/clusterEntry';
 import { hasFailed } from '../../sheets/clusterState';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
 import type { Services } from '../services';
@@ -9,8 +9,6 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import { mayReplace } from '../../core/backups/policyBackup';
 import { REPLACE, remedyFor } from '../ui/remedies';
-import { CONFIG_FILE } from '../../runtime/environment/userFolders';
-import type { ConfigProblem } from '../../core/config/parse';
 import { messageFrom } from '../ui/messages/message';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import type { Message } from '../ui/messages/message';
@@ -52,7 +50,6 @@ export class ProblemNotifier extends Observable {
     super();
     const { policyStatus, runs } = services;
     this.subscriptions.push(
-      showConfigProblems(services),
       policyStatus.onDidChange(() => this.check()),
       runs.onDidChange(() => this.check()),
       vscode.window.onDidChangeWindowState(() => this.check()),
@@ -86,11 +83,11 @@ export class ProblemNotifier extends Observable {
 
   #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
     const { policyStatus, runs } = this.services;
-    const { name } = entry.config;
+    const name = entryTitle(entry);
     const { lines, verdict } = policyStatus.of(entry);
-    const cluster = entry.judged.key;
+    const cluster = withServer(entry.judged.key, entry);
     const hasFailure = lines.some(({ code }) => code === 'failed');
-    const activity = runs.lastFinished(name);
+    const activity = runs.lastFinished(entry);
     return lines.flatMap((line): ProblemNotification | [] => {
       const { code, severity, label, text, id } = line;
       const key = {
@@ -108,7 +105,7 @@ export class ProblemNotifier extends Observable {
         failed:
           activity &&
           hasFailed(activity) &&
-          `failed:${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
+          `failed:${cluster}:${runs.lastSuccessful(entry)?.id ?? ''}`,
       }[code];
       if (!key) return [];
       const message = { ...messageFrom(`${name}: ${text}`), next: editorAdvice(line) };
@@ -164,59 +161,4 @@ function combineNotifications(
     },
     actions: [['Show Overview', commands.showOverview]],
   };
-}
-
-/** The pause in typing after which the text is checked. */
-const DEBOUNCE_MS = 400;
-
-/** Shows errors and warnings in the configuration files as diagnostics, including while they are edited. */
-function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposable {
-  const collection = vscode.languages.createDiagnosticCollection('Cluster Backup');
-  let timer: NodeJS.Timeout | undefined;
-  const updateDiagnostics = async () => {
-    if (!vscode.workspace.isTrusted) return;
-    const [{ systems }, { parseConfig }, { readConfigText }] = await Promise.all([
-      import('../store/lazyDependencies'),
-      import('../../core/config/parse'),
-      import('../configText'),
-    ]);
-    for (const file of store.configFiles()) {
-      const text = await readConfigText(file);
-      const options = { systems, defaultBackupFolder: store.folders.backupFolder };
-      const { problems, warnings = [] } = parseConfig(text, file, options);
-      const { Error: error, Warning: warning } = vscode.DiagnosticSeverity;
-      collection.set(vscode.Uri.file(file), [
-        ...problems.map((problem) => toDiagnostic(text, problem, error)),
-        ...warnings.map((problem) => toDiagnostic(text, problem, warning)),
-      ]);
-    }
-  };
-  const scheduleUpdate = () => {
-    clearTimeout(timer);
-    // The tree already reports files that can't be read.
-    timer = setTimeout(() => void updateDiagnostics().catch(() => undefined), DEBOUNCE_MS);
-  };
-  return vscode.Disposable.from(
-    collection,
-    store.onDidChange((entry) => entry === undefined && scheduleUpdate()),
-    vscode.workspace.onDidChangeTextDocument(({ document }) => {
-      if (basename(document.uri.fsPath) === CONFIG_FILE) scheduleUpdate();
-    }),
-    { dispose: () => clearTimeout(timer) },
-  );
-}
-
-/** Marks the problem from its offset to the end of the line. */
-function toDiagnostic(
-  text: string,
-  { offset, line, message }: ConfigProblem,
-  severity: vscode.DiagnosticSeverity,
-): vscode.Diagnostic {
-  const start = text.lastIndexOf('\n', offset - 1) + 1;
-  const end = text.indexOf('\n', offset);
-  const length = (end < 0 ? text.length : end) - start;
-  const range = new vscode.Range(line - 1, offset - start, line - 1, length);
-  const shown = new vscode.Diagnostic(range, message, severity);
-  shown.source = 'Cluster Backup';
-  return shown;
 }

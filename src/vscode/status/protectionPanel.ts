@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
 import { acknowledgePlaces } from '../clusters/acknowledgePlaces';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
@@ -28,7 +29,7 @@ class ProtectionPanel {
     private entry: ClusterEntry,
     onClose: () => void,
   ) {
-    const { name } = entry.config;
+    const name = entryTitle(entry);
     const changes = services.policyStatus.onDidChange((changed) => {
       if (changed === undefined || changed.key === entry.key) this.#update();
     });

@@ -1,4 +1,7 @@
 import * as vscode from 'vscode';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
+import { silentState } from '../../sheets/clusterState';
+import { machineTitle } from '../../sheets/silence';
 import { editorText } from '../../text/escape';
 import { commands } from '../../ids';
 import type { ClusterStore } from '../store/clusterStore';
@@ -37,10 +40,17 @@ export class StatusBar extends Observable {
 
   #render(): void {
     const { store, policyStatus: standings } = this.services;
-    const clusters = store.entries.map((entry) => ({
-      name: entry.config.name,
-      state: standings.of(entry),
-    }));
+    const clusters = [
+      ...store.entries.map((entry) => ({
+        name: entryTitle(entry),
+        server: entry.server,
+        state: standings.of(entry),
+      })),
+      ...store.unknownMachines.map((machine) => ({
+        name: machineTitle(machine),
+        state: silentState(machine.silence),
+      })),
+    ];
     const trusted = store.state === 'ready';
     const content = trusted
       ? statusBarContent(clusters, store.problems.length, new Date())

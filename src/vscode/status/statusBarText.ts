@@ -14,13 +14,13 @@ import type { ClusterState } from '../../sheets/clusterState';
 import { ageText, counted } from '../../text/figures';
 import { commandLink, iconMarkdown, markdown, markdownTable } from '../ui/text';
 
-type Clusters = readonly { name: string; state: ClusterState }[];
+type Clusters = readonly { name: string; server?: string | undefined; state: ClusterState }[];
 
 /** The tooltip shows up to this many clusters; the view shows all. */
 const MAX_TOOLTIP_ROWS = 12;
 
-const hasStoppedSchedules = ({ state }: Clusters[number]) =>
-  state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
+const hasStoppedSchedules = ({ state, server }: Clusters[number]) =>
+  server === undefined && state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
 
 /**
  * Returns the content of the status bar item, or undefined if there is nothing to show.

@@ -1,10 +1,12 @@
 import type * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
-import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { Differences } from '../../core/model';
-import { toErrorInfo } from '../../core/errors';
+import { toErrorInfo, hasCode } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
+import type { Machines } from '../machines/machines';
 import type { ClusterEntry } from './clusterStore';
+import { MachineQueues } from './machineQueues';
 import { Observable } from './observable';
 import { isUsable } from '../../core/backups/policyBackup';
 
@@ -21,11 +23,11 @@ export class ChangesStore extends Observable<ClusterEntry> {
   readonly #changes = new Map<string, Differences | undefined>();
   readonly #previous = new WeakMap<readonly StoredBackup[], ReadonlyMap<string, string>>();
   readonly #requests = new Set<{ key: string; stop: AbortController; done: Promise<void> }>();
-  #queue = Promise.resolve();
+  readonly #queues = new MachineQueues();
 
   /** @param decryptionOf returns a cluster's decryption secrets without prompting */
   constructor(
-    private readonly client: Pick<OperationsClient, 'call'>,
+    private readonly machines: Machines,
     private readonly log: Pick<vscode.LogOutputChannel, 'debug'>,
     private readonly decryptionOf: (entry: ClusterEntry) => Promise<DecryptionSecrets>,
   ) {
@@ -36,7 +38,9 @@ export class ChangesStore extends Observable<ClusterEntry> {
   /** Returns undefined if the backup has not been compared. */
   of(entry: ClusterEntry, { id }: { id: string }): Differences | undefined {
     const before = this.#previousIds(entry).get(id);
-    return before === undefined ? undefined : this.#changes.get(pairKey({ before, after: id }));
+    return before === undefined
+      ? undefined
+      : this.#changes.get(pairKey(entry, { before, after: id }));
   }
 
   /** Returns the backup that `of` compares with. */
@@ -47,22 +51,22 @@ export class ChangesStore extends Observable<ClusterEntry> {
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
+    if (entry.silence) return;
     // Its result redraws the backups, which opens them again.
     if ([...this.#requests].some(({ key }) => key === entry.key)) return;
     const pairs = [...this.#previousIds(entry)]
       .map(([after, before]) => ({ before, after }))
-      .filter((pair) => !this.#changes.has(pairKey(pair)));
+      .filter((pair) => !this.#changes.has(pairKey(entry, pair)));
     if (pairs.length === 0) return;
-    for (const pair of pairs) this.#changes.set(pairKey(pair), undefined);
+    for (const pair of pairs) this.#changes.set(pairKey(entry, pair), undefined);
     const stop = new AbortController();
-    const done = this.#queue.then(async () => {
+    const done = this.#queues.add(entry, async () => {
       const hasResult = await this.#compare(entry, pairs, stop.signal);
       this.#requests.delete(request);
       if (hasResult) this.changed.fire(entry);
     });
     const request = { key: entry.key, stop, done };
     this.#requests.add(request);
-    this.#queue = done;
   }
 
   /** Cancels the comparisons of all other clusters, and resolves when they have stopped. */
@@ -91,11 +95,14 @@ export class ChangesStore extends Observable<ClusterEntry> {
         read,
         decryption: await this.decryptionOf(entry),
       };
-      const changes = await this.client.call('contentsChanges', request, { own: true, signal });
-      pairs.forEach((pair, at) => this.#changes.set(pairKey(pair), changes[at]));
+      const changes = await this.machines
+        .of(entry)
+        .call('contentsChanges', request, { own: true, signal });
+      pairs.forEach((pair, at) => this.#changes.set(pairKey(entry, pair), changes[at]));
       return true;
     } catch (error) {
-      if (signal.aborted) for (const pair of pairs) this.#changes.delete(pairKey(pair));
+      if (signal.aborted || hasCode(error, /^server\.lost$/))
+        for (const pair of pairs) this.#changes.delete(pairKey(entry, pair));
       this.log.debug(`${cluster}: backups not compared: ${toErrorInfo(error).message}`);
       return false;
     }
@@ -115,7 +122,8 @@ interface Pair {
   after: string;
 }
 
-const pairKey = ({ before, after }: Pair) => `${before}-${after}`;
+const pairKey = ({ server = '' }: OnMachine, { before, after }: Pair) =>
+  `${server} ${before}-${after}`;
 
 /**
  * Maps each backup in the backup folder to the last one before it that covers its paths. A count for a backup that

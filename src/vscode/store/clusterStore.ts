@@ -1,46 +1,40 @@
 import * as vscode from 'vscode';
-import { setTimeout as delay } from 'node:timers/promises';
-import { isStored } from '../../core/backups/backup';
-import { userFolders } from '../../runtime/environment/userFolders';
-import type { UserFolders } from '../../runtime/environment/userFolders';
-import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
-import type { SecretLookup } from '../../core/config/secrets';
-import { coreErrors, toErrorInfo } from '../../core/errors';
-import type { ClusterConfig } from '../../core/config/parse';
-import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
-import type { OperationsClient } from '../../runtime/workers/operationsClient';
-import { markSharedMinutes } from '../../sheets/rows/backupTime';
-import type { SecretStore } from '../secrets/secretStore';
+import { coreErrors, messageOf, toErrorInfo } from '../../core/errors';
+import { applicableEntries } from '../../core/sheet';
 import {
-  backupFolderErrorOf,
-  createClusterEntry,
+  type ClusterEntry,
+  type ListedBackup,
+  type OnMachine,
+  type Silence,
+  THIS_MACHINE,
   isSameCluster,
+  entryTitle,
 } from '../../runtime/cluster/clusterEntry';
-import type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
-import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
-import type { FileProblem } from './workspaceConfig';
-import { FolderProbes } from './folderProbes';
-import { ListingQueue } from './listingQueue';
-import { LocationListings } from './locationListings';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
+import { serverListFile } from '../../runtime/environment/userFolders';
+import { listingKeyOf } from '../../runtime/watch/updates';
+import type { LocalMachine } from '../machines/localMachine';
+import type { Machines } from '../machines/machines';
+import type { ServerMachine } from '../machines/serverMachine';
+import { messageFrom } from '../ui/messages/message';
+import type { Ui } from '../ui/ui';
+import { watchConfigFiles } from './configWatchers';
+import type { MachineMirror, MirrorListener } from './machineMirror';
 import { Observable } from './observable';
-import type { FolderWatch } from '../../backupFolder/watch';
 
 export type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
 
-/** Loaded when the configuration is first read, so that it does not slow down activation. */
-const loadDependencies = () => import('./lazyDependencies');
-
-/** How long a change in a backup folder waits for a running operation to end. */
-const OPERATION_END_MS = 2_000;
-
-/** Other processes change the locations too, so a health check lists them again after this time. */
-const MAX_COPIES_AGE_MS = 15 * 60_000;
+/** Starting ssh blocks for a moment, so many logins at once would delay the rows of what was last known. */
+const START_INTERVAL_MS = 150;
 
 export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
 
+/** Whether the user is asked for a secret that is not stored. */
+export type SecretSource = 'stored' | 'storedOrPrompt';
+
 /**
- * The clusters of all configuration files, with their health and backups. The views listen to it. Nothing is read in an
- * untrusted workspace.
+ * The clusters of all machines, with their health and backups. The views listen to it. Nothing is read or connected to in
+ * an untrusted workspace.
  *
  * Fires with the entry that changed, or undefined for all.
  */
@@ -48,50 +42,37 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   readonly #checked = new vscode.EventEmitter<ClusterEntry>();
   /** Fires after each health check, whatever its result. */
   readonly onDidCheck = this.#checked.event;
-  readonly folders: UserFolders;
+  readonly #observed = new vscode.EventEmitter<ClusterEntry>();
+  /** Fires when only `observed` has changed, which most often changes no row. */
+  readonly onDidObserve = this.#observed.event;
+  readonly #activitiesChanged = new vscode.EventEmitter<void>();
+  readonly onDidChangeActivities = this.#activitiesChanged.event;
+  #mirrors: MachineMirror[] = [];
   #entries: ClusterEntry[] = [];
-  #config = NO_CONFIG;
+  #serverListProblems: MachineMirror['problems'] = [];
   #state: StoreState = 'loading';
   #checksHealth = false;
-  /** The open backup folders and their watchers, by folder. */
-  readonly #backupFolders = new Map<
-    string,
-    { backupFolder: LocalBackupFolder; watcher: FolderWatch }
-  >();
-  #loading: Promise<void> | undefined;
-  /** The reload that starts after the running one. All callers in the meantime share it. */
-  #queuedReload: Promise<void> | undefined;
-  #listings = 0;
-  #operations = 0;
-  readonly #locations: LocationListings;
-  readonly #queue = new ListingQueue((key) => this.#list(key));
-  readonly probes = new FolderProbes(() => void this.refreshBackups());
-  /** The entries whose newest restorable backup may be a copy, or whose copies another process may make again. */
-  readonly #needCopies = new WeakSet<ClusterEntry>();
-
+  #finding = Promise.resolve();
   /** The watchers of the configuration files, created on the first load. */
   #watchers: vscode.Disposable | undefined;
 
   constructor(
-    private readonly client: OperationsClient,
-    private readonly secrets: SecretStore,
+    private readonly machines: Machines,
     private readonly log: vscode.LogOutputChannel,
-    private readonly env: Readonly<Record<string, string | undefined>>,
+    private readonly ui: () => Ui,
   ) {
     super();
-    this.folders = userFolders(env);
-    this.#locations = new LocationListings(client, (cluster) => this.#onLocationResponse(cluster));
     const reload = () => void this.reload();
     this.subscriptions.push(
-      { dispose: () => this.#closeBackupFolders([]) },
+      { dispose: () => this.#mirrors.forEach((mirror) => mirror.dispose()) },
       { dispose: () => void this.#watchers?.dispose() },
       this.#checked,
-      this.onDidCheck(({ config }) => this.#locations.refresh(config, MAX_COPIES_AGE_MS)),
+      this.#observed,
+      this.#activitiesChanged,
       vscode.workspace.onDidGrantWorkspaceTrust(reload),
       vscode.workspace.onDidChangeWorkspaceFolders(reload),
-      secrets.onDidChange(() => void this.refreshHealth()),
+      machines.local.secrets.onDidChange(() => this.#refreshHealthOn(THIS_MACHINE)),
     );
-    this.everyMinute(() => this.#config.isRenaming && void this.reload());
   }
 
   get state(): StoreState {
@@ -102,18 +83,35 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     return this.#entries;
   }
 
-  get problems(): readonly FileProblem[] {
-    return this.#config.problems;
+  /** This machine first, if it has a configuration. */
+  get mirrors(): readonly MachineMirror[] {
+    return this.#mirrors;
   }
 
-  /** Whether some entries are as they were before a mistake was made in the configuration. */
-  get usesLastValid(): boolean {
-    return this.#config.usesLastValid;
+  /** The machines that do not respond, and have no cluster that could show it. */
+  get unknownMachines(): (OnMachine & { silence: Silence })[] {
+    return this.#mirrors.flatMap(({ server, silence, entries }) =>
+      silence && entries.length === 0 ? { server, silence } : [],
+    );
   }
 
-  /** Returns the configuration files of the workspace folders, then the user's. */
-  configFiles(): string[] {
-    return configFiles(this.folders.configFile);
+  get problems(): Readonly<MachineMirror['problems']> {
+    return [...this.#serverListProblems, ...this.#mirrors.flatMap(({ problems }) => problems)];
+  }
+
+  mirrorOf({ server }: OnMachine): MachineMirror | undefined {
+    return this.#mirrors.find((mirror) => mirror.server === server);
+  }
+
+  entriesOn(on: OnMachine): readonly ClusterEntry[] {
+    return this.mirrorOf(on)?.entries ?? [];
+  }
+
+  /** Newest first. */
+  activitiesOf(entry: ClusterEntry): MachineMirror['activities'] {
+    return (
+      this.mirrorOf(entry)?.activities.filter(({ cluster }) => cluster === entry.config.name) ?? []
+    );
   }
 
   /** Called when the clusters are first shown. No health is checked before that. */
@@ -123,205 +121,64 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     void this.refreshHealth();
   }
 
-  /** Reloads the configuration as of this call or later, then the backups. Health is checked in the background. */
-  reload(): Promise<void> {
-    if (this.#loading === undefined) {
-      this.#loading = this.#load().finally(() => (this.#loading = undefined));
-      return this.#loading;
-    }
-    // The running load may have read the file before the caller wrote it.
-    this.#queuedReload ??= this.#loading
-      .catch(() => undefined)
-      .then(() => {
-        this.#queuedReload = undefined;
-        return this.reload();
-      });
-    return this.#queuedReload;
-  }
-
-  async #load(): Promise<void> {
+  /** Reloads the list of servers, and one machine's configuration and backups. Health is checked in the background. */
+  async reload(on = THIS_MACHINE): Promise<void> {
     if (!vscode.workspace.isTrusted) {
-      this.#entries = [];
-      this.#config = NO_CONFIG;
-      this.#setState('untrusted');
+      this.#state = 'untrusted';
+      this.changed.fire(undefined);
       return;
     }
-    const parts = await loadDependencies();
-    await parts.migrateFromSnap(this.env, this.log);
-    this.#watchers ??= vscode.Disposable.from(
-      ...watchConfigFiles(this.folders.configFile, () => void this.reload()),
-    );
-    this.#config = await readClusters(
-      this.configFiles(),
-      this.folders.backupFolder,
-      parts,
-      this.#config,
-    );
-    const { clusters, problems } = this.#config;
-    const entries = clusters
-      .map((config) => createClusterEntry(config, parts, this.#entries))
-      .filter((entry) => entry !== undefined);
-    this.#entries = entries;
-    this.#closeBackupFolders(entries);
-    this.#setState(entries.length + problems.length === 0 ? 'empty' : 'ready');
-    if (this.#checksHealth) void this.refreshHealth();
-    await this.refreshBackups();
-    void this.#cleanUpBackupFolders();
+    const find = () => this.#findMachines();
+    await (this.#finding = this.#finding.then(find, find));
+    await this.mirrorOf(on)?.reload();
   }
 
-  /** Refreshes the backups after an operation, whether or not it succeeds. */
-  async refreshAfter<T>(operation: Promise<T>): Promise<T> {
-    this.#operations += 1;
-    try {
-      return await operation;
-    } finally {
-      await this.refreshBackups().finally(() => (this.#operations -= 1));
-    }
+  /** Refreshes a machine's backups after an operation, whether or not it succeeds. */
+  refreshAfter<T>(on: OnMachine, operation: Promise<T>): Promise<T> {
+    return operation.finally(() => this.refreshBackups(on));
   }
 
-  /** Lists the backups of every cluster again. Resolves when the backup folders that respond are listed; the locations follow. */
-  async refreshBackups(): Promise<void> {
-    await this.#listAll(false, (entry) => void this.refreshCopies(entry));
+  /** Resolves when the backup folders that respond are listed; the locations follow. */
+  async refreshBackups(on = THIS_MACHINE): Promise<void> {
+    await this.mirrorOf(on)?.refresh({ what: 'backups' });
   }
 
-  /** Lists the locations of one cluster or all. */
-  async refreshCopies(only?: ClusterEntry): Promise<void> {
-    const targets = only === undefined ? this.#entries : [only];
-    await Promise.all(targets.map(({ config }) => this.#locations.refresh(config)));
-  }
-
-  /**
-   * @param onlyChanged skips the clusters whose folders have not changed, because they may have thousands of backups
-   */
-  async #listAll(onlyChanged = false, onListed?: (entry: ClusterEntry) => void): Promise<void> {
-    const watched = [...this.#backupFolders].map(
-      async ([folder, { watcher }]) => [folder, await watcher.beforeListing()] as const,
-    );
-    const changes = new Map(await Promise.all(watched));
-    this.#listings += 1;
-    const all = this.#entries;
-    const entries = all.filter(
-      ({ config }) => !onlyChanged || changes.get(config.backupFolder)?.(config.name) !== false,
-    );
-    await this.#queue.runAll(entries.map(listingKeyOf), (key) => {
-      const entry = this.#entryToList(key);
-      if (entry !== undefined) onListed?.(entry);
-    });
-    // The configuration was reloaded meanwhile, and its new entries may have outdated lists.
-    if (all !== this.#entries) await this.#listAll();
-  }
-
-  #entryToList(key: string): ClusterEntry | undefined {
-    return this.#entries.find((entry) => listingKeyOf(entry) === key);
-  }
-
-  /** Lists a cluster's backup folder, and adds what the locations responded last. */
-  async #list(key: string): Promise<void> {
-    const entry = this.#entryToList(key);
-    if (entry === undefined) return;
-    const { config } = entry;
-    const { backupsOfCluster } = await loadDependencies();
-    const copies = { areNeeded: false, areAwaited: false };
-    const context = {
-      signal: new AbortController().signal,
-      clock: { now: () => new Date() },
-      log: this.log,
-    };
-    const list = await backupsOfCluster(config, 'always', context, {
-      backupFolder: await this.#backupFolderToList(entry),
-      listLocation: (at, { isNeeded }) => {
-        copies.areNeeded = isNeeded;
-        copies.areAwaited = this.#locations.areAwaited(config, isNeeded);
-        return this.#locations.last(config, at);
-      },
-    });
-    const backups = markSharedMinutes(list.backups.filter(isStored));
-    const goneCopies = this.#locations.goneCopies(config);
-    const awaitsCopies = copies.areAwaited;
-    Object.assign(entry, list, { backups, goneCopies, listed: true, awaitsCopies });
-    if (copies.areNeeded || goneCopies.size > 0) this.#needCopies.add(entry);
-    else this.#needCopies.delete(entry);
-    // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
-    if (this.#entries.includes(entry)) this.changed.fire(entry);
-  }
-
-  /** The listing of a backup folder that does not respond fails without another call to it. */
-  async #backupFolderToList(entry: ClusterEntry): Promise<LocalBackupFolder> {
-    const folder = entry.config.backupFolder;
-    if (await this.probes.responds(folder)) return this.backupFolderOf(entry);
-    const { openBackupFolder, backupFolderOptions, backupFolderErrors } = await loadDependencies();
-    const error = backupFolderErrors.ioFailed({
-      message: `The backup folder ${folder} does not respond, perhaps because it is on a disconnected network share.`,
-    });
-    const fail = () => Promise.reject(error);
-    const backupFolder = openBackupFolder(backupFolderOptions(folder, this.log));
-    return { ...backupFolder, waitingFiles: fail, list: fail };
-  }
-
-  async #onLocationResponse(cluster: Pick<ClusterConfig, 'name' | 'backupFolder'>): Promise<void> {
-    const entries = this.#entries.filter(
-      ({ config }) => config.name === cluster.name && config.backupFolder === cluster.backupFolder,
-    );
-    await Promise.all(entries.map((entry) => this.#queue.run(listingKeyOf(entry))));
+  /** Lists the locations of one cluster, or of all clusters of a machine. */
+  async refreshCopies(of: ClusterEntry | OnMachine = THIS_MACHINE): Promise<void> {
+    const cluster = 'config' in of ? listingKeyOf(of.config) : undefined;
+    await this.mirrorOf(of)?.refresh({ what: 'copies', cluster });
   }
 
   /** Checks the health of one cluster or all. Never prompts for a secret. */
   async refreshHealth(only?: ClusterEntry): Promise<void> {
-    const targets = only === undefined ? this.#entries : [only];
-    await Promise.all(
-      targets.map(async (entry) => {
-        const health = await this.#checkHealth(entry);
-        // The configuration may have been reloaded meanwhile, so update the current entry.
-        const current = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
-        current.health = health;
-        this.changed.fire(current);
-        this.#checked.fire(current);
-      }),
-    );
+    const check = async (entry: ClusterEntry) => {
+      const mirror = this.mirrorOf(entry);
+      // Each check would be another login.
+      if (entry.server !== undefined && mirror?.silence) return;
+      const health = await this.#checkHealth(entry);
+      // The configuration may have been reloaded meanwhile, so update the current entry.
+      const current = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
+      current.health = health;
+      this.changed.fire(current);
+      this.#checked.fire(current);
+      void mirror?.refresh({ what: 'records', cluster: listingKeyOf(current.config) });
+    };
+    await Promise.all((only === undefined ? this.#entries : [only]).map(check));
   }
 
-  async #checkHealth(entry: ClusterEntry): Promise<ClusterEntry['health']> {
-    try {
-      const cluster = await this.resolve(entry, this.secrets.stored);
-      const status = await this.client.call('status', { cluster });
-      return { state: 'known', status, at: new Date() };
-    } catch (error) {
-      const info = toErrorInfo(error);
-      this.log.debug(`Health of ${entry.config.name}: ${info.code} ${info.message}`);
-      return { state: 'unreachable', error: info, at: new Date() };
-    }
+  /** Returns a cluster with the secrets of its own machine. */
+  async resolve(
+    entry: Pick<ClusterEntry, 'server' | 'config' | 'definition'>,
+    source: SecretSource,
+  ): Promise<ResolvedCluster> {
+    const { resolveCluster } = await import('../../runtime/cluster/resolvedCluster');
+    const { secrets } = this.machines.of(entry);
+    return resolveCluster(entry.config, entry.definition, secrets[source], secrets.keyFile);
   }
 
-  /** Returns a cluster with its secrets, which come from `lookup`. */
-  async resolve(entry: ClusterEntry, lookup: SecretLookup): Promise<ResolvedCluster> {
-    const { resolveCluster } = await loadDependencies();
-    return resolveCluster(entry.config, entry.definition, lookup);
-  }
-
-  async backupFolderOf(entry: ClusterEntry): Promise<LocalBackupFolder> {
-    const { openBackupFolder, backupFolderOptions } = await loadDependencies();
-    const folder = entry.config.backupFolder;
-    const existing = this.#backupFolders.get(folder);
-    if (existing !== undefined) return existing.backupFolder;
-    const backupFolder = openBackupFolder(backupFolderOptions(folder, this.log));
-    const watcher = backupFolder.watch(
-      (isUnlisted) => void this.#onBackupFolderChanged(isUnlisted),
-    );
-    this.#backupFolders.set(folder, { backupFolder, watcher });
-    return backupFolder;
-  }
-
-  #closeBackupFolders(except: readonly ClusterEntry[]): void {
-    for (const [folder, { watcher }] of this.#backupFolders) {
-      if (except.some(({ config }) => config.backupFolder === folder)) continue;
-      watcher.dispose();
-      this.#backupFolders.delete(folder);
-    }
-  }
-
-  /** Returns a backup and its cluster, by any ID that the backup has had. */
-  findBackup(id: string): ListedBackup | undefined {
-    for (const entry of this.#entries) {
+  /** Returns a backup and its cluster, by any ID that the backup has had. Machines that share a location share IDs. */
+  findBackup(on: OnMachine, id: string): ListedBackup | undefined {
+    for (const entry of this.entriesOn(on)) {
       const backup = entry.backups.find(({ ids }) => ids.includes(id));
       if (backup !== undefined) return { entry, backup };
     }
@@ -329,58 +186,93 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   /** Like `findBackup`. @throws `core.unknownBackup` */
-  entryOfBackup(id: string): ListedBackup {
-    const found = this.findBackup(id);
+  entryOfBackup(on: OnMachine, id: string): ListedBackup {
+    const found = this.findBackup(on, id);
     if (found !== undefined) return found;
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
   }
 
-  async #onBackupFolderChanged(isUnlisted: boolean): Promise<void> {
-    const hasFailed = this.#entries.some(backupFolderErrorOf);
-    const listings = this.#listings;
-    // Most likely the operation made this change, and is about to list the backup folder.
-    if (this.#operations > 0) await delay(OPERATION_END_MS);
-    if ((isUnlisted || hasFailed) && listings === this.#listings) {
-      await this.#listAll(!hasFailed, (entry) => {
-        if (this.#needCopies.has(entry)) void this.refreshCopies(entry);
-      });
-    }
-    // Wait until changes stop, because a file may still be being copied in.
-    clearTimeout(this.timer);
-    this.timer = setTimeout(() => void this.#cleanUpBackupFolders(), 3_000);
+  /** Gives each machine a mirror, and starts the new ones. */
+  async #findMachines(): Promise<void> {
+    const { local } = this.machines;
+    this.#watchers ??= vscode.Disposable.from(
+      ...watchConfigFiles(local.folders.configFile, () => void this.reload()),
+    );
+    const hadProblems = this.#serverListProblems.length > 0;
+    this.#serverListProblems = await this.#reloadServers();
+    const before = this.#mirrors;
+    const watchesLocal = this.mirrorOf(local) !== undefined || (await local.hasConfiguration());
+    const all = [...(watchesLocal ? [local] : []), ...this.machines.servers];
+    this.#mirrors = await Promise.all(
+      all.map(
+        async (machine) =>
+          before.find((mirror) => mirror.machine === machine) ?? this.#createMirror(machine),
+      ),
+    );
+    const removed = before.filter((mirror) => !this.#mirrors.includes(mirror));
+    const added = this.#mirrors.filter((mirror) => !before.includes(mirror));
+    for (const mirror of removed) mirror.dispose();
+    added.forEach((mirror, at) => mirror.startIn((at + 1) * START_INTERVAL_MS));
+    // The mirror of this machine reports itself when it has read the configuration.
+    if (
+      all.length === 0 ||
+      added.some(({ server }) => server) ||
+      removed.length + this.#serverListProblems.length > 0 ||
+      hadProblems
+    )
+      this.#fireAll();
   }
 
-  /** Imports files that were dropped into the backup folders, and cleans up after crashes. */
-  async #cleanUpBackupFolders(): Promise<void> {
-    const folders = new Set(this.#entries.map(({ config }) => config.backupFolder));
-    await Promise.all([...folders].map((folder) => this.#cleanUp(folder)));
-  }
-
-  async #cleanUp(backupFolder: string): Promise<void> {
-    const { client, log } = this;
-    if (!(await this.probes.responds(backupFolder))) return;
-    const clusters = this.#entries
-      .filter(({ config }) => config.backupFolder === backupFolder)
-      .map(({ config: { name, system } }) => ({ name, system }));
-    if (clusters.length === 0) return;
+  async #reloadServers(): Promise<MachineMirror['problems']> {
     try {
-      const request = { backupFolder, clusters };
-      const { adopted, removed } = await client.call('cleanUpBackupFolder', request);
-      for (const path of adopted) log.info(`Imported ${path}.`);
-      for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
-      if (adopted.length > 0) await this.#listAll();
+      await this.machines.reloadServers();
+      return [];
     } catch (error) {
-      log.warn(`Cleaning up ${backupFolder}: ${toErrorInfo(error).message}`);
+      const file = serverListFile(this.machines.local.folders);
+      return [{ ...THIS_MACHINE, file, offset: 0, line: 1, message: messageOf(error) }];
     }
   }
 
-  #setState(state: StoreState): void {
-    this.#state = state;
+  async #createMirror(machine: LocalMachine | ServerMachine): Promise<MachineMirror> {
+    // It needs all cluster types, which would slow down activation.
+    const { MachineMirror } = await import('./machineMirror');
+    const listener: MirrorListener = {
+      onMachine: () => {
+        this.#fireAll();
+        if (this.#checksHealth && !this.mirrorOf(machine)?.silence) this.#refreshHealthOn(machine);
+      },
+      // Only this entry: while the whole tree is redrawn, commands on its rows are lost.
+      onBackups: (entry) => this.changed.fire(entry),
+      onObserved: (entry) => this.#observed.fire(entry),
+      onActivities: () => this.#activitiesChanged.fire(),
+      onWarning: (text) =>
+        void this.ui().warn(messageFrom(applicableEntries([machine.server, text]).join(': '))),
+    };
+    if (machine.server === undefined) return new MachineMirror(machine, listener, this.log);
+    machine.onDidStoreSecret(() => this.#refreshHealthOn(machine));
+    return new MachineMirror(machine, listener, this.log, machine.memory);
+  }
+
+  #refreshHealthOn(on: OnMachine): void {
+    for (const entry of this.entriesOn(on)) void this.refreshHealth(entry);
+  }
+
+  async #checkHealth(entry: ClusterEntry): Promise<ClusterEntry['health']> {
+    try {
+      const cluster = await this.resolve(entry, 'stored');
+      const status = await this.machines.of(entry).call('status', { cluster });
+      return { state: 'known', status, at: new Date() };
+    } catch (error) {
+      const info = toErrorInfo(error);
+      this.log.debug(`Health of ${entryTitle(entry)}: ${info.code} ${info.message}`);
+      return { state: 'unreachable', error: info, at: new Date() };
+    }
+  }
+
+  #fireAll(): void {
+    this.#entries = this.#mirrors.flatMap(({ entries }) => entries);
+    const shown = [this.#entries, this.problems, this.machines.servers, this.unknownMachines];
+    this.#state = shown.some(({ length }) => length > 0) ? 'ready' : 'empty';
     this.changed.fire(undefined);
   }
-}
-
-/** A cluster that gets another backup folder does not wait for its previous one. */
-function listingKeyOf({ key, config }: ClusterEntry): string {
-  return `${key}\n${config.backupFolder}`;
 }

@@ -8,7 +8,7 @@ import { editConfig } from '../../core/config/edit';
 import { coreErrors } from '../../core/errors';
 import { homeFolder } from '../../core/util/home';
 import { isInside } from '../../core/util/paths';
-import { changeConfigText } from '../configText';
+import { changeConfigText, configFileOf } from '../configText';
 import type { PickItem } from '../ui/quickPickItems';
 import { withStatusBarProgress } from '../ui/progress';
 import type { Services } from '../services';
@@ -32,10 +32,11 @@ interface FolderPick extends PickItem {
  * @throws `core.cancelled`
  */
 export async function ensureBackupFolderSurvivesRebuild(
-  services: Pick<Services, 'ui' | 'store' | 'log'>,
+  services: Pick<Services, 'ui' | 'store' | 'machines'>,
   entry: ClusterEntry,
   isDeleted = (folder: string) => isDeletedWithContainer(folder, process.env),
 ): Promise<ClusterEntry> {
+  if (entry.server !== undefined) return entry;
   const { ui, store } = services;
   const { file, name, backupFolder, isDefaultBackupFolder } = entry.config;
   if (process.env.CLUSTER_BACKUP_HOME || !isDefaultBackupFolder || !(await isDeleted(backupFolder)))
@@ -49,10 +50,9 @@ export async function ensureBackupFolderSurvivesRebuild(
   if (folder === undefined)
     throw coreErrors.cancelled({ message: 'No backup folder was selected.' });
   if (folder !== backupFolder) await createFolderAndMoveBackups(services, entry, folder);
-  await changeConfigText(file, (text) =>
+  await changeConfigText(services, configFileOf(entry), (text) =>
     editConfig(text, ['clusters', name, backupFolderFieldFor(text)], portablePath(file, folder)),
   );
-  await store.reload();
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 
@@ -94,7 +94,7 @@ async function folderPicks(
 
 /** Creates the backup folder, and moves the cluster's existing backups into it. */
 async function createFolderAndMoveBackups(
-  { log }: Pick<Services, 'log'>,
+  { machines }: Pick<Services, 'machines'>,
   entry: ClusterEntry,
   folder: string,
 ): Promise<void> {
@@ -102,14 +102,13 @@ async function createFolderAndMoveBackups(
   await mkdir(folder, { recursive: true, mode: 0o700 });
   if (folder.endsWith(PROJECT_BACKUP_FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
   if (backupsInFolder(entry).length === 0) return;
-  const { moveBackups, openBackupFolder, backupFolderOptions } = await import('./lazyDependencies');
+
   await withStatusBarProgress(`Moving backups of ${config.name}`, () =>
-    moveBackups(
-      config.backupFolder,
-      openBackupFolder(backupFolderOptions(folder, log)),
-      log,
-      config.name,
-    ),
+    machines.local.call('moveBackups', {
+      cluster: config.name,
+      from: config.backupFolder,
+      to: folder,
+    }),
   );
 }
 

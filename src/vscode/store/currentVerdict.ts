@@ -14,7 +14,7 @@ const LISTING_INTERVAL_MS = 5 * 60_000;
 /** No platform is asked while the view is hidden. An older listing would make its backups look overdue. */
 const MAX_LISTING_AGE_MS = 15 * 60_000;
 
-type Cluster = Omit<ClusterEntry, 'key' | 'definition' | 'health' | 'warnings'>;
+type Cluster = Omit<ClusterEntry, 'key' | 'server' | 'definition' | 'health' | 'warnings'>;
 
 /**
  * Returns a cluster's verdict, or undefined while a list that it depends on is not known.

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import { isRemote } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
@@ -10,10 +10,14 @@ const normalizeName = (name: string): string => name.normalize().toLowerCase();
 type Entries = Pick<ClusterStore, 'entries'>;
 
 /** Returns the backup that has a file with this path, and its cluster. */
-export function findBackupByPath({ entries }: Entries, path: string): ListedBackup | undefined {
+export function findBackupByPath(
+  { entries }: Entries,
+  on: OnMachine,
+  path: string,
+): ListedBackup | undefined {
   // Compare names first: comparing paths is slower.
   const name = normalizeName(basename(path));
-  for (const entry of entries) {
+  for (const entry of entries.filter(({ server }) => server === on.server)) {
     const backup = entry.backups.find(({ files }) =>
       files.some(
         (one) =>
@@ -27,15 +31,21 @@ export function findBackupByPath({ entries }: Entries, path: string): ListedBack
 }
 
 /** Returns the cluster that lists the file as a backup, or else one whose backup folder contains the file. */
-export function findClusterByPath(store: Entries, path: string): ClusterEntry | undefined {
+export function findClusterByPath(
+  store: Entries,
+  on: OnMachine,
+  path: string,
+): ClusterEntry | undefined {
   return (
-    findBackupByPath(store, path)?.entry ??
-    store.entries.find(({ config }) => isInside(config.backupFolder, path))
+    findBackupByPath(store, on, path)?.entry ??
+    store.entries.find(
+      ({ server, config }) => server === on.server && isInside(config.backupFolder, path),
+    )
   );
 }
 
 /** Returns the source that reads a file. The path may be the address of a listed copy. */
-export function sourceOfPath(store: Entries, path: string): SourceRef {
-  const copy = isRemote(path) ? findBackupByPath(store, path) : undefined;
+export function sourceOfPath(store: Entries, on: OnMachine, path: string): SourceRef {
+  const copy = isRemote(path) ? findBackupByPath(store, on, path) : undefined;
   return copy ? backupSourceOf(copy.entry, copy.backup.id) : { kind: 'file', path };
 }

@@ -1,10 +1,9 @@
 import type * as vscode from 'vscode';
 import { toErrorInfo } from '../../core/errors';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
+import type { Machines } from '../machines/machines';
 import { prunesOnPlatform } from './pruning';
 import type { ClusterStore, ClusterEntry } from './clusterStore';
-import type { OperationsClient } from '../../runtime/workers/operationsClient';
-import type { SecretStore } from '../secrets/secretStore';
 import { Observable } from './observable';
 
 /**
@@ -17,8 +16,7 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
   constructor(
     private readonly services: {
       store: ClusterStore;
-      client: OperationsClient;
-      secrets: SecretStore;
+      machines: Machines;
       log: vscode.LogOutputChannel;
     },
   ) {
@@ -32,14 +30,14 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
   }
 
   async #load(entry: ClusterEntry): Promise<void> {
-    const { store, client, secrets, log } = this.services;
+    const { store, machines, log } = this.services;
     const { policy, name } = entry.config;
     if (policy === undefined || !prunesOnPlatform(entry)) return;
     if (entry.health.state !== 'known') return;
     try {
-      const cluster = await store.resolve(entry, secrets.stored);
+      const cluster = await store.resolve(entry, 'stored');
       const { mode } = policy;
-      this.#cache.set(entry, await client.call('policyBackups', { cluster, mode }));
+      this.#cache.set(entry, await machines.of(entry).call('policyBackups', { cluster, mode }));
     } catch (error) {
       // Keep the last list. An unreachable platform is already shown as such.
       log.debug(`Backups of ${name} for its policy: ${toErrorInfo(error).message}`);

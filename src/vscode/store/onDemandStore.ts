@@ -1,8 +1,8 @@
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsGroup, HostedListing } from '../../core/model';
-import type { SecretStore } from '../secrets/secretStore';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import { Observable } from './observable';
 
@@ -32,8 +32,8 @@ export class OnDemandStore<T extends object> extends Observable<ClusterEntry> {
 
   constructor(
     private readonly store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
-    private readonly secrets: Pick<SecretStore, 'stored'>,
-    private readonly load: (cluster: ResolvedCluster, part?: string) => Promise<T>,
+
+    private readonly load: (on: OnMachine, cluster: ResolvedCluster, part?: string) => Promise<T>,
   ) {
     super();
     this.subscriptions.push(
@@ -76,8 +76,8 @@ export class OnDemandStore<T extends object> extends Observable<ClusterEntry> {
     const { state } = cached;
     state.asking = true;
     try {
-      const cluster = await this.store.resolve(entry, this.secrets.stored);
-      Object.assign(state, await this.load(cluster, part));
+      const cluster = await this.store.resolve(entry, 'stored');
+      Object.assign(state, await this.load(entry, cluster, part));
       state.answered = Date.now();
       delete state.error;
     } catch (error) {

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { toErrorInfo } from '../../core/errors';
 import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import type { Activity } from '../../core/operations/activity';
 import { deletedFromFolder } from '../../core/backups/backup';
@@ -9,7 +10,7 @@ import { backupDueOf } from '../../core/schedule/backupDue';
 import { isRunByAgent, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
 import { decideRetention } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
-import { clusterState, hasFailed } from '../../sheets/clusterState';
+import { clusterState, hasFailed, silentState } from '../../sheets/clusterState';
 import type { ClusterState, Findings, IdleSchedules } from '../../sheets/clusterState';
 import { prunesOnPlatform } from './pruning';
 import { areSchedulesEnabled } from '../settings';
@@ -44,10 +45,13 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   #outdatedSecrets: readonly string[] = [];
 
   constructor(
-    private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange' | 'onDidCheck'>,
+    private readonly store: Pick<
+      ClusterStore,
+      'entries' | 'onDidChange' | 'onDidCheck' | 'onDidObserve'
+    >,
     private readonly runs: Pick<
       ScheduledRuns,
-      'lastFinished' | 'isRunning' | 'isBackingUp' | 'onDidChange'
+      'lastFinished' | 'isRunning' | 'isBackingUp' | 'isRestoring' | 'onDidChange'
     >,
     private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
     private readonly platforms: Pick<HostedStore, 'of' | 'refresh' | 'onDidChange'>,
@@ -57,6 +61,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       store.onDidChange((entry) =>
         entry === undefined ? this.#reset() : this.#fireIfChanged(entry),
       ),
+      store.onDidObserve((entry) => this.#fireIfChanged(entry)),
       runs.onDidChange(() => this.tick()),
       hosted.onDidChange((entry) => this.#fireIfChanged(entry)),
       store.onDidCheck(
@@ -69,11 +74,21 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   }
 
   of(entry: ClusterEntry): ClusterState {
-    const isRestoring = this.#restoring.includes(entry.key);
+    if (entry.silence) return silentState(entry.silence);
+    try {
+      return this.#stateOf(entry);
+    } catch (error) {
+      // What one machine has sent must not hide the clusters of the others.
+      return silentState({ since: undefined, error: toErrorInfo(error) });
+    }
+  }
+
+  #stateOf(entry: ClusterEntry): ClusterState {
+    const isRestoring = this.#restoring.includes(entry.key) || this.runs.isRestoring(entry);
     const hasOutdatedSecrets = this.#outdatedSecrets.includes(entry.key);
     return {
       ...clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets }),
-      ...(this.runs.isBackingUp(entry.config.name) && { isBackingUp: true }),
+      ...(this.runs.isBackingUp(entry) && { isBackingUp: true }),
     };
   }
 
@@ -100,7 +115,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
    */
   decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
     const { policy } = entry.config;
-    if (policy === undefined || prunesOnPlatform(entry)) return undefined;
+    if (policy === undefined || entry.silence || prunesOnPlatform(entry)) return undefined;
     const cached = this.#findingsOf(entry);
     if (cached.backups === undefined) return undefined;
     cached.decisions ??= new Map(
@@ -141,13 +156,13 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   }
 
   #findingsOf(entry: ClusterEntry): CachedFindings {
-    const { policy, name } = entry.config;
+    const { policy } = entry.config;
     const now = new Date();
     const listing = this.platforms.of(entry);
     const hosted = this.hosted.of(entry);
-    const run = policy && this.runs.lastFinished(name);
-    const running = this.runs.isRunning(name);
-    const runsInEditor = areSchedulesEnabled();
+    const run = policy && this.runs.lastFinished(entry);
+    const running = this.runs.isRunning(entry);
+    const runsInEditor = areSchedulesEnabled(entry);
     const minute = Math.floor(now.getTime() / TICK_MS);
     const inputs = [
       entry.backups,

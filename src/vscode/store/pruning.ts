@@ -1,10 +1,9 @@
 import type { PolicyLocation } from '../../runtime/calls/policyOperations';
-import type { SecretLookup } from '../../core/config/secrets';
 import type { HostedBackup } from '../../core/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import type { RetentionDecision } from '../../core/retention/decide';
 import type { HostedListingState } from './onDemandStore';
-import type { ClusterEntry, ClusterStore } from './clusterStore';
+import type { ClusterEntry, ClusterStore, SecretSource } from './clusterStore';
 import { decideHosted, noPruningReason } from '../../core/retention/decideHosted';
 
 type ClusterInfo = Pick<ClusterEntry, 'definition' | 'config'>;
@@ -28,11 +27,11 @@ export function canPrune({ definition, config }: ClusterInfo): boolean {
 export async function resolvePruneTarget(
   store: Pick<ClusterStore, 'resolve'>,
   entry: ClusterEntry,
-  lookup: SecretLookup,
+  secrets: SecretSource,
 ): Promise<PolicyLocation> {
   const { name, backupFolder, policy } = entry.config;
   if (!prunesOnPlatform(entry)) return { backupFolder, cluster: name };
-  return { cluster: await store.resolve(entry, lookup), mode: policy?.mode };
+  return { cluster: await store.resolve(entry, secrets), mode: policy?.mode };
 }
 
 /** An older listing can't predict what the next prune deletes. */

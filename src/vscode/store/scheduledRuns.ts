@@ -1,59 +1,83 @@
-import type { Activity, ActivityStore } from '../../core/operations/activity';
+import { dirname } from 'node:path';
+import { samePath } from '../../core/util/paths';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { ClusterStore } from './clusterStore';
 import { Observable } from './observable';
 
-/** A run writes its progress often, so the activity log is read at most once in this time. */
-const THROTTLE_MS = 1_000;
-
-/**
- * The backups of each cluster from the activity log, whichever window or agent ran them. Fires when a run
- * starts or ends.
- */
+/** The backups and restores of each cluster, whichever window or agent runs them. Fires when one starts or ends. */
 export class ScheduledRuns extends Observable {
-  /** Newest first. */
-  #runs: Activity[] = [];
+  /** The keys of the clusters whose state was not read since a restore was seen running. */
+  readonly #restored = new Set<string>();
+  #states = '';
 
-  constructor(private readonly activityLog: Pick<ActivityStore, 'list' | 'watch'>) {
+  constructor(private readonly store: ClusterStore) {
     super();
-    const watcher = activityLog.watch(() => {
-      this.timer ??= setTimeout(() => {
-        this.timer = undefined;
-        void this.refresh();
-      }, THROTTLE_MS);
-    });
-    this.subscriptions.push(watcher);
+    this.subscriptions.push(
+      store.onDidChangeActivities(() => this.#update()),
+      store.onDidChange((entry) => entry ?? this.#update()),
+    );
   }
 
   /** Returns a cluster's last finished run that was not cancelled. */
-  lastFinished(cluster: string): Activity | undefined {
-    return this.#runsOf(cluster).find(({ state }) => state !== 'running' && state !== 'cancelled');
+  lastFinished(entry: ClusterEntry) {
+    return this.of(entry).find(({ state }) => state !== 'running' && state !== 'cancelled');
   }
 
-  /** Returns a cluster's last successful run. */
-  lastSuccessful(cluster: string): Activity | undefined {
-    return this.#runsOf(cluster).find(({ state }) => state === 'done');
+  lastSuccessful(entry: ClusterEntry) {
+    return this.of(entry).find(({ state }) => state === 'done');
   }
 
-  isRunning(cluster: string): boolean {
-    return this.#runsOf(cluster).some(({ state }) => state === 'running');
+  isRunning(entry: ClusterEntry): boolean {
+    return this.of(entry).some(({ state }) => state === 'running');
   }
 
   /** Also by hand. */
-  isBackingUp(name: string): boolean {
-    return this.#runs.some(({ cluster, state }) => cluster === name && state === 'running');
+  isBackingUp(entry: ClusterEntry): boolean {
+    return this.store
+      .activitiesOf(entry)
+      .some(({ kind, state }) => kind === 'backup' && state === 'running');
   }
 
-  /** Reads the activity log. Never rejects: an unreadable log counts as empty. */
-  async refresh(): Promise<void> {
-    const activities = await this.activityLog.list().catch((): Activity[] => []);
-    const states = () => this.#runs.map(({ id, state }) => id + state).join();
-    const before = states();
-    this.#runs = activities.filter(
-      ({ scheduled, state, kind }) => kind === 'backup' && (scheduled ?? state === 'running'),
-    );
-    if (states() !== before) this.changed.fire();
+  /** Stays true until the cluster was read again, because its records from during a restore look like an interrupted one. */
+  isRestoring({ key }: ClusterEntry): boolean {
+    return this.#restored.has(key);
   }
 
-  #runsOf(name: string): Activity[] {
-    return this.#runs.filter(({ cluster, scheduled }) => scheduled && cluster === name);
+  /** Returns the scheduled backups, newest first. */
+  of(entry: ClusterEntry) {
+    return this.store
+      .activitiesOf(entry)
+      .filter(({ kind, scheduled }) => kind === 'backup' && scheduled);
+  }
+
+  #update(): void {
+    const { entries } = this.store;
+    const states = entries
+      .flatMap((entry) => this.store.activitiesOf(entry))
+      .map(({ id, state }) => id + state)
+      .join();
+    if (states === this.#states) return;
+    this.#states = states;
+    for (const entry of entries) {
+      if (this.#hasRunningRestore(entry)) this.#restored.add(entry.key);
+      else if (this.isRestoring(entry)) void this.#readAfterRestore(entry);
+    }
+    this.changed.fire();
+  }
+
+  #hasRunningRestore(entry: ClusterEntry): boolean {
+    const folder = dirname(entry.config.file);
+    // Another configuration may have a cluster of that name, whose restore must hide no problem of this one.
+    return this.store
+      .activitiesOf(entry)
+      .some(
+        ({ kind, state, from = folder }) =>
+          kind === 'restore' && state === 'running' && samePath(from, folder),
+      );
+  }
+
+  async #readAfterRestore(entry: ClusterEntry): Promise<void> {
+    await Promise.all([this.store.refreshBackups(entry), this.store.refreshHealth(entry)]);
+    if (!this.#hasRunningRestore(entry) && this.#restored.delete(entry.key)) this.changed.fire();
   }
 }

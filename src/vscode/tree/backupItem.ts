@@ -35,6 +35,8 @@ export function backupItem(
   const overdue = isInFolder && verify !== undefined && isVerificationOverdue(verify, backup, now);
   const policy = { ...decision, checkOverdue: overdue };
   const sheet = backupTreeRow(backup, now, { ...context, policy, system: entry.definition });
+  // The file may be lost with its machine.
+  if (entry.silence) Object.assign(sheet, { tone: 'info', icon: 'question' });
   const isMissing = isInFolder && backup.files[0].state !== 'present';
   const command = isMissing ? commands.showState : commands.openBackup;
   return sheetTreeItem(sheet, now, {

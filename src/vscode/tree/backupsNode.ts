@@ -55,6 +55,21 @@ export function backupsNode(
   };
 }
 
+/** The heading of the backups that a silent machine last reported. It loads nothing. */
+export function rememberedBackupsNode(entry: ClusterEntry): SheetNode {
+  const id = `backups:${entry.key}`;
+  const rows = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
+  return {
+    kind: 'info',
+    id,
+    entry,
+    expanded: true,
+    sheet: () => ({ title: 'Backups', icon: 'archive', words: ['as last seen'] }),
+    children: () =>
+      rows.length > 0 ? newestAndOlder(id, rows) : [noteNode(id, 'empty', 'Backups not known')],
+  };
+}
+
 /** Whether the heading has any backup, or any group of backups, below it. */
 export function listsBackups(
   entry: ClusterEntry,

@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
+import { THIS_MACHINE, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import { NEWEST_RESTORABLE } from '../../sheets/rows/backupRow';
 import { sheetTreeItem } from '../ui/renderSheet';
 import type { ContentsStore, HostedStore } from '../store/onDemandStore';
@@ -10,12 +11,13 @@ import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import type { PolicyStatusStore } from '../store/policyStatusStore';
 import { backupItem } from './backupItem';
-import { backupsNode, listsBackups } from './backupsNode';
+import { backupsNode, listsBackups, rememberedBackupsNode } from './backupsNode';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
 import { databasesNode } from './databasesNode';
 import type { ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 import { clusterProblemNodes, configProblemNodes } from './problemNodes';
+import { serverNode, silenceNodes } from './serverNodes';
 import { setupNodes } from './setupNodes';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
@@ -25,6 +27,7 @@ export class ClusterTree extends Observable<Node | undefined> {
   readonly onDidChangeTreeData = this.onDidChange;
   /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
   readonly #clusters = new Map<string, ClusterNode>();
+  readonly #servers = new Map<OnMachine['server'], SheetNode>();
   readonly #headings = new Map<string, SheetNode[]>();
 
   constructor(
@@ -85,6 +88,7 @@ export class ClusterTree extends Observable<Node | undefined> {
     if (node === undefined) return this.#roots();
     if (node.kind === 'cluster') {
       const { entry } = node;
+      if (entry.silence) return [rememberedBackupsNode(entry)];
       const state = this.policyStatus.of(entry);
       const listing = this.hosted.of(entry);
       return [
@@ -96,9 +100,9 @@ export class ClusterTree extends Observable<Node | undefined> {
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }
 
-  /** VS Code needs it to reveal a row. Only clusters are revealed, and they have no parent. */
-  getParent(): undefined {
-    return undefined;
+  /** VS Code needs it to reveal a row. Only clusters are revealed. */
+  getParent(node: Node): Node | undefined {
+    return node.kind === 'cluster' ? this.#servers.get(node.entry.server) : undefined;
   }
 
   /** The row of a cluster, to be revealed. */
@@ -126,7 +130,20 @@ export class ClusterTree extends Observable<Node | undefined> {
     this.#headings.clear();
     void this.changes?.cancelExcept(entries);
     for (const entry of entries) this.#clusters.set(entry.key, { kind: 'cluster', entry });
-    return [...configProblemNodes(this.store), ...this.#clusters.values()];
+    const rowsOf = (on: OnMachine) => [
+      ...configProblemNodes(this.store, on),
+      ...[...this.#clusters.values()].filter(({ entry }) => entry.server === on.server),
+    ];
+    this.#servers.clear();
+    for (const mirror of this.store.mirrors)
+      if (mirror.server !== undefined)
+        this.#servers.set(mirror.server, serverNode(mirror, rowsOf(mirror)));
+    const local = this.store.mirrorOf(THIS_MACHINE);
+    return [
+      ...(local ? silenceNodes(local) : []),
+      ...rowsOf(THIS_MACHINE),
+      ...this.#servers.values(),
+    ];
   }
 
   /** The backups, then the cluster's objects. */

@@ -4,6 +4,7 @@ import type { ErrorInfo } from '../../core/errors';
 import type { ContentsItem, HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
+import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { RowSheet } from '../../sheets/row';
 import { withLocalTimes } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -25,7 +26,7 @@ export interface BackupNode {
 
 /** A part of a configuration file that can't be used. */
 export interface ProblemNode {
-  problem: ConfigProblem & { file: string };
+  problem: ConfigProblem & OnMachine & { file: string };
 }
 
 type NoteKind = 'warning' | 'loading' | 'empty' | 'info' | 'setup';
@@ -33,10 +34,20 @@ type HostedKind = 'hostedHeading' | 'hosted' | 'hostedPart';
 
 /** A row that is rendered from its own sheet. */
 export interface SheetNode extends Partial<ProblemNode> {
-  kind: 'backups' | 'backupPage' | 'group' | 'item' | 'error' | 'problem' | HostedKind | NoteKind;
+  kind:
+    | 'server'
+    | 'backups'
+    | 'backupPage'
+    | 'group'
+    | 'item'
+    | 'error'
+    | 'problem'
+    | HostedKind
+    | NoteKind;
   /** Unique in the tree. */
   id?: string;
   entry?: ClusterEntry;
+  server?: string | undefined;
   item?: ContentsItem;
   /** As in `ContentsItem`. */
   path?: string;

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import type { UnknownPart } from '../../core/backups/backupList';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
+import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING, SECRET_LABELS } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
@@ -13,23 +14,25 @@ import { errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
 import { REPLACE, remedyFor } from '../ui/remedies';
 
-/** Returns the rows above all clusters: the mistakes in the configuration files. */
-export function configProblemNodes({
-  problems,
-  usesLastValid,
-}: Pick<ClusterStore, 'problems' | 'usesLastValid'>): SheetNode[] {
-  const rows = problems.map((problem): SheetNode => {
-    const { message, file, line } = problem;
-    const sheet = {
-      title: `Mistake in line ${line}`,
-      subtitle: file,
-      verdict: { tone: 'warning', title: message },
-      words: [message],
-    } as const;
-    return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
-  });
-  if (!usesLastValid) return rows;
-  return [...rows, noteNode('configuration', 'info', 'Using the last valid configuration')];
+/** Returns the rows above a machine's clusters: the mistakes in the configuration files. */
+export function configProblemNodes(store: ClusterStore, on: OnMachine): SheetNode[] {
+  const rows = store.problems
+    .filter(({ server }) => server === on.server)
+    .map((problem): SheetNode => {
+      const { message, file, line } = problem;
+      const sheet = {
+        title: `Mistake in line ${line}`,
+        subtitle: file,
+        verdict: { tone: 'warning', title: message },
+        words: [message],
+      } as const;
+      return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
+    });
+  if (!store.mirrorOf(on)?.usesLastValid) return rows;
+  return [
+    ...rows,
+    noteNode(withServer('configuration', on), 'info', 'Using the last valid configuration'),
+  ];
 }
 
 /**
@@ -59,10 +62,10 @@ export function clusterProblemNodes(
   ]);
 }
 
-function idleSchedulesNode({ key }: ClusterEntry): SheetNode {
-  const row = noteNode(key, 'warning', 'Schedules off');
+function idleSchedulesNode(entry: ClusterEntry): SheetNode {
+  const row = noteNode(entry.key, 'warning', 'Schedules off');
   const sheet = (now: Date) => ({ ...row.sheet(now), words: ['click to run'] });
-  return { ...row, sheet, command: commands.startSchedules };
+  return { ...row, entry, sheet, command: commands.startSchedules };
 }
 
 function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPart): SheetNode {

@@ -5,7 +5,9 @@ import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import { MACHINE_SILENT } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
+import { NEEDS_UPDATE } from './messages/errorMessage';
 import { BACK_UP, REVIEW, remedyFor } from './remedies';
 
 /** A button that fixes a problem. */
@@ -35,6 +37,7 @@ export function fixesOf(
   });
   // For what only the platform or its operator can change.
   const refresh = [fix('Refresh', commands.refreshClusters)];
+  if (code === MACHINE_SILENT) return silenceFixes(entry);
   const ways = code === RESTORE_UNFINISHED ? wayButtons(unfinishedRestoresOf(entry)) : [];
   if (ways.length > 0)
     return ways.map(({ way, title }) => fix(title, commands.resolveRestore, { way }));
@@ -60,4 +63,19 @@ export function fixesOf(
     return [fix('Allow Short Pause…', commands.dumpDatabases), first];
   // The backup confirms that this cluster replaces the other.
   return code === 'otherCluster' ? [first, fix(BACK_UP.title, BACK_UP.command)] : [first];
+}
+
+/** Returns the buttons of a machine that does not respond. */
+export function silenceFixes({ server, silence }: Pick<ClusterEntry, 'server' | 'silence'>): Fix[] {
+  const fix = (title: string, command: CommandId): Fix => ({
+    title,
+    command,
+    argument: { server },
+  });
+  if (server === undefined) return [fix('Refresh', commands.refreshClusters)];
+  if (silence?.error === undefined) return [];
+  if (NEEDS_UPDATE.test(silence.error.code)) return [fix('Update Server…', commands.updateServer)];
+  const connect = fix('Connect', commands.connectServer);
+  const mayBeLost = silence.since !== undefined && silence.error.code !== 'server.newer';
+  return mayBeLost ? [connect, fix('Recover on a New Server…', commands.recoverServer)] : [connect];
 }

@@ -74,7 +74,10 @@ function Page() {
         <Clusters {...shown} clusters={clusters} revealed={revealed} />
       ) : (
         <section>
-          <Button primary title="Add Cluster…" onClick={() => send({ type: 'addCluster' })} />
+          <div class="actions">
+            <Button primary title="Add Cluster…" onClick={() => send({ type: 'addCluster' })} />
+            <Button title="Add Server…" onClick={() => send({ type: 'addServer' })} />
+          </div>
         </section>
       )}
     </>
@@ -109,6 +112,8 @@ function Headline({ clusters }: { clusters: readonly ShownCluster[] }) {
 function headlineText(clusters: readonly ShownCluster[]): string {
   if (clusters.length === 0) return 'No cluster is configured yet';
   if (clusters.every(({ state }) => state === 'unchecked')) return 'Listing the backups…';
+  if (clusters.every(({ state }) => state === 'unknown'))
+    return 'It is not known what can be restored';
   const { length } = clusters.filter(({ state }) => state === 'restorable' || state === 'atRisk');
   return `${length} of ${counted(clusters.length, 'cluster')} can be restored`;
 }

@@ -69,7 +69,7 @@ describe('The extension host with a 1 GB backup', function () {
   it('inspects', async () => {
     const source = { kind: 'file', path: file } as const;
     figures.inspect = await worst(() =>
-      services.client.call(
+      services.machines.local.call(
         'inspect',
         { source, decryption: {}, keys: { depth: 2, filter: '' } },
         { progress: () => undefined },
@@ -80,17 +80,17 @@ describe('The extension host with a 1 GB backup', function () {
   it('verifies', async () => {
     const source = { kind: 'file', path: file } as const;
     figures.verify = await worst(() =>
-      services.client.call('verify', { source, decryption: {} }, { own: true }),
+      services.machines.local.call('verify', { source, decryption: {} }, { own: true }),
     );
   });
 
   it('backs up', async () => {
     const [entry] = services.store.entries;
     assert.ok(entry);
-    const cluster = await services.store.resolve(entry, services.secrets.stored);
+    const cluster = await services.store.resolve(entry, 'stored');
     figures.backup = await worst(() =>
       vscode.window.withProgress({ location: vscode.ProgressLocation.Notification }, (progress) =>
-        services.client.call(
+        services.machines.local.call(
           'backup',
           { cluster, origin: { kind: 'manual' } },
           { own: true, progress: (u) => progress.report({ message: u.phase }) },

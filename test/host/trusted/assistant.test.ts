@@ -23,6 +23,7 @@ import {
   scriptedUi,
   unconfigure,
   workspaceFolder,
+  activityLogOf,
 } from '../../support/editor/hostServices';
 import { DAILY_POLICY, daysAgo, inThePast } from '../../support/history/pastCluster';
 
@@ -68,7 +69,7 @@ describe('The assistant’s tools @repeatable', function () {
       index: headers['x-consul-index'],
       keys: body.toString(),
       files: await Promise.all(files.sort().map(digest)),
-      activities: (await services.activityLog.list()).length,
+      activities: (await activityLogOf(services).list()).length,
       onPlatforms: [dcos.backups.length, upsun.project(SHOP).activities.length],
     };
   }
@@ -130,7 +131,7 @@ describe('The assistant’s tools @repeatable', function () {
       const value = { mesos: password, shop: upsun.apiToken }[config.name];
       for (const need of secretNeeds(config, definition)) {
         if (value && 'secret' in need.reference)
-          await services.secrets.store(need, value, () => undefined);
+          await services.machines.local.secrets.store(need, value, () => undefined);
       }
     }
     services.ui = ui;

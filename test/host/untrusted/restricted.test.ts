@@ -9,6 +9,7 @@ import {
   scriptedUi,
   until,
   workspaceFolder,
+  activityLogOf,
 } from '../../support/editor/hostServices';
 import { fixture } from '../../support/snapshots/fixtures';
 
@@ -36,7 +37,7 @@ describe('An untrusted workspace @repeatable', () => {
       assert.deepEqual(ui.asked, [], command);
     }
     services.ui = editorUi;
-    assert.deepEqual(await services.activityLog.list(), []);
+    assert.deepEqual(await activityLogOf(services).list(), []);
     assert.equal(services.statusBar.shown, false);
   });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { openActivityFolder } from '../../../src/runtime/state/activityFolder';
 import { removeFolder } from '../../programs/folders';
 import type { Services } from '../../../src/vscode/services';
 import { applicableEntries, factsWithValues, noticeText } from '../../../src/core/sheet';
@@ -44,7 +45,7 @@ export async function unconfigure(services: Services): Promise<void> {
   await services.store.reload();
   await services.changes.cancelExcept([]);
   await removeFolder(join(workspaceFolder(), 'vault'));
-  await removeFolder(join(services.store.folders.state, 'vaults'));
+  await removeFolder(join(services.machines.local.folders.state, 'vaults'));
 }
 
 /** The scripted answers of a user. An unexpected question fails the test. */
@@ -213,4 +214,12 @@ export async function until(
     assert.ok(Date.now() < end, `not in time: ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
+}
+
+/** The activity log of this machine, as another process would open it. */
+export function activityLogOf({ machines }: Services) {
+  return openActivityFolder({
+    folder: machines.local.folders.activities,
+    clock: { now: () => new Date() },
+  });
 }

@@ -60,7 +60,7 @@ export function tokenChoices(title: string, ...variables: string[]): Choice[] {
   return [
     {
       label: 'Enter a token',
-      detail: 'Stored in the secret storage of the editor, for this address only',
+      detail: 'Stored as a secret, outside of the configuration',
       ask: [secretQuestion('token', title, 'token')],
     },
     ...variables.map((env) => ({

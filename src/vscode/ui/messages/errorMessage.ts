@@ -14,6 +14,9 @@ export const MAY_BE_RESTORED = /\.restore(Unchecked|Unconfirmed)$/;
 /** The cluster has the restored state, and needs keys or a restart. */
 export const STILL_SEALED = /\.restoreSealed$/;
 
+/** The server responds, and installing this version helps. */
+export const NEEDS_UPDATE = /^server\.(outdated|notInstalled|badMessage)$/;
+
 /** Errors whose first sentence would hide what matters most. */
 const HEADLINES: readonly (readonly [code: RegExp, text: string])[] = [
   [/\.restoreUnconfirmed$/, 'The restore may have been applied, so check the cluster first.'],
@@ -80,6 +83,7 @@ export function errorMessage(
 const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
   [/^editor\.untrusted$/, ['Manage Workspace Trust', 'workbench.trust.manage']],
   [/^editor\.(noBackups|notAllowed)$/, ACTIONS.backUp],
+  [NEEDS_UPDATE, ['Update Server…', commands.updateServer]],
   [/^core\.needsEncryption$/, ACTIONS.encrypt],
   [
     /^config\.secretMissing$|\.(tokenUnknown|tokenExpired|badToken|badLogin|apiLogin)$/,

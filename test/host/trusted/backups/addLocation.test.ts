@@ -44,7 +44,7 @@ describe('Add Location for Copies… @repeatable', function () {
       RCLONE_CONFIG: at('rclone.conf'),
     });
     // The next process gets these variables.
-    await services.client.dispose();
+    await services.machines.local.dispose();
   });
   beforeEach(async () => {
     const address = `http://127.0.0.1:${await freePort()}`;
@@ -56,7 +56,7 @@ describe('Add Location for Copies… @repeatable', function () {
     await unconfigure(services);
     for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
     Object.assign(process.env, environment);
-    await services.client.dispose();
+    await services.machines.local.dispose();
     await s3.close();
     await removeFolder(at(''));
   });
@@ -118,15 +118,15 @@ describe('Add Location for Copies… @repeatable', function () {
     assert.match(ui.told.join(), /\[Back Up Now\] \[Schedule Backups…\]/);
     assert.doesNotMatch(await readFile(entry().config.file, 'utf8'), /TYPED|typed-secret/);
     // There are no default credentials, so a new process gets in only with the stored keys.
-    await services.client.dispose();
+    await services.machines.local.dispose();
     const { backupFolder } = entry().config;
-    await services.client.call('testLocation', { backupFolder, cluster: 'prod', at });
+    await services.machines.local.call('testLocation', { backupFolder, cluster: 'prod', at });
     const again = await run(
       { picks: ['Enter Keys', 'prod'], inputs: ['NEW', 'new-secret'] },
       commands.repair,
     );
     assert.match(again.told.join(), /Stored the keys of s3:\/\/backups\/typed/);
-    assert.deepEqual(Object.values((await services.secrets.buckets.all()) ?? {}), [
+    assert.deepEqual(Object.values((await services.machines.local.secrets.buckets.all()) ?? {}), [
       { accessKeyId: 'NEW', secretAccessKey: 'new-secret' },
     ]);
   });

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { copyFile, writeFile } from 'node:fs/promises';
+import { copyFile, writeFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import * as vscode from 'vscode';
+import { rm } from '../../../../src/backupFolder/fs/retryingFs';
 import type { Manifest } from '../../../../src/core/model';
 import { commands } from '../../../../src/ids';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import type { Services } from '../../../../src/vscode/services';
 import { timeText } from '../../../../src/text/localTime';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
@@ -84,31 +86,26 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     await write(0, 'new');
     const { id } = await write(30, 'old', 'second');
     await configure(services, { copies: ['./second'], clusters: { prod } });
-    await until('the copy', () => services.store.findBackup(id));
+    await until('the copy', () => services.store.findBackup(THIS_MACHINE, id));
     assert.match(rows(), /^new \| newest good · .*\nold \| .*only a copy/m);
   });
 
-  it('shows the backup folder while a location does not respond, and lists it again on a retry', async () => {
+  it('shows the backup folder while a location can’t be read, and lists it again on a retry', async () => {
     await write(0, 'new');
-    const { client, store } = services;
-    const call = client.call.bind(client);
-    let fail: (error: Error) => void = () => undefined;
-    const silence = new Promise<never>((_, reject) => (fail = reject));
-    silence.catch(() => undefined);
-    client.call = ((method: string, ...rest: [never, never]) =>
-      method === 'listLocation' ? silence : call(method as never, ...rest)) as typeof call;
-    const { id } = await write(30, 'old', 'second');
+    const { store } = services;
+    const location = join(workspaceFolder(), 'second');
+    await rm(location, { recursive: true, force: true });
+    await symlink(location, location);
     try {
       await configure(services, { copies: ['./second/'], clusters: { prod } });
       assert.match(clusterRow().accessibilityInformation?.label ?? '', /Restorable · just now/);
-      fail(new Error('No response.'));
-      await until('the row', () => /^Copies not known \| .*No response/m.test(rows()));
+      await until('the row', () => /^Copies not known /m.test(rows()));
     } finally {
-      fail(new Error('The test has ended.'));
-      client.call = call;
+      await rm(location);
     }
+    const { id } = await write(30, 'old', 'second');
     await vscode.commands.executeCommand(commands.refreshClusters, { entry: store.entries[0] });
-    await until('the copy', () => store.findBackup(id));
+    await until('the copy', () => store.findBackup(THIS_MACHINE, id));
     assert.doesNotMatch(rows(), /Copies not known/);
   });
 
@@ -119,8 +116,8 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     await writeManifest(twin);
     await configure(services, { clusters: { prod } });
     const { store } = services;
-    const row = () => store.entryOfBackup(twin.id);
-    assert.deepEqual(row().entry.backups, [store.entryOfBackup(first.id).backup]);
+    const row = () => store.entryOfBackup(THIS_MACHINE, twin.id);
+    assert.deepEqual(row().entry.backups, [store.entryOfBackup(THIS_MACHINE, first.id).backup]);
 
     const ui = (services.ui = scriptedUi({ inputs: ['both'], confirm: true }));
     await vscode.commands.executeCommand(commands.pinBackup, row());

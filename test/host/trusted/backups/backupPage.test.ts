@@ -3,6 +3,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import type { Services } from '../../../../src/vscode/services';
 import { removeFolder } from '../../../programs/folders';
@@ -40,8 +41,11 @@ describe('The page of a cluster’s backup @repeatable', () => {
 
   /** Opens the page, and returns a second document for its URI. */
   async function open(id: string): Promise<BackupDocument> {
-    await until('the backup', () => services.store.findBackup(id));
-    await vscode.commands.executeCommand(commands.openBackup, services.store.findBackup(id));
+    await until('the backup', () => services.store.findBackup(THIS_MACHINE, id));
+    await vscode.commands.executeCommand(
+      commands.openBackup,
+      services.store.findBackup(THIS_MACHINE, id),
+    );
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputCustom);
     document = new BackupDocument(input.uri, services, 'consul');

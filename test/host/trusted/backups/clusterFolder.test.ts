@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import { fullTimeText, timeText } from '../../../../src/text/localTime';
 import { clusterFolderUri } from '../../../../src/vscode/documents/clusterFolders';
 import type { Services } from '../../../../src/vscode/services';
@@ -44,7 +45,7 @@ describe('The folder of a cluster at a time @repeatable', function () {
       // Without the passphrase in the configuration, the folder has to ask for it.
       await configure(services, { clusters: { past } });
       await until('the backup', () => entry().backups[0]);
-      root = clusterFolderUri(entry().backups[0]?.id ?? '', 'past');
+      root = clusterFolderUri(THIS_MACHINE, entry().backups[0]?.id ?? '', 'past');
     } finally {
       await consul.stop();
     }
@@ -62,7 +63,7 @@ describe('The folder of a cluster at a time @repeatable', function () {
     const names = (await fs.readDirectory(at('kv'))).map(([name]) => name);
     assert.deepEqual(names.sort(), ['a', 'a.key', 'password']);
     // The shared process also ends like this when it is idle.
-    await services.client.dispose();
+    await services.machines.local.dispose();
     assert.equal(String(await read('kv/a.key')), 'key');
     assert.equal(ui.asked.length, 1);
   });
@@ -84,7 +85,8 @@ describe('The folder of a cluster at a time @repeatable', function () {
 
   it('reports only once that its backup no longer exists', async () => {
     const ui = (services.ui = scriptedUi({}));
-    const list = async () => fs.readDirectory(clusterFolderUri('0'.repeat(26), 'past'));
+    const list = async () =>
+      fs.readDirectory(clusterFolderUri(THIS_MACHINE, '0'.repeat(26), 'past'));
     await assert.rejects(list, /not in the backup folder.*Close the folder/);
     await assert.rejects(list, /not in the backup folder/);
     assert.equal(ui.told.length, 1);

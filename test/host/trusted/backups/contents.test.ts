@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { showObjectActions } from '../../../../src/vscode/contents/browseContents';
@@ -293,7 +294,7 @@ describe('Browsing a backup @repeatable', function () {
     handlePlanRequest(pageKey(again), { type: 'replan' });
     await until('the next plan', () => shownPlanOf(`prod/${again.shown.series + 1}`) !== undefined);
     assert.equal(typeof shownPlanOf(pageKey(again))?.outcome?.revert, 'object');
-    const titles = (await services.activities.list()).map(activityTitle);
+    const titles = services.activities.list().map(activityTitle);
     assert.equal(titles[0], 'Undo changes in prod');
   });
 
@@ -354,7 +355,7 @@ describe('Browsing a backup @repeatable', function () {
     await configure(services, { clusters: { prod, spare } });
     await until('the backups', () => entry().backups.length > 0);
     services.ui = scriptedUi({ presses: ['Choose Another Cluster…'], picks: ['spare'] });
-    await assert.rejects(restoreFile(services, path));
+    await assert.rejects(restoreFile(services, THIS_MACHINE, path));
     await until('the plan', () => shownPlanOf('spare')?.state === 'planned');
     handlePlanRequest('spare', { type: 'close' });
   });

@@ -91,7 +91,7 @@ describe('The backup commands in the editor @repeatable', function () {
     assert.deepEqual((await refill(true)).told, ['Downloaded 1 backup of prod. [Show Overview]']);
     const names = await readdir(join(backupFolder, 'prod'));
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
-    const rows = await services.activities.getChildren();
+    const rows = services.activities.getChildren();
     const labels = rows.map((row) => services.activities.getTreeItem(row).label);
     assert.ok(labels.includes('Replace from copies in prod'));
     assert.match(
@@ -109,9 +109,13 @@ describe('The backup commands in the editor @repeatable', function () {
   });
 
   it('rehearse the newest backup of a cluster, or a selected backup', async () => {
-    const call = services.client.call.bind(services.client);
+    const call = services.machines.local.call.bind(services.machines.local);
     const asked: unknown[] = [];
-    services.client.call = ((method: string, params: { source: unknown }, ...rest: never[]) => {
+    services.machines.local.call = ((
+      method: string,
+      params: { source: unknown },
+      ...rest: never[]
+    ) => {
       if (method !== 'rehearse') return call(method as never, params as never, ...rest);
       asked.push(params.source);
       return Promise.resolve({ at: '', by: '', result: 'ok', seconds: 90 });
@@ -138,7 +142,7 @@ describe('The backup commands in the editor @repeatable', function () {
       }
       assert.deepEqual(asked, [source, source]);
     } finally {
-      services.client.call = call;
+      services.machines.local.call = call;
     }
   });
 

@@ -117,14 +117,14 @@ describe('Backups on a platform, in the editor @repeatable', function () {
   this.timeout(180_000);
   let services: Services;
   let tree: ClusterTree;
-  let call: Services['client']['call'];
+  let call: Services['machines']['local']['call'];
   let fakes: Fakes;
   let clusters = 0;
   let called: { method: string; params: Record<string, unknown> }[];
 
   before(async () => {
     services = await activatedServices();
-    call = services.client.call.bind(services.client);
+    call = services.machines.local.call.bind(services.machines.local);
   });
 
   beforeEach(async () => {
@@ -144,12 +144,12 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       }),
       remove: () => undefined,
     };
-    services.client.call = ((method: keyof Operations, params: never, ...rest: never[]) => {
+    services.machines.local.call = ((method: keyof Operations, params: never, ...rest: never[]) => {
       const fake = fakes[method] as ((params: unknown) => unknown) | undefined;
       if (fake === undefined) return call(method, params, ...rest);
       called.push({ method, params });
       return new Promise<never>((resolve) => resolve(fake(params) as never));
-    }) as Services['client']['call'];
+    }) as Services['machines']['local']['call'];
     tree = new ClusterTree(
       services.store,
       services.contents,
@@ -181,7 +181,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     services.ui = editorUi;
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
     await unconfigure(services);
-    services.client.call = call;
+    services.machines.local.call = call;
   });
 
   const entry = (name = 'shop') => {

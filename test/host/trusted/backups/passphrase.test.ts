@@ -34,8 +34,7 @@ describe('Passphrases in the editor @repeatable', () => {
     assert.ok(first);
     return first;
   };
-  const decryption = async () =>
-    (await services.store.resolve(entry(), services.secrets.stored)).decryption;
+  const decryption = async () => (await services.store.resolve(entry(), 'stored')).decryption;
 
   it('are asked for again until both entries match', async () => {
     const ui = scriptedUi({

@@ -77,9 +77,14 @@ describe('The quorum recovery panel @repeatable', () => {
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      refreshAfter: (operation: Promise<unknown>) => operation,
+      refreshAfter: (_: unknown, operation: Promise<unknown>) => operation,
     };
-    const mine = { ...services, ui, client: { call }, store } as unknown as Services;
+    const mine = {
+      ...services,
+      ui,
+      machines: { of: () => ({ call }) },
+      store,
+    } as unknown as Services;
     return { mine, ui };
   }
 

@@ -152,7 +152,7 @@ describe('The backup editor @repeatable', () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
     const before = await document.loadRows(TOP);
-    await services.client.dispose();
+    await services.machines.local.dispose();
     const after = await Promise.all([document.loadRows(TOP), document.loadRows(TOP)]);
     assert.deepEqual(after, [before, before]);
     assert.equal(document.stateMessage.state.kind, 'shown');

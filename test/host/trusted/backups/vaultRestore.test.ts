@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import { restoreFile } from '../../../../src/vscode/restore/restoreBackup';
 import { showRecovery } from '../../../../src/vscode/recovery/recoveryPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/restorePlanPanel';
@@ -60,7 +61,7 @@ describe('Restoring Vault in the editor @repeatable', function () {
     services.ui = ui;
     await Promise.all([
       expectError(
-        restoreFile(services, file('source.snap'), {}, { into: entry }),
+        restoreFile(services, THIS_MACHINE, file('source.snap'), {}, { into: entry }),
         'hashicorpVault.restoreSealed',
       ),
       confirmPlanWith('The restore is not forced').then(() =>

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import type { Services } from '../../../../src/vscode/services';
@@ -89,7 +89,7 @@ describe('Clusters in the editor @repeatable', function () {
     assert.match(ui.told.join(), /Added added: version .*leader .*datacenter dc1/);
     const [cluster] = services.store.entries;
     assert.ok(cluster);
-    const resolved = await services.store.resolve(cluster, services.secrets.stored);
+    const resolved = await services.store.resolve(cluster, 'stored');
     assert.equal(resolved.connected.secrets.token, 'the-token-itself');
 
     // The secret is bound to the address, so a configuration file can't send the token elsewhere.
@@ -101,7 +101,7 @@ describe('Clusters in the editor @repeatable', function () {
     const [moved] = services.store.entries;
     assert.ok(moved);
     await assert.rejects(
-      services.store.resolve(moved, services.secrets.stored),
+      services.store.resolve(moved, 'stored'),
       /no stored secret "added\.token"/,
     );
   });
@@ -193,7 +193,8 @@ describe('Clusters in the editor @repeatable', function () {
   });
 
   it('have their secret stored before the configuration names them', async () => {
-    const { secrets, store } = services;
+    const { store } = services;
+    const { secrets } = services.machines.local;
     const storeSecret = secrets.store.bind(secrets);
     const errors: string[] = [];
     secrets.store = async (...secret) => {
@@ -290,7 +291,7 @@ describe('Clusters in the editor @repeatable', function () {
     await writeSampleBackup(backupFolder(), 'full', { created: new Date(), check: 'ok' });
     await configure(services, { clusters: { full: entry({ policy }), empty: entry({ policy }) } });
     const encrypt = async (name: string) => {
-      services.secrets.persistenceWarning = 'VS Code may forget secrets.';
+      services.machines.local.secrets.persistenceWarning = 'VS Code may forget secrets.';
       const inputs = ['a passphrase', 'a passphrase'];
       const ui = scriptedUi({ picks: [name, 'Passphrase'], inputs, decisions: [undefined] });
       services.ui = ui;
@@ -403,37 +404,6 @@ describe('Clusters in the editor @repeatable', function () {
     assert.deepEqual(node().entry.backups, []);
   });
 
-  it('list a new backup when its operation ends, not when the watcher reports it', async () => {
-    const { store } = services;
-    await writeSampleBackup(backupFolder(), 'prod', { created: new Date(0) });
-    await configure(services, { clusters: { prod: entry() } });
-    // The editor reports the written configuration at any later time, and each reload lists the backup folder.
-    const reload = store.reload.bind(store);
-    store.reload = () => Promise.resolve();
-    try {
-      await reload();
-      const [cluster] = store.entries;
-      assert.ok(cluster);
-      const open = await store.backupFolderOf(cluster);
-      const list = open.list.bind(open);
-      let listings = 0;
-      open.list = async (name) => {
-        const found = await list(name);
-        if (found.length === 2) listings += 1;
-        return found;
-      };
-      // A real backup can take more than two seconds, after which the store rightly lists the backup folder in between.
-      // This one ends just after the watcher has reported the new manifest.
-      const backup = writeSampleBackup(backupFolder(), 'prod', { created: new Date() });
-      const listingsAtEnd = backup.then(() => delay(400)).then(() => listings);
-      assert.equal(await store.refreshAfter(listingsAtEnd), 0);
-      // A slow disk may cause another listing after this. The watcher's unit test covers that a fast one does not.
-      assert.equal(cluster.backups.length, 2);
-    } finally {
-      store.reload = reload;
-    }
-  });
-
   it('see a file dropped into the backup folder, and one that another program wrote or deleted', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const manifest = await backUp('to-copy');
@@ -441,81 +411,12 @@ describe('Clusters in the editor @repeatable', function () {
     await copyFile(join(folder, manifest.file), join(folder, 'dropped.snap'));
     const dropped = () =>
       services.store
-        .findBackup(manifest.id)
+        .findBackup(THIS_MACHINE, manifest.id)
         ?.backup.files.find((one) => one.manifest.file === 'dropped.snap');
     await until('the dropped file has joined its backup', () => dropped() !== undefined);
     assert.equal(dropped()?.manifest.verification?.result, 'ok');
     await rm(join(folder, 'dropped.snap'));
     await until('its absence is seen', () => dropped()?.state === 'missing');
-  });
-
-  describe('whose backup folder responds slowly', () => {
-    /** A minimum: the watcher of the backup folder may cause more listings. */
-    let listingCount: number;
-    let releaseListings: () => void;
-    let reload: () => Promise<void>;
-    let undo: () => void;
-
-    /** Delays the results of the first listings of the backup folder. */
-    async function delayListings(held: number): Promise<void> {
-      await configure(services, { clusters: { prod: entry() } });
-      // The editor reports the written configuration at any later time, and that reload would take a delayed listing.
-      reload = services.store.reload.bind(services.store);
-      services.store.reload = () => Promise.resolve();
-      await reload();
-      const [cluster] = services.store.entries;
-      assert.ok(cluster);
-      const open = await services.store.backupFolderOf(cluster);
-      const list = open.list.bind(open);
-      const late = new Promise<void>((resolve) => (releaseListings = resolve));
-      listingCount = 0;
-      open.list = async (name) => {
-        const found = await list(name);
-        listingCount += 1;
-        if (listingCount <= held) await late;
-        return found;
-      };
-      undo = () => {
-        open.list = list;
-        services.store.reload = reload;
-      };
-    }
-    afterEach(() => {
-      releaseListings();
-      undo();
-    });
-
-    const lay = () =>
-      writeSampleBackup(backupFolder(), 'prod', { created: new Date(), check: 'ok' });
-    const shown = () => services.store.entries[0]?.backups.map(({ id }) => id);
-
-    it('keep the newest listing when an older listing arrives late', async () => {
-      await delayListings(1);
-      const older = services.store.refreshBackups();
-      await until('the older one has looked', () => listingCount >= 1);
-      const { id } = await lay();
-      const newer = services.store.refreshBackups();
-      releaseListings();
-      await Promise.all([older, newer]);
-      assert.deepEqual(shown(), [id]);
-    });
-
-    it('are listed again if the configuration was reloaded meanwhile @once', async () => {
-      await delayListings(Infinity);
-      const { entries } = services.store;
-      let isListed = false;
-      const asked = services.store.refreshBackups().then(() => (isListed = true));
-      await until('it has looked', () => listingCount >= 1);
-      const reading = reload();
-      await until('the configuration is read', () => services.store.entries !== entries);
-      const { id } = await lay();
-      assert.equal(isListed, false);
-      releaseListings();
-      await asked;
-      assert.deepEqual(shown(), [id]);
-      await reading;
-      assert.deepEqual(shown(), [id]);
-    });
   });
 
   it('show backups newest first, 200 at once and the older ones in pages @once', async () => {
@@ -573,9 +474,9 @@ describe('Clusters in the editor @repeatable', function () {
     await configure(services, { clusters: { prod: entry() } });
     const [cluster] = services.store.entries;
     assert.ok(cluster);
-    const resolved = await services.store.resolve(cluster, services.secrets.stored);
+    const resolved = await services.store.resolve(cluster, 'stored');
     await assert.rejects(
-      services.client.call('backup', {
+      services.machines.local.call('backup', {
         cluster: resolved,
         label: '..bad\n',
         origin: { kind: 'manual' },

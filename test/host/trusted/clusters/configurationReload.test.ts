@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
 import type { Services } from '../../../../src/vscode/services';
 import {
   activatedServices,
@@ -49,7 +50,7 @@ describe('The configuration in the editor @repeatable', () => {
     const { clusters: valid } = clusters('first', 'second', 'added');
     await configure(services, { clusters: { ...valid, first: { system: 'konsul' } } });
     assert.deepEqual(names(), ['first', 'second', 'added']);
-    assert.equal(services.store.usesLastValid, true);
+    assert.equal(services.store.mirrorOf(THIS_MACHINE)?.usesLastValid, true);
 
     writeFileSync(join(workspaceFolder(), 'cluster-backup.jsonc'), '{ "clusters": {');
     await services.store.reload();
@@ -57,6 +58,6 @@ describe('The configuration in the editor @repeatable', () => {
 
     await configure(services, clusters('second'));
     assert.deepEqual(names(), ['second']);
-    assert.equal(services.store.usesLastValid, false);
+    assert.equal(services.store.mirrorOf(THIS_MACHINE)?.usesLastValid, false);
   });
 });

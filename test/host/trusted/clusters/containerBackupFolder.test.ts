@@ -26,13 +26,13 @@ describe('A cluster in a container with no backup folder configured @repeatable'
 
   /** Only the project is on a mount. */
   async function ask(answers: Answers) {
-    const { store, log } = services;
+    const { store, machines } = services;
     const ui = scriptedUi(answers);
     const [entry] = store.entries;
     assert.ok(entry);
     const isDeleted = (folder: string) => Promise.resolve(!folder.startsWith(workspaceFolder()));
     const { config, backups } = await ensureBackupFolderSurvivesRebuild(
-      { ui, store, log },
+      { ui, store, machines },
       entry,
       isDeleted,
     );
@@ -40,7 +40,7 @@ describe('A cluster in a container with no backup folder configured @repeatable'
   }
 
   it('gets a backup folder in the workspace with its existing backups, and asks only once', async () => {
-    await writeSampleBackup(services.store.folders.backupFolder, 'prod', {
+    await writeSampleBackup(services.machines.local.folders.backupFolder, 'prod', {
       created: new Date(),
       check: 'ok',
     });
@@ -56,7 +56,7 @@ describe('A cluster in a container with no backup folder configured @repeatable'
   });
 
   it('keeps the default backup folder if the user selects it, and saves that choice', async () => {
-    const { backupFolder } = services.store.folders;
+    const { backupFolder } = services.machines.local.folders;
     assert.equal((await ask({ picks: ['This Container'] })).backupFolder, backupFolder);
     const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"vault":\s*"~\/\.local\/share\/cluster-backup\/vault"/);

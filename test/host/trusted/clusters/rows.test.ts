@@ -16,6 +16,7 @@ import {
   unconfigure,
   until,
   workspaceFolder,
+  activityLogOf,
 } from '../../../support/editor/hostServices';
 import { sampleSnapshot, writeSampleBackup } from '../../../support/editor/folderBackups';
 
@@ -119,18 +120,20 @@ describe('Rows of the Clusters view @repeatable', () => {
   it('match the Activity view, which shows only the clusters of this window', async () => {
     await configure(services, { clusters: { prod: nobody } });
     for (const cluster of ['prod', 'of-another-workspace']) {
-      const writer = await services.activityLog.start({ kind: 'verify', cluster, by: 'test' });
+      const writer = await activityLogOf(services).start({ kind: 'verify', cluster, by: 'test' });
       await writer.finish({ state: 'done' });
     }
-    const shown = await services.activities.list();
+    await services.store.refreshBackups();
+    const shown = services.activities.list();
     const names = new Set(shown.map(({ cluster }) => cluster));
     assert.deepEqual([...names], ['prod']);
     // Another folder may have a cluster of that name.
     for (const from of ['/srv/blog', workspaceFolder()]) {
       const activity = { kind: 'verify', cluster: 'prod', by: 'test', from } as const;
-      await (await services.activityLog.start(activity)).finish({ state: 'done' });
+      await (await activityLogOf(services).start(activity)).finish({ state: 'done' });
     }
-    const rows = (await services.activities.getChildren()).slice(0, 2);
+    await services.store.refreshBackups();
+    const rows = services.activities.getChildren().slice(0, 2);
     assert.deepEqual(rows.map((row) => services.activities.getTreeItem(row).label).sort(), [
       'Verify prod',
       'Verify prod in blog',
@@ -157,7 +160,8 @@ describe('Rows of the Clusters view @repeatable', () => {
     const encryption = { passphrase: { secret: `locked-${Date.now()}` } };
     await configure(services, { clusters: { locked: { ...nobody, encryption } } });
     const [need = assert.fail()] = secretNeeds(entry('locked').config, entry('locked').definition);
-    const store = (value: string) => services.secrets.store(need, value, () => undefined);
+    const store = (value: string) =>
+      services.machines.local.secrets.store(need, value, () => undefined);
     const shows = async (label: string | undefined) => {
       await services.store.refreshHealth();
       const reason = () => services.policyStatus.of(entry('locked')).verdict?.reasons[0];

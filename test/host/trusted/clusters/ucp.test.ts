@@ -63,7 +63,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
   this.timeout(180_000);
   let services: Services;
   let tree: ClusterTree;
-  let call: Services['client']['call'];
+  let call: Services['machines']['local']['call'];
   let fakes: Fakes;
   let clusters = 0;
   /** Methods that were called, with the cluster they were called on. */
@@ -71,7 +71,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
 
   before(async () => {
     services = await activatedServices();
-    call = services.client.call.bind(services.client);
+    call = services.machines.local.call.bind(services.machines.local);
   });
 
   beforeEach(async () => {
@@ -84,13 +84,13 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
         mode === 'api' ? { hosted: ready } : { backup: backup(cluster.connected.name) },
       fetchHosted: ({ cluster }) => backup(cluster.connected.name),
     };
-    services.client.call = ((method: keyof Operations, params: never, ...rest: never[]) => {
+    services.machines.local.call = ((method: keyof Operations, params: never, ...rest: never[]) => {
       const fake = fakes[method] as ((params: unknown) => unknown) | undefined;
       if (fake === undefined) return call(method, params, ...rest);
       const { cluster } = params as { cluster: { connected: { name: string } } };
       called.push({ method, cluster: cluster.connected.name, params });
       return new Promise<never>((resolve) => resolve(fake(params) as never));
-    }) as Services['client']['call'];
+    }) as Services['machines']['local']['call'];
     tree = new ClusterTree(
       services.store,
       services.contents,
@@ -114,7 +114,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
     services.ui = editorUi;
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
     await unconfigure(services);
-    services.client.call = call;
+    services.machines.local.call = call;
   });
 
   const entry = (name = 'prod') => {

@@ -74,7 +74,7 @@ describe('An empty backup folder that had backups before @repeatable', () => {
     const offer = (answer: string | undefined) => {
       const info = (() => Promise.resolve(answer)) as Services['ui']['info'];
       const ui = { ...scriptedUi({ confirm: true }), info };
-      return offerBackupFolder({ client: services.client, ui }, entry, plan);
+      return offerBackupFolder({ machines: services.machines, ui }, entry, plan);
     };
     assert.equal(await offer(undefined), false);
     assert.deepEqual(await readdir(backupFolder()), []);

@@ -18,6 +18,7 @@ import {
   unconfigure,
   until,
   workspaceFolder,
+  activityLogOf,
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
@@ -77,7 +78,7 @@ describe('Notifications in a window @repeatable', () => {
     return { ui, notices };
   };
   const ended = async (end: Pick<Activity, 'state' | 'error'>) => {
-    const writer = await services.activityLog.start({
+    const writer = await activityLogOf(services).start({
       kind: 'backup',
       cluster: name,
       by: activityOwnerLabel('agent'),
@@ -85,7 +86,7 @@ describe('Notifications in a window @repeatable', () => {
     });
     writer.log('info', 'The cluster was asked.');
     await writer.finish(end);
-    await services.runs.refresh();
+    await services.store.refreshBackups();
   };
   const error = {
     code: 'http.unreachable',
@@ -108,13 +109,21 @@ describe('Notifications in a window @repeatable', () => {
     await until('its log is shown', () =>
       vscode.window.activeTextEditor?.document.getText().includes('The cluster was asked.'),
     );
-    const first = services.runs.lastFinished(name)?.id;
+    const first = services.runs.lastFinished(
+      services.store.entries.find((one) => one.config.name === name) ?? assert.fail(),
+    )?.id;
     const other = open();
     notices.check();
     other.notices.check();
     assert.equal(ui.told.length + other.ui.told.length, 1);
     await ended({ state: 'failed', error });
-    await until('the next try is known', () => services.runs.lastFinished(name)?.id !== first);
+    await until(
+      'the next try is known',
+      () =>
+        services.runs.lastFinished(
+          services.store.entries.find((one) => one.config.name === name) ?? assert.fail(),
+        )?.id !== first,
+    );
     notices.check();
     assert.equal(ui.told.length + other.ui.told.length, 1, 'each try is told');
     // The status bar shows the failure too, until the next successful run.
@@ -152,13 +161,13 @@ describe('Notifications in a window @repeatable', () => {
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open();
     await ended({ state: 'cancelled' });
-    const writer = await services.activityLog.start({
+    const writer = await activityLogOf(services).start({
       kind: 'backup',
       cluster: name,
       by: activityOwnerLabel('editor'),
     });
     await writer.finish({ state: 'failed', error });
-    await services.runs.refresh();
+    await services.store.refreshBackups();
     notices.check();
     assert.deepEqual(ui.told, []);
   });

@@ -13,6 +13,7 @@ import {
   unconfigure,
   until,
   workspaceFolder,
+  activityLogOf,
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 import type { SampleBackupOptions } from '../../../support/editor/folderBackups';
@@ -172,7 +173,7 @@ describe('A policy in the editor @repeatable', () => {
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"/);
       assert.deepEqual(ids(), [c.id, b.id]);
-      const [activity] = await services.activityLog.list();
+      const [activity] = await activityLogOf(services).list();
       assert.equal(activity?.kind, 'prune');
       assert.equal(activity.scheduled, undefined);
     });

@@ -8,7 +8,7 @@ import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import type { DcosMock } from '../../../mocks/dcos/contract';
 import { startDcosMock } from '../../../mocks/dcos/server';
-import type { Answers } from '../../../support/editor/hostServices';
+import { type Answers, activityLogOf } from '../../../support/editor/hostServices';
 import {
   activatedServices,
   scriptedUi,
@@ -116,7 +116,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
     assert.deepEqual(there(), [auto(3), auto(4), 'by-hand']);
     assert.equal(deletions(), 1);
     await until('the tree', () => rows().join() === [auto(3), auto(4), 'by-hand'].join());
-    const [activity] = await services.activityLog.list();
+    const [activity] = await activityLogOf(services).list();
     assert.deepEqual(
       [activity?.kind, activity?.state, activity?.scheduled],
       ['prune', 'done', undefined],

@@ -63,9 +63,14 @@ describe('The panel for retention on a platform @repeatable', () => {
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      refreshAfter: (operation: Promise<unknown>) => operation,
+      refreshAfter: (_: unknown, operation: Promise<unknown>) => operation,
     };
-    const mine = { ...services, ui, client: { call }, store } as unknown as Services;
+    const mine = {
+      ...services,
+      ui,
+      machines: { of: () => ({ call }) },
+      store,
+    } as unknown as Services;
     const panel = await retentionPanels.show(mine, entry);
     return { panel, ui, name, entry, mine };
   }
@@ -209,11 +214,11 @@ describe('The panel for retention on a platform @repeatable', () => {
     });
 
     it('is offered on clusters whose platform has such settings, and refused on others', async () => {
-      const real = services.client.call.bind(services.client);
-      services.client.call = ((method: string, params: never, ...rest: never[]) =>
+      const real = services.machines.local.call.bind(services.machines.local);
+      services.machines.local.call = ((method: string, params: never, ...rest: never[]) =>
         method === 'retention' || method === 'status'
           ? call(method, params)
-          : real(method as never, params, ...rest)) as typeof services.client.call;
+          : real(method as never, params, ...rest)) as typeof services.machines.local.call;
       try {
         await configure(services, {
           clusters: {
@@ -248,7 +253,7 @@ describe('The panel for retention on a platform @repeatable', () => {
         await until('the refusal', () => ui.told.length > 0);
         assert.match(ui.details.join(), /Consul.* has no retention settings.*core\.unsupported/);
       } finally {
-        services.client.call = real;
+        services.machines.local.call = real;
       }
     });
   });

@@ -12,6 +12,7 @@ import {
   configure,
   unconfigure,
   until,
+  activityLogOf,
 } from '../../../support/editor/hostServices';
 
 const LONG = 150_000;
@@ -67,7 +68,7 @@ describe('Schedules that the editor runs itself @repeatable', function () {
     await until('later ones take their place', () => !made().some((b) => ids.has(b.id)), LONG);
     assert.ok(made().length <= 3, String(made().length));
     assert.ok(made().every(({ files: [{ manifest }] }) => manifest.origin.schedule === '3s'));
-    const activities = await services.activityLog.list();
+    const activities = await activityLogOf(services).list();
     const scheduled = activities.filter((a) => a.cluster === 'timed' && a.scheduled === true);
     assert.ok(scheduled.some(({ kind }) => kind === 'backup'));
     assert.ok(scheduled.some(({ kind }) => kind === 'prune'));
@@ -76,14 +77,14 @@ describe('Schedules that the editor runs itself @repeatable', function () {
     await turn(false);
     await until('the agent has ended', () => !services.schedules.isRunning, LONG);
     assert.equal(services.schedules.state, undefined);
-    const ended = await services.activityLog.list();
+    const ended = await activityLogOf(services).list();
     assert.deepEqual(
       ended.filter(({ state }) => state === 'running'),
       [],
     );
     // A running schedule would have started and logged a backup at the first of these times.
     await until('two planned moments have gone by without a backup', missedTwo, LONG);
-    const later = await services.activityLog.list();
+    const later = await activityLogOf(services).list();
     assert.deepEqual(
       later.map(({ id }) => id),
       ended.map(({ id }) => id),

@@ -66,10 +66,10 @@ describe('Setting up nightly backups @repeatable', () => {
   });
 
   it('offers the user’s configuration first, unless the folder has one', async () => {
-    const first = () => targetFiles(services.store.configFiles())[0]?.label;
-    assert.equal(first(), 'User configuration');
+    const first = async () => (await targetFiles(services.machines.local))[0]?.label;
+    assert.equal(await first(), 'User configuration');
     await configure(services, { clusters: {} });
-    assert.equal(first(), 'workspace');
+    assert.equal(await first(), 'workspace');
   });
 
   it('shows the current backups on the policy page, also from an old notification', async () => {
@@ -118,7 +118,7 @@ describe('Setting up nightly backups @repeatable', () => {
   it('gives the secrets to the installed command only in its environment', async () => {
     const bucket = 's3://nightly?endpoint=http://127.0.0.1:1';
     const keys = { accessKeyId: 'ID', secretAccessKey: 'key of the bucket' };
-    await services.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
+    await services.machines.local.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
     const encryption = { passphrase: { secret: 'nightly' } };
     await configure(services, { copies: [bucket], clusters: { nightly: cluster({ encryption }) } });
     await install();
@@ -150,7 +150,7 @@ describe('Setting up nightly backups @repeatable', () => {
     const ui = (services.ui = scriptedUi({}));
     const bucket = 's3://later?endpoint=http://127.0.0.1:1';
     const keys = { accessKeyId: 'ID', secretAccessKey: 'later key' };
-    await services.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
+    await services.machines.local.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
     await configure(services, { copies: [bucket], clusters: { nightly: cluster() } });
     const isReported = () =>
       services.store.entries

@@ -1,17 +1,34 @@
 import assert from 'node:assert/strict';
-import type { Activity } from '../../../../src/core/operations/activity';
-import { activityTitle, foldActivities } from '../../../../src/vscode/activity/activityRows';
+import {
+  activityTitle,
+  foldActivities,
+  type MachineActivity,
+} from '../../../../src/vscode/activity/activityRows';
 
 /** An activity that starts at this second, and takes one second. */
-function at(second: number, kind: Activity['kind'], changes: Partial<Activity> = {}): Activity {
+function at(
+  second: number,
+  kind: MachineActivity['kind'],
+  changes: Partial<MachineActivity> = {},
+): MachineActivity {
   const [started = '', finished = ''] = [second, second + 1].map((s) =>
     new Date(s * 1000).toISOString(),
   );
   const id = `${kind}${second}`;
-  return { id, kind, cluster: 'prod', by: 'test', state: 'done', started, finished, ...changes };
+  return {
+    id,
+    kind,
+    server: undefined,
+    cluster: 'prod',
+    by: 'test',
+    state: 'done',
+    started,
+    finished,
+    ...changes,
+  };
 }
 
-const rowsOf = (...oldestFirst: Activity[]) =>
+const rowsOf = (...oldestFirst: MachineActivity[]) =>
   foldActivities(oldestFirst.reverse()).map(({ activity, folded }) =>
     [activity?.id ?? 'background', ...folded.map(({ id }) => id)].join(' '),
   );

@@ -19,7 +19,7 @@ function mockServices(answers: (string[] | Error)[]) {
   const services = {
     log,
     ui: { info: tell, warn: tell },
-    secrets: { stored: () => Promise.resolve(undefined) },
+    runs: { isRestoring: () => false },
     store: {
       onDidCheck: (listener: typeof check) => {
         check = listener;
@@ -27,12 +27,14 @@ function mockServices(answers: (string[] | Error)[]) {
       },
       resolve: () => Promise.resolve({}),
     },
-    client: {
-      call: (method: string) => {
-        assert.equal(method, 'resume');
-        const answer = answers[calls++] ?? [];
-        return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
-      },
+    machines: {
+      of: () => ({
+        call: (method: string) => {
+          assert.equal(method, 'resume');
+          const answer = answers[calls++] ?? [];
+          return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
+        },
+      }),
     },
   } as unknown as Services;
   resumeInterruptedRuns(services);

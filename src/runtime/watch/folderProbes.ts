@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 const TIMEOUT_MS = 90_000;
 
 /**
- * Tells whether backup folders respond. A call to a disconnected share blocks one of the four threads that the editor
+ * Tells whether backup folders respond. A call to a disconnected share blocks one of the threads that a process
  * has for all files, so a folder gets one call at a time, however many clusters use it.
  */
 export class FolderProbes {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import type { OperationsClient } from '../../../../src/runtime/workers/operationsClient';
-import { LocationListings } from '../../../../src/vscode/store/locationListings';
+import { LocationListings } from '../../../../src/runtime/watch/locationListings';
 
 describe('The last response of a location', () => {
   it('is not relied on by a verdict that did not depend on the location when it came', async () => {
@@ -9,9 +8,9 @@ describe('The last response of a location', () => {
       backupFolder: '/backups',
       policy: { copies: [{ to: '/usb' }] },
     };
-    const call = (() => Promise.resolve({ files: [], problems: [] })) as OperationsClient['call'];
+    const list = () => Promise.resolve({ files: [], problems: [] });
     let onResponse = () => {};
-    const listings = new LocationListings({ call }, () => Promise.resolve(onResponse()));
+    const listings = new LocationListings(list, () => Promise.resolve(onResponse()));
     await listings.refresh(cluster);
     assert.equal(listings.areAwaited(cluster, false), false);
     const responded = new Promise<void>((resolve) => (onResponse = resolve));

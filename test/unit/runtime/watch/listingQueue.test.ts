@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { ListingQueue } from '../../../../src/vscode/store/listingQueue';
+import { ListingQueue } from '../../../../src/runtime/watch/listingQueue';
 
 const NEVER = new Promise<void>(() => undefined);
 

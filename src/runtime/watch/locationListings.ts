@@ -1,12 +1,17 @@
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../cluster/clusterEntry';
 import { locationsOf } from '../../core/copies/copyAddress';
-import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { BackupSources } from '../../core/backups/backupList';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 
 type Cluster = Pick<ClusterEntry['config'], 'name' | 'backupFolder' | 'policy'>;
 type Copies = Awaited<ReturnType<BackupSources['listLocation']>>;
+
+export type ListLocation = (request: {
+  backupFolder: string;
+  cluster: string;
+  at: string;
+}) => Promise<Copies>;
 
 interface Listing {
   /** Undefined until the location has responded once. */
@@ -22,13 +27,13 @@ interface Listing {
   queued?: Promise<void> | undefined;
 }
 
-/** The last response of each location for copies. Requests run in the background, in the operations process. */
+/** The last response of each location for copies. Requests run in the background. */
 export class LocationListings {
   readonly #listings = new Map<string, Listing>();
 
   /** @param onResponse called after each request, whatever its result */
   constructor(
-    private readonly client: Pick<OperationsClient, 'call'>,
+    private readonly list: ListLocation,
     private readonly onResponse: (cluster: Cluster) => Promise<void>,
   ) {}
 
@@ -82,7 +87,7 @@ export class LocationListings {
   async #request(cluster: Cluster, at: string, listing: Listing): Promise<void> {
     const { name, backupFolder } = cluster;
     try {
-      const copies = await this.client.call('listLocation', { backupFolder, cluster: name, at });
+      const copies = await this.list({ backupFolder, cluster: name, at });
       listing.last = { copies };
     } catch (error) {
       listing.last = { error: toErrorInfo(error) };

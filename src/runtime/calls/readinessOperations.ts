@@ -1,0 +1,62 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type UnopenedBackup, withUnopened } from '../../core/backups/observations';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
+import type { RunContext } from '../../core/ports';
+import { type RecoverySheetCluster, recoverySheetCluster } from '../../core/recovery/recoverySheet';
+import { storageAddressesOf } from '../../core/recovery/repositorySteps';
+import { verdictOf } from '../../core/verdict/verdict';
+import { systemById } from '../../systems/registry';
+import { type VerdictSources, judgedCluster } from '../cluster/verdictSources';
+import { userFolders } from '../environment/userFolders';
+import { rememberSheet } from '../state/printedSheets';
+import { describeCopyRemotes } from '../storage/copyRemotes';
+import type { Runtime } from './runtime';
+import { createVerdictOperations } from './verdictOperations';
+
+interface SheetParams {
+  config: ClusterConfig;
+  sources: VerdictSources;
+  unopened: UnopenedBackup | undefined;
+}
+
+interface NotificationParams {
+  config: ClusterConfig;
+  secrets: { need: SecretNeed; value: string | undefined }[];
+}
+
+/** Operations that prepare for an emergency. They depend on the environment of the cluster's machine. */
+export function createReadinessOperations(runtime: Runtime) {
+  const { env, state } = runtime.options;
+  const { clusterBackups } = createVerdictOperations(runtime);
+  return {
+    async recoverySheetCluster({ config, sources, unopened }: SheetParams, context: RunContext) {
+      const access = await describeCopyRemotes(storageAddressesOf(config), env);
+      const list = await clusterBackups({ ...sources, locations: 'always' }, context);
+      const now = context.clock.now();
+      const verdict = verdictOf(withUnopened(list, unopened), judgedCluster(config), now);
+      return recoverySheetCluster(config, systemById(config.system), {
+        list,
+        verdict,
+        now,
+        access,
+        env,
+      });
+    },
+
+    rememberSheet: ({ cluster }: { cluster: RecoverySheetCluster }, { clock }: RunContext) =>
+      rememberSheet(state, [cluster], clock.now()),
+
+    async testNotifications({ config, secrets }: NotificationParams, { log, signal }: RunContext) {
+      const { testNotifications } = await import('../notifications/testNotifications');
+      const lookup: SecretLookup = ({ reference, binding }) =>
+        Promise.resolve(
+          secrets.find(
+            ({ need }) => need.binding === binding && isDeepStrictEqual(need.reference, reference),
+          )?.value,
+        );
+      const defaultBackupFolder = userFolders(env).backupFolder;
+      return testNotifications([config], { lookup, env, log, signal, defaultBackupFolder, state });
+    },
+  };
+}

@@ -1,0 +1,54 @@
+import { type StoredBackup, toBackup } from '../../core/backups/backup';
+import type { Observations } from '../../core/backups/observations';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { Activity } from '../../core/operations/activity';
+import { defined } from '../../core/util/defined';
+import type { ClusterEntry } from '../cluster/clusterEntry';
+import type { ListChanges } from './listChanges';
+import type { MachineConfig } from './readClusters';
+
+/** A backup without the facts that follow from its manifests. */
+export type SentBackup = Pick<StoredBackup, 'id' | 'files' | 'copyOnly' | 'isExport'>;
+
+/** What a listing has found besides the backups. */
+export type ListingFacts = Pick<
+  ClusterEntry,
+  | 'vanished'
+  | 'acknowledged'
+  | 'unknown'
+  | 'undelivered'
+  | 'observed'
+  | 'goneCopies'
+  | 'awaitsCopies'
+>;
+
+/** From a watched machine to its mirror. `cluster` is from `listingKeyOf`. */
+export type MachineUpdate =
+  | { type: 'started' }
+  | ({ type: 'configuration' } & MachineConfig)
+  /** A long list comes in parts, of which only the last has `facts`. */
+  | ({ type: 'backups'; cluster: string; facts?: ListingFacts } & ListChanges<SentBackup>)
+  | { type: 'observed'; cluster: string; observed: Observations }
+  /** Sent at least once a minute. */
+  | ({ type: 'activities' } & ListChanges<Activity>)
+  | { type: 'warning'; text: string };
+
+/** What a watched machine is to read again. */
+export type RefreshRequest =
+  | { what: 'configuration'; files: readonly string[] }
+  | { what: 'backups' | 'activities' }
+  /** `records`: what a health check may have changed. Without `cluster`, of all clusters. */
+  | { what: 'copies' | 'records'; cluster?: string | undefined };
+
+/** A cluster that gets another backup folder has another list, and does not wait for its previous one. */
+export function listingKeyOf({ file, name, backupFolder }: ClusterConfig): string {
+  return JSON.stringify([file, name, backupFolder]);
+}
+
+export function toSentBackup({ id, files, copyOnly, isExport }: StoredBackup): SentBackup {
+  return { id, files, ...defined({ copyOnly, isExport }) };
+}
+
+export function fromSentBackup({ files, copyOnly, isExport }: SentBackup): StoredBackup {
+  return { ...toBackup(files), ...defined({ copyOnly, isExport }) };
+}

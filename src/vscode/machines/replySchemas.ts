@@ -1,0 +1,187 @@
+import * as z from 'zod';
+import { policySchema } from '../../core/config/policy';
+import { encryptionSchema } from '../../core/config/schema';
+import { manifestSchema } from '../../core/manifest';
+import { CLUSTER_NAME_PATTERN } from '../../core/model';
+import { serverErrors } from '../../runtime/servers/errors';
+import { errorInfoSchema } from '../../runtime/servers/protocol';
+import type { ServerOperations } from '../../runtime/servers/serverOperations';
+import { activitySchema } from '../../runtime/state/activityLines';
+import type { MachineUpdate } from '../../runtime/watch/updates';
+import { systemById } from '../../systems/registry';
+
+// The views of all machines share what is checked here. Any other bad reply fails only the command that has asked for it.
+
+const text = z.string();
+const texts = z.array(text);
+/** A `Date` can't have a larger one. */
+const time = z.number().min(-8e15).max(8e15);
+const timeString = text.refine((value) => time.safeParse(Date.parse(value)).success);
+
+const clusterPolicySchema = z
+  .looseObject({
+    copies: z.array(z.looseObject({ to: text })).optional(),
+    drill: z.looseObject({ every: text }).optional(),
+  })
+  .refine(({ copies: _, drill: __, ...policy }) => policySchema.safeParse(policy).success);
+
+const clusterConfigSchema = z
+  .looseObject({
+    name: text.regex(CLUSTER_NAME_PATTERN),
+    system: text,
+    file: text,
+    backupFolder: text,
+    encryption: encryptionSchema,
+    policy: clusterPolicySchema.optional(),
+    connection: z.looseObject({}),
+    off: z.array(z.looseObject({})).optional(),
+  })
+  .refine(({ system, connection }) => systemById(system)?.schema.safeParse(connection).success);
+
+const fileSchema = z.looseObject({
+  manifest: manifestSchema,
+  path: text,
+  state: z.enum(['present', 'missing']),
+  location: text.optional(),
+});
+
+const observedSchema = z.looseObject({
+  runners: z.array(z.looseObject({ kind: text, host: text, at: time })).optional(),
+  existing: texts.optional(),
+});
+
+const datedSchema = z.looseObject({ id: text, created: time });
+
+/** Strict about its members, because they are copied into a cluster's entry. */
+const factsSchema = z.object({
+  vanished: z.array(datedSchema),
+  acknowledged: z.array(datedSchema).optional(),
+  unknown: z.array(
+    z.object({
+      what: z.enum(['backupFolder', 'manifest', 'import', 'location', 'copy', 'repository']),
+      where: text,
+      error: errorInfoSchema,
+    }),
+  ),
+  undelivered: z.array(z.looseObject({})).optional(),
+  observed: observedSchema.optional(),
+  goneCopies: z.map(text, texts).optional(),
+  awaitsCopies: z.boolean(),
+});
+
+const updateSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('started') }),
+  z.object({
+    type: z.literal('configuration'),
+    clusters: z
+      .array(clusterConfigSchema)
+      .max(10_000)
+      .refine((all) => new Set(all.map(({ name }) => name)).size === all.length),
+    problems: z.array(
+      z.object({
+        cluster: text.optional(),
+        message: text,
+        file: text,
+        offset: z.int().min(0),
+        line: z.int().min(1),
+      }),
+    ),
+    usesLastValid: z.boolean(),
+  }),
+  z.object({
+    type: z.literal('backups'),
+    cluster: text,
+    changed: z.array(
+      z.object({
+        id: text,
+        files: z.array(fileSchema).min(1),
+        copyOnly: z.enum(['deleted', 'vanished']).optional(),
+        isExport: z.literal(true).optional(),
+      }),
+    ),
+    order: texts.optional(),
+    facts: factsSchema.optional(),
+  }),
+  z.object({ type: z.literal('observed'), cluster: text, observed: observedSchema }),
+  z.object({
+    type: z.literal('activities'),
+    changed: z.array(activitySchema),
+    order: texts.optional(),
+  }),
+  z.object({ type: z.literal('warning'), text }),
+]);
+
+const waysOut = z.array(z.looseObject({ backup: text }));
+const unfinishedSchema = z.array(
+  z.looseObject({
+    since: timeString,
+    halfRestored: texts,
+    stopped: texts,
+    finish: waysOut,
+    back: waysOut,
+  }),
+);
+
+const REPLIES: Partial<Record<keyof ServerOperations, z.ZodType>> = {
+  status: z.looseObject({
+    health: z.enum(['healthy', 'degraded', 'noLeader']),
+    reason: text.optional(),
+    version: text.optional(),
+    leader: text.optional(),
+    servers: z.array(z.looseObject({})),
+    quorum: z.record(text, z.number()).optional(),
+    storage: z.object({ bytes: z.number(), quota: z.number().optional() }).optional(),
+    warnings: texts,
+    unfinished: unfinishedSchema.optional(),
+  }),
+  unfinished: unfinishedSchema,
+  listHosted: z.object({
+    backups: z.array(
+      z.looseObject({
+        id: text,
+        name: text,
+        state: text,
+        stateText: text,
+        group: text.optional(),
+        created: timeString.optional(),
+        expires: timeString.optional(),
+        bytes: z.number().optional(),
+      }),
+    ),
+    warnings: texts,
+    groups: z.array(z.object({ id: text, description: text })).optional(),
+    mainGroup: z.object({ id: text, error: errorInfoSchema.optional() }).optional(),
+  }),
+  policyBackups: z.array(datedSchema),
+  findUnopened: z.object({ id: text, by: z.enum(['passphrase', 'privateKey']) }).optional(),
+  contentsChanges: z.array(
+    z.object({ added: z.number(), removed: z.number(), changed: z.number() }).optional(),
+  ),
+  readConfiguration: z.object({ text, modified: time.optional() }),
+  lookUpSecret: z.object({ current: text.optional(), previous: texts }),
+  activityLog: text,
+};
+
+/** @throws `server.badMessage` */
+export function checkedReply(
+  server: string,
+  method: keyof ServerOperations,
+  reply: unknown,
+): unknown {
+  return checked(server, REPLIES[method] ?? z.unknown(), reply);
+}
+
+/** @throws `server.badMessage` */
+export function checkedUpdate(server: string, update: unknown): MachineUpdate {
+  return checked(server, updateSchema, update) as MachineUpdate;
+}
+
+function checked(server: string, schema: z.ZodType, value: unknown): unknown {
+  const { data, error } = schema.safeParse(value);
+  if (error === undefined) return data;
+  throw serverErrors.badMessage({
+    message: `The server ${server} has sent a reply that is not valid.`,
+    next: 'Update the server.',
+    cause: error,
+  });
+}

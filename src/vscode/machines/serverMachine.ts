@@ -1,0 +1,60 @@
+import { hostname, userInfo } from 'node:os';
+import * as vscode from 'vscode';
+import type { Log } from '../../core/ports';
+import { tryParse } from '../../core/util/catchErrors';
+import type { UserFolders } from '../../runtime/environment/userFolders';
+import { ServerConnection } from '../../runtime/servers/serverConnection';
+import type { ServerOperations } from '../../runtime/servers/serverOperations';
+import type { CallOptions, Connection } from '../../runtime/workers/caller';
+import type { Server } from '../../runtime/servers/serverList';
+import { withLogPrefix } from '../logPrefix';
+import { ServerSecrets } from '../secrets/serverSecrets';
+import type { Ui } from '../ui/ui';
+import type { Machine } from './machine';
+import { checkedReply } from './replySchemas';
+import { ServerMemory } from './serverMemory';
+
+/** A server of the user. It logs in when it is first used, and never prompts for that. */
+export class ServerMachine implements Machine {
+  readonly server: string;
+  readonly secrets: ServerSecrets;
+  readonly connection: ServerConnection;
+  readonly memory: ServerMemory;
+  readonly #storedSecret = new vscode.EventEmitter<void>();
+  readonly onDidStoreSecret = this.#storedSecret.event;
+
+  constructor(
+    readonly listed: Server,
+    folders: UserFolders,
+    log: Log,
+    ui: () => Ui,
+  ) {
+    this.server = listed.name;
+    const user = tryParse(() => userInfo().username) ?? 'unknown';
+    this.connection = new ServerConnection(listed, {
+      env: process.env,
+      by: `${user}@${hostname()} (editor)`,
+      log: withLogPrefix(log, listed.name),
+      folders,
+    });
+    this.secrets = new ServerSecrets(listed.name, ui, this, () => this.#storedSecret.fire());
+    this.memory = new ServerMemory(folders, listed, log);
+  }
+
+  readonly call = (async (method: keyof ServerOperations, params: never, options?: CallOptions) =>
+    checkedReply(
+      this.server,
+      method,
+      await this.connection.call(method, params, options),
+    )) as Connection['call'] & Connection<ServerOperations>['call'];
+
+  async configFiles(): Promise<[string]> {
+    return [(await this.connection.connect()).configFile];
+  }
+
+  dispose(): void {
+    this.connection.dispose();
+    this.memory.dispose();
+    this.#storedSecret.dispose();
+  }
+}

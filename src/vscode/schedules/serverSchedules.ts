@@ -1,0 +1,32 @@
+import { ulid } from 'ulid';
+import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
+import { commands } from '../../ids';
+import type { ServerMachine } from '../machines/serverMachine';
+import type { Services } from '../services';
+import { notify } from '../ui/messages/notify';
+import { withProgress } from '../ui/progress';
+
+/** Lets a server's systemd or cron run its policies. That begins with what is due, and goes on without this window. */
+export async function startServerSchedules(
+  { store, ui }: Services,
+  machine: ServerMachine,
+): Promise<void> {
+  const { server, secrets } = machine;
+  for (const { config, definition } of store.entriesOn(machine)) {
+    const needs = config.policy
+      ? [...secretNeeds(config, definition), ...webhookNeeds(config)]
+      : [];
+    for (const need of needs)
+      if ('secret' in need.reference && (await secrets.storedOrPrompt(need)) === undefined) return;
+  }
+  const starting = withProgress(`Starting the schedules on ${server}`, ({ signal }) =>
+    machine.call('startSchedules', {}, { signal, workId: ulid() }),
+  );
+  const { scheduler } = await store.refreshAfter(machine, starting);
+  notify(
+    ui.info,
+    `${server} now runs the schedules with ${scheduler}, also while VS Code is closed.`,
+    ['Show Overview', commands.showOverview],
+    ['Save Recovery Sheet…', commands.saveRecoverySheet],
+  );
+}

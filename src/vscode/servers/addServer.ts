@@ -1,0 +1,107 @@
+import * as vscode from 'vscode';
+import { tryParse } from '../../core/util/catchErrors';
+import { commands } from '../../ids';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { readServers, serverAt } from '../../runtime/servers/serverList';
+import { sshHosts } from '../../runtime/servers/sshHosts';
+import {
+  NIGHTLY,
+  NIGHTLY_COUNT,
+  mayBecomeNightly,
+  withNightlySchedule,
+} from '../../runtime/setup/nightlySchedule';
+import { counted } from '../../text/figures';
+import { askAndAddCluster } from '../clusters/addCluster';
+import { currentEntry } from '../clusters/chooseFolders';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { changeConfigText, configFileOf } from '../configText';
+import { askAndAddLocation } from '../copies/addLocation';
+import type { ServerMachine } from '../machines/serverMachine';
+import { startServerSchedules } from '../schedules/serverSchedules';
+import type { Services } from '../services';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { connectTo, installOnServer } from './logIn';
+
+/** *Add Server…*: connects and installs. A server without clusters is then set up. */
+export async function addServer(services: Services): Promise<void> {
+  const { store, ui } = services;
+  const machine = await chooseAndInstall(services, 'Add Server');
+  if (machine === undefined) return;
+  const { entries = [], problems = [] } = store.mirrorOf(machine) ?? {};
+  if (entries.length + problems.length === 0) return setUp(services, machine);
+  notify(ui.info, `Added ${machine.server} with ${counted(entries.length, 'cluster')}.`, [
+    'Show Overview',
+    commands.showOverview,
+  ]);
+}
+
+/** Asks for a host, and makes it a connected server. Returns undefined if the user cancels. */
+export async function chooseAndInstall(
+  services: Services,
+  title: string,
+): Promise<ServerMachine | undefined> {
+  const servers = await readServers(services.machines.local.folders);
+  const hosts = await sshHosts(process.env);
+  const addresses = new Set([
+    ...hosts.map((host) => `ssh://${host}`),
+    ...servers.map(({ address }) => address),
+  ]);
+  const itemsOf = (address: string) => {
+    const value = tryParse(() => serverAt(address, servers));
+    if (value === undefined) return [];
+    return {
+      icon: 'server',
+      label: value.address.replace('ssh://', ''),
+      description: servers.includes(value) ? 'already added' : '',
+      value,
+    };
+  };
+  const server = await services.ui.pickOrType({
+    title,
+    placeHolder: 'Select a host, or enter USER@HOST',
+    itemsFor: (typed) => {
+      const known = [...addresses].flatMap(itemsOf).filter(({ label }) => label.includes(typed));
+      const items = new Map(
+        [...[typed].flatMap(itemsOf), ...known].map((item) => [item.label, item]),
+      );
+      return items.size > 0
+        ? [...items.values()]
+        : [{ icon: 'info', label: 'Enter USER@HOST, or kubernetes://CONTEXT/NAMESPACE' }];
+    },
+  });
+  return (
+    server && connectTo(services, server, (login) => installOnServer(services, login, 'Install'))
+  );
+}
+
+/** A cluster, its encryption, a copy, a schedule and the first backup. The tree offers each step that is skipped. */
+async function setUp(services: Services, machine: ServerMachine): Promise<void> {
+  const { entry } = (await askAndAddCluster(services, machine)) ?? {};
+  if (entry === undefined) return;
+  if (PALETTE_CAPABILITIES.backupFolder(entry)) await askAndAddLocation(services, entry);
+  const isScheduled = await offerNightlySchedule(services, currentEntry(services, entry));
+  await services.reveal(entry);
+  // The schedules begin with the first backup.
+  if (isScheduled) await startServerSchedules(services, machine);
+  else
+    await vscode.commands.executeCommand(commands.createBackup, {
+      entry: currentEntry(services, entry),
+    });
+}
+
+async function offerNightlySchedule(services: Services, entry: ClusterEntry): Promise<boolean> {
+  const { name, policy = {} } = entry.config;
+  if (!mayBecomeNightly(policy, entry.definition)) return false;
+  const answer = await services.ui.decide({
+    ...fitDialog(`Back up ${name} now, and every night?`, [
+      `At ${NIGHTLY.at} ${policy.timeZone ?? 'UTC'}. The last ${NIGHTLY_COUNT} backups are kept.`,
+      'The server does this by itself, with systemd or cron.',
+    ]),
+    buttons: ['Back Up Every Night'],
+    leave: 'Only Now',
+  });
+  if (answer === undefined) return false;
+  await changeConfigText(services, configFileOf(entry), (text) => withNightlySchedule(text, name));
+  return true;
+}

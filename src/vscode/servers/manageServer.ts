@@ -1,0 +1,95 @@
+import { commands } from '../../ids';
+import { readLastContact, removeServer as removeFromList } from '../../runtime/servers/serverList';
+import { listText } from '../../text/figures';
+import { recoverOn } from '../clusters/recoverFromLocation';
+import type { ClusterArgument } from '../commands/choose';
+import type { ServerMachine } from '../machines/serverMachine';
+import type { Services } from '../services';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { chooseAndInstall } from './addServer';
+import { connectTo, installOnServer } from './logIn';
+
+/** *Connect to Server*: unlike the attempts in the background, it can ask for a password or about a host key. */
+export async function connectServer(services: Services, argument?: ClusterArgument): Promise<void> {
+  const machine = await chooseServer(services, argument, 'Select a server to connect to');
+  if (machine !== undefined) await connectTo(services, machine.listed);
+}
+
+/** *Update Server…*: installs this extension's version. */
+export async function updateServer(services: Services, argument?: ClusterArgument): Promise<void> {
+  const machine = await chooseServer(services, argument, 'Select a server to update');
+  if (machine === undefined) return;
+  await connectTo(services, machine.listed, (login) => installOnServer(services, login, 'Update'));
+  void services.ui.info(`${machine.server} is up to date.`);
+}
+
+/** *Remove Server…*: changes nothing on the server. */
+export async function removeServer(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { machines, store, ui } = services;
+  const machine = await chooseServer(services, argument, 'Select a server to remove');
+  if (machine === undefined) return;
+  const locations = [...(await rememberedLocations(services, machine)).keys()];
+  const dialog = fitDialog(
+    `Remove the server ${machine.server} from the list?`,
+    [
+      'Its backups, copies and schedules are kept.',
+      locations.length > 0 && 'This machine deletes its record of where the copies are.',
+    ],
+    locations,
+  );
+  if (!(await ui.confirm({ ...dialog, accept: 'Remove Server' }))) return;
+  await removeFromList(machines.local.folders, machine.listed);
+  await store.reload();
+}
+
+/** *Recover on a New Server…*: leads from the copies of a lost server to a restore plan on another. */
+export async function recoverServer(services: Services, argument?: ClusterArgument): Promise<void> {
+  const lost = await chooseServer(services, argument, 'Select the lost server');
+  if (lost === undefined) return;
+  const title = `Recover ${lost.server} on a New Server`;
+  const items = [...(await rememberedLocations(services, lost))].map(([at, clusters]) => ({
+    icon: 'cloud',
+    label: at,
+    description: `copies of ${listText(clusters)}`,
+    at,
+  }));
+  // Always asked, because the lost server has named these addresses.
+  const other = { icon: 'edit', label: 'Another Location…', at: undefined };
+  const picked = await services.ui.pick([...items, other], {
+    title,
+    placeHolder: 'Select a location with its copies',
+  });
+  const machine = picked && (await chooseAndInstall(services, title));
+  if (machine !== undefined) await recoverOn(services, machine, picked?.at);
+}
+
+/** Returns the names of the clusters, by the address of each location. */
+async function rememberedLocations(
+  { machines }: Services,
+  { listed }: ServerMachine,
+): Promise<Map<string, string[]>> {
+  const { clusters = [] } = (await readLastContact(machines.local.folders, listed)) ?? {};
+  const names = new Map<string, string[]>();
+  for (const { name, locations } of clusters)
+    for (const at of locations) names.set(at, [...(names.get(at) ?? []), name]);
+  return names;
+}
+
+async function chooseServer(
+  { machines, ui }: Services,
+  argument: ClusterArgument | undefined,
+  placeHolder: string,
+): Promise<ServerMachine | undefined> {
+  const name = argument?.server ?? argument?.entry?.server;
+  if (name !== undefined) return machines.serverNamed(name);
+  const items = machines.servers.map((machine) => ({
+    icon: 'server',
+    label: machine.server,
+    description: machine.listed.address,
+    machine,
+  }));
+  if (items.length > 0) return (await ui.pick(items, { placeHolder }))?.machine;
+  notify(ui.info, 'There is no server yet.', ['Add Server…', commands.addServer]);
+  return undefined;
+}
