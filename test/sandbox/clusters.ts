@@ -22,6 +22,8 @@ export interface Sandbox {
   env: Readonly<Record<string, string>>;
   /** One line for each thing that is not available on this machine, with the reason. */
   missing: readonly string[];
+  /** What to try. */
+  hints: readonly string[];
 }
 
 /** How to start a cluster, by the name of its sample. */
@@ -89,7 +91,7 @@ export async function startClusters(
     // Keeps the user's own clusters and activity log apart from the sandbox.
     CLUSTER_BACKUP_HOME: homeIn(work),
   };
-  return { folder, clusters, env, missing };
+  return { folder, clusters, env, missing, hints: clusters.flatMap(({ hint }) => hint ?? []) };
 }
 
 /** Returns the sandbox's `CLUSTER_BACKUP_HOME`. */

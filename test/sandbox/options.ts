@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { DEFAULT_SAMPLES, STARTERS } from './clusters';
+import { SERVER_SAMPLE } from './sampleServer';
 
 /** What `npm start` was asked for. */
 export interface StartOptions {
@@ -8,7 +9,8 @@ export interface StartOptions {
   help: boolean;
 }
 
-const FURTHER_SAMPLES = Object.keys(STARTERS).filter((name) => !DEFAULT_SAMPLES.includes(name));
+const SAMPLES = [...Object.keys(STARTERS), SERVER_SAMPLE];
+const FURTHER_SAMPLES = SAMPLES.filter((name) => !DEFAULT_SAMPLES.includes(name));
 
 export const MORE_SAMPLES = `To add a sample, run "npm start -- --with NAME": ${FURTHER_SAMPLES.join(', ')} or all.`;
 
@@ -27,10 +29,9 @@ export function parseOptions(args: string[]): StartOptions {
     },
   });
   const named = [...values.with, ...positionals].flatMap((text) => text.toLowerCase().split(','));
-  const all = Object.keys(STARTERS);
-  const unknown = named.find((name) => name !== 'all' && !all.includes(name));
+  const unknown = named.find((name) => name !== 'all' && !SAMPLES.includes(name));
   if (unknown !== undefined) throw new Error(`There is no sample "${unknown}".`);
-  const wanted = named.includes('all') ? all : [...DEFAULT_SAMPLES, ...named];
-  const samples = all.filter((name) => wanted.includes(name));
+  const wanted = named.includes('all') ? SAMPLES : [...DEFAULT_SAMPLES, ...named];
+  const samples = SAMPLES.filter((name) => wanted.includes(name));
   return { samples, verbose: values.verbose, help: values.help };
 }

@@ -17,6 +17,7 @@ import {
   startersOf,
 } from './clusters';
 import { MORE_SAMPLES, type StartOptions, USAGE, parseOptions } from './options';
+import { SERVER_SAMPLE, withSampleServer } from './sampleServer';
 
 let verbose = false;
 
@@ -195,12 +196,13 @@ async function startSandbox(
   process.env['CLUSTER_BACKUP_HOME'] = homeIn(work.path);
   console.log(`Starting the samples (${samples.join(', ')}), and making backups with past dates …`);
   console.log('  The first start downloads their programs, which can take a few minutes.');
-  const sandbox = await startClusters(
+  let sandbox = await startClusters(
     work.path,
     log,
     (stop) => stops.push(stop),
     startersOf(samples),
   );
+  if (samples.includes(SERVER_SAMPLE)) sandbox = await withSampleServer(sandbox, log, (stop) => stops.push(stop));
   const agent = startSampleAgent(sandbox);
   stops.push(() => agent.stop());
   for (const line of sandbox.missing) console.log(line);
@@ -214,7 +216,7 @@ async function startSandbox(
   stops.push(editor.stop);
   log(`Downloaded ${downloadedBytes().toLocaleString('en-US')} bytes with npm and apt`);
   console.log(`\n${editor.hint}\n`);
-  for (const { hint } of sandbox.clusters) if (hint !== undefined) console.log(`- ${hint}`);
+  for (const hint of sandbox.hints) console.log(`- ${hint}`);
   console.log(`\n${MORE_SAMPLES}`);
   return editor;
 }

@@ -17,10 +17,10 @@ describe('The samples of npm start', () => {
     assert.throws(() => samplesOf('--with', 'nomda'), /no sample "nomda"/);
   });
 
-  it('include each cluster type', () => {
+  it('include each cluster type, and a server', () => {
     const types = samplesOf('--with', 'all').map((name) => name.replace('compose', 'docker'));
     // OpenBao has no package here, and is treated like Vault.
-    assert.deepEqual([...types, 'openbao'].sort(), systems.map(({ id }) => id).sort());
+    assert.deepEqual([...types, 'openbao'].sort(), [...systems.map(({ id }) => id), 'server'].sort());
   });
 
   it('start without those that can’t run here, and say in one line what to do', async () => {
