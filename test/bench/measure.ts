@@ -12,7 +12,7 @@ export interface BenchRow {
   floor?: string;
   floorValue?: number;
   ours: number;
-  unit: 'us' | 'ms' | 'MB' | 'MB/s';
+  unit: 'us' | 'ms' | 'MB' | 'MB/s' | 'kB' | 'logins';
   /** The target for our result divided by the baseline. Most rows have none. */
   atMost?: number;
 }

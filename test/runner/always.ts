@@ -55,6 +55,8 @@ const CRASHES_AND_EMERGENCIES = [
   'modules/core/operations/replace/sequences',
 ];
 
+const ON_A_SERVER = ['servers/install', 'servers/operations', 'servers/cutLink'];
+
 const CHECKS = ['types', 'unit', 'contract'];
 
 export const ALWAYS = [
@@ -68,6 +70,7 @@ export const ALWAYS = [
   ...RECOVERY_FROM_A_BUCKET,
   ...DAILY_WORK,
   ...CRASHES_AND_EMERGENCIES,
+  ...ON_A_SERVER,
   'releases',
   'e2e/mainPaths',
   'e2e/server',

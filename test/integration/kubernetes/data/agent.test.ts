@@ -13,6 +13,7 @@ import { startMinio, type RunningMinio } from '../../../programs/storage/minio';
 import { ADMIN_KEYS } from '../../../programs/storage/s3Server';
 import { waitFor } from '../../../programs/wait';
 import { objectOf } from '../../../support/kubernetes/archives';
+import { handlesOf, newWork, withConnection } from '../../../support/machines/connectedServer';
 import { sectionOf } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
@@ -162,6 +163,23 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   const filesInBucket = async () =>
     (await minio.mc('ls', '--recursive', 'minio/backups')).trim().split('\n');
 
+  async function verifyThroughExec(): Promise<void> {
+    const context = (await cluster.kubectl(['config', 'current-context'])).trim();
+    const server = { name: 'pod', address: `kubernetes://${context}/cluster-backup` };
+    const env = { PATH: dirname(await ensureKubectl()), HOME: folder, KUBECONFIG: cluster.kubeconfig };
+    await withConnection(server, { env, home: folder }, async (connection) => {
+      const { clusters, defaultBackupFolder: backupFolder } = await connection.connect();
+      assert.deepEqual(clusters?.map(({ name }) => name), ['prod']);
+      const [id = ''] = (await connection.call('listActivities', {})).flatMap(({ backupId }) => backupId ?? []);
+      const [, variable = ''] = /^(\w*PASSPHRASE)_FILE=/m.exec(await inside('env')) ?? [];
+      const decryption = { passphrase: (await handlesOf(connection)(variable)) ?? assert.fail(variable) };
+      const { activityId, options } = newWork();
+      const source = { kind: 'backup', backupFolder, id } as const;
+      const { verification } = await connection.call('verify', { source, decryption, activityId }, options);
+      assert.deepEqual([verification.result, verification.of], ['ok', undefined]);
+    });
+  }
+
   before(async () => {
     builder = await startImageBuilder((one) => running.push(one));
     minio = await startMinio();
@@ -169,7 +187,7 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   });
   after(() => stopAllBut(0));
 
-  it('leads to a restorable backup in the bucket, of all volumes but that of the agent', async () => {
+  it('leads to a restorable backup in the bucket, of all volumes but that of the agent, which a laptop verifies', async () => {
     const outside = running.length;
     await startEmptyCluster();
     await inFolder(disk, UNUSUAL_FILES);
@@ -188,6 +206,7 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
     assert.doesNotMatch(shown, /failed|incomplete|at risk/i);
     assert.match(shown, /Restorable/);
     assert.doesNotMatch(await inside('cluster-backup', 'ls', 'prod', 'volume/'), /cluster-backup/);
+    await verifyThroughExec();
     await stopAllBut(outside);
     lostCopies = await filesInBucket();
   });
