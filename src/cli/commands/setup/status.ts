@@ -151,7 +151,8 @@ async function tellWhatRunsSchedules(
   const now = services.clock.now();
   const names: string[] = [];
   for (const { config, verdict, list } of all) {
-    if (verdict.reasons.some(({ code }) => code === 'notRunning')) continue;
+    if (verdict.reasons.some(({ code, madeElsewhere }) => code === 'notRunning' || madeElsewhere))
+      continue;
     // The scheduled backups of a lost machine say nothing about this one.
     const own = list.backups.filter(({ copyOnly }) => copyOnly === undefined);
     const found = scheduleRunnerOf(judgedCluster(config), list.observed?.runners, own, now);
