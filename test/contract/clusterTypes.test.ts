@@ -30,6 +30,9 @@ const EXCEPTIONS: Record<string, string[]> = {
   // The agent can be deployed on a swarm or on Kubernetes, whichever clusters it backs up.
   'cli/agent/units/': ['swarm', 'docker', 'stack', 'kubernetes'],
   'cli/commands/policy/agent.ts': ['swarm', 'docker', 'stack', 'kubernetes'],
+  'cli/agent/startSchedules.ts': ['kubernetes'],
+  'cli/servers/connections.ts': ['kubernetes'],
+  'vscode/servers/addServer.ts': ['kubernetes'],
   'runtime/servers/': ['kubernetes'],
   // Examples and advice in the help.
   'cli/program.ts': ['consul', 'swarm'],

@@ -159,6 +159,7 @@ describe('the layers', () => {
       // These read /proc, or our own state.
       'backupFolder/locks/processOwner.ts',
       'runtime/environment/container.ts',
+      'runtime/program/placeProgram.ts',
       'systems/docker/backup/localMounts.ts',
       'systems/docker/cluster/ownContainer.ts',
       'systems/docker/data/pause/pauseRules.ts',

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { rm } from '../../backupFolder/fs/retryingFs';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import { RESTIC_IMAGE } from '../../core/incremental/settings';
 import type { RunContext } from '../../core/ports';

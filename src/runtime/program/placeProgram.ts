@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, rm, symlink } from 'node:fs/promises';
+import { mkdir, readFile, readdir, symlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import pLimit from 'p-limit';
-import writeFileAtomic from 'write-file-atomic';
+import { rm, writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
 import { acquireOwnerFile } from '../../backupFolder/locks/ownerFile';
 import { shellScript } from '../../text/script';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import writeFileAtomic from 'write-file-atomic';
+import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import { readSmallText, unreadableReasonText } from '../../backupFolder/fs/smallFile';
 import { acquireOwnerFile } from '../../backupFolder/locks/ownerFile';
 import { configErrors } from '../../core/config/configErrors';

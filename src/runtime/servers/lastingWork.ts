@@ -1,8 +1,8 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import writeFileAtomic from 'write-file-atomic';
+import { rm, writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import { readSmallFile } from '../../backupFolder/fs/smallFile';
 import { STALE_MS, startHeartbeat } from '../../backupFolder/locks/heartbeat';
 import { type ErrorInfo, fromErrorInfo, messageOf, toErrorInfo } from '../../core/errors';

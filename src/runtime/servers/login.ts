@@ -154,9 +154,9 @@ export class ServerLogin {
     for (let before = '', printed = 0; ;) {
       const [text = '', after] = (await this.#nextLine()).split(mark);
       if ((printed += text.length + 1) > MAX_PRINTED_CHARACTERS) {
-this.close();
-throw this.#errorFor('It prints too much text.');
-}
+        this.close();
+        throw this.#errorFor('It prints too much text.');
+      }
       before = (before + text).slice(-KEPT_CHARACTERS);
       if (after !== undefined) return { before, after };
       before += '\n';
@@ -176,7 +176,9 @@ throw this.#errorFor('It prints too much text.');
 
   #errorFor(reason: string): Error {
     const { name } = this.server;
-    const withReason = (text: string) => ({ message: `${text} ${reason}`.trim() });
+    const withReason = (text: string) => ({
+      message: `${text} ${reason}`.trim().replace(/[^.]$/, '$&.'),
+    });
     const { program } = this.address;
     const code = this.#child.exitCode ?? SSH_FAILED;
     if (this.#hasShell && !this.#hasMessages && program === 'ssh' && code !== SSH_FAILED)
@@ -190,7 +192,7 @@ throw this.#errorFor('It prints too much text.');
     if (this.#errorOutput.includes('HOST IDENTIFICATION HAS CHANGED'))
       return serverErrors.hostKey({
         message: `The host key of the server ${name} has changed, so this may be another machine.`,
-        next: 'If the server was installed anew, log in with ssh in a terminal, which says how to delete the old key. Otherwise, ask its administrator.',
+        next: 'If the server was installed again, log in with ssh in a terminal, which says how to delete the old key. Otherwise, ask its administrator.',
       });
     if (reason.includes('Host key verification failed'))
       return serverErrors.hostKey({

@@ -1,7 +1,7 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import writeFileAtomic from 'write-file-atomic';
 import * as z from 'zod';
+import { rm, writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
 import { configErrors } from '../../core/config/configErrors';
 import { tryParse } from '../../core/util/catchErrors';
@@ -76,7 +76,7 @@ export function readLastContact(
     .catch(() => undefined);
 }
 
-/** A server without clusters may have been installed anew, and then the earlier locations matter most. So they stay. */
+/** A server without clusters may have been installed again, and then the earlier locations matter most. So they stay. */
 export async function recordContact(
   folders: Folders,
   server: Server,

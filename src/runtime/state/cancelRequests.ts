@@ -1,5 +1,6 @@
-import { access, mkdir, rm, writeFile } from 'node:fs/promises';
+import { access, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { rm } from '../../backupFolder/fs/retryingFs';
 import { readSmallText } from '../../backupFolder/fs/smallFile';
 
 // Any process of the user can cancel an activity, by creating a file next to its log.

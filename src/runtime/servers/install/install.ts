@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { mkdtemp, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
+import { rm } from '../../../backupFolder/fs/retryingFs';
 import { hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { Build } from '../../program/build';
 import { type Download, type InstallContext, downloadVerified } from '../../program/downloads';
