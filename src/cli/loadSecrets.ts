@@ -15,8 +15,9 @@ export const loadServiceSecrets = (file: string): string => `set -a; . ${shellWo
 /** Returns the step that loads a file of "agent setup", if that has a variable which this shell lacks. */
 export async function loadSecretsStep({
   services,
-  terminal: { env },
+  terminal: { env, laptop },
 }: Pick<Cli, 'services' | 'terminal'>): Promise<string | undefined> {
+  if (laptop !== undefined) return undefined;
   const ofService = (user: boolean) =>
     join(systemdSecretsFolder(user, env['HOME'] ?? homedir()), 'agent.env');
   for (const [file, load] of [

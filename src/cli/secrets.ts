@@ -99,8 +99,6 @@ export function createSecretLookup(
   askForPassphrase: AskSecret = askSecret,
 ): SecretLookup {
   const { env } = cli.terminal;
-  const variableOf = ({ reference }: SecretNeed) =>
-    'env' in reference ? reference.env : secretVariable(reference.secret);
   const lookup = async (need: SecretNeed) => {
     const { reference } = need;
     const variable = variableOf(need);
@@ -122,6 +120,9 @@ export function createSecretLookup(
   };
   return Object.assign(lookup, { previous: previousSecrets });
 }
+
+export const variableOf = ({ reference }: SecretNeed): string =>
+  'env' in reference ? reference.env : secretVariable(reference.secret);
 
 /** A secret that was typed for one address is not sent to another. */
 const purposeOf = (variable: string, binding: string) => `${variable} ${binding}`;
@@ -211,7 +212,7 @@ export async function warnAboutWeakPassphrase(
 }
 
 /** Tries a passphrase on the newest backup that has one. Returns undefined if there is no such backup to try. */
-async function tryOnNewestBackup(
+export async function tryOnNewestBackup(
   cli: Cli,
   opens: SecretNeed['opens'],
   passphrase: string,

@@ -19,11 +19,13 @@ import { CONTAINER } from './units/container';
 import { hasSystemd, readLocalOptions } from './units/localOptions';
 import { renderCronSetup, renderSystemdSetup } from './units/setupScript';
 
+export const isAgentPod = (env: Environment, config: string): boolean =>
+  !!env['KUBERNETES_SERVICE_HOST'] && config === CONTAINER.config;
+
 /** Returns the operation that does what `agent setup | sh` does, without a terminal and without opening a port. */
 export function scheduleStarter({ terminal, services }: Cli, config: string): StartSchedules {
   return async (env, { signal, progress }) => {
-    if (env['KUBERNETES_SERVICE_HOST'] && config === CONTAINER.config)
-      return { scheduler: 'Kubernetes' };
+    if (isAgentPod(env, config)) return { scheduler: 'Kubernetes' };
     // A new one, which reads the configuration as it is now.
     const cli = createCli({ ...terminal, env }, services, { config, quiet: true }, signal);
     const agents = await findAgents(env);

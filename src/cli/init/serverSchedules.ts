@@ -4,10 +4,13 @@ import { readAgentSecrets, storeAgentSecrets } from '../../runtime/servers/agent
 import { scheduleStarter } from '../agent/startSchedules';
 import { askMissingBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
-import { EXIT } from '../cliErrors';
-import { resolveClusterSecrets, typedSecretVariables } from '../secrets';
+import { cliErrors, EXIT } from '../cliErrors';
+import { typedSecretVariables } from '../secrets';
 import { hasSetupCommand } from './noteSchedules';
 import { typedKeyVariables } from './offerAgent';
+import { askServerSecrets } from './serverSecrets';
+import { findAgents } from '../../runtime/servers/agentSettings';
+import { readEnvironmentSecret } from '../../runtime/secrets/environmentSecret';
 
 // The end of a setup that a laptop runs on this server. There is no shell in which the user could finish it.
 
@@ -19,9 +22,12 @@ export async function finishOnServer(
 ) {
   if (isReady) return startServerSchedules(cli, clusters);
   await storeGivenSecrets(cli, clusters);
-  cli.out.note(
-    'To store missing secrets and start the schedules, run "cluster-backup agent setup".',
-  );
+  const setup = 'run "cluster-backup agent setup"';
+  if (clusters.some(hasSetupCommand))
+    cli.out.alert(
+      `The schedules were not started. To store missing secrets and start the schedules, ${setup}.`,
+    );
+  else cli.out.note(`To store missing secrets, ${setup}.`);
 }
 
 /** Stores the secrets that the user has typed or named. It replaces none, because another cluster may need it. */
@@ -49,23 +55,56 @@ async function storeGivenSecrets(cli: Cli, clusters: readonly ClusterConfig[]) {
   });
 }
 
-/** Asks for the secrets that are missing, stores them, and starts the schedules if there are any. */
-export async function startServerSchedules(cli: Cli, clusters: readonly ClusterConfig[]) {
+/**
+ * Asks for the secrets that are missing, stores them, and starts the schedules if there are any.
+ *
+ * @param options.replaces also offers to replace each stored secret
+ */
+export async function startServerSchedules(
+  cli: Cli,
+  clusters: readonly ClusterConfig[],
+  { replaces = false } = {},
+) {
+  const { configFile } = await cli.services.folders();
+  const replaceable = replaces ? Object.keys(await readAgentSecrets(configFile)) : [];
   try {
-    for (const cluster of cli.interactive ? clusters : []) {
-      await resolveClusterSecrets(cli, cluster);
-      await askMissingBucketKeys(cli, locationsOf(cluster));
-    }
+    await askMissingBucketKeys(
+      cli,
+      clusters.flatMap((cluster) => locationsOf(cluster)),
+    );
   } finally {
     await storeGivenSecrets(cli, clusters);
   }
-  const secrets = await readAgentSecrets((await cli.services.folders()).configFile);
+  await askServerSecrets(cli, clusters, replaceable);
+  const secrets = await readAgentSecrets(configFile);
   if (Object.keys(secrets).length > 0)
     cli.out.note('The secrets are stored on the server, in a file that only its user can read.');
   if (!clusters.some(hasSetupCommand)) {
     cli.out.note('There is no schedule to start.');
     return;
   }
+  await startSchedules(cli);
+}
+
+/** Before encryption is turned on, because scheduled backups would fail without the passphrase. */
+export async function requireStoredPassphrase(cli: Cli, cluster: ClusterConfig, variable: string) {
+  if (cli.interactive) await askServerSecrets(cli, [cluster]);
+  if (await readEnvironmentSecret(cli.terminal.env, variable)) return;
+  throw cliErrors.usage({
+    message: `Encryption stays off, because the server has no passphrase in ${variable}.`,
+    next: 'Run this command in a terminal, and enter a passphrase.',
+  });
+}
+
+/** Gives the stored secrets to schedules that already run. */
+export async function renewServerSchedules(cli: Cli) {
+  const file = await cli.configurationFile();
+  const agents = await findAgents(cli.terminal.env);
+  if (agents.some(({ config }) => (config ?? file) === file)) await startSchedules(cli);
+}
+
+async function startSchedules(cli: Cli) {
+  const secrets = await readAgentSecrets((await cli.services.folders()).configFile);
   const start = scheduleStarter(cli, await cli.configurationFile());
   const { scheduler } = await start({ ...process.env, ...secrets }, cli.context);
   cli.out.note(`The server now runs the schedules, with ${scheduler}.`);

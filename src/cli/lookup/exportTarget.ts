@@ -27,13 +27,16 @@ export function exportedFilePath({ terminal }: Cli, target: string, fileName: st
   return to;
 }
 
+/** @param folders how many of the saved objects are folders */
 export function printExportedObjects(
   { out, outcome }: Cli,
   document: { exported: string; saved: number; left: { path: string; reason: string }[] },
+  folders: number,
 ): void {
   const { exported, saved, left } = document;
   out.document(document);
   for (const { path, reason } of left) out.warn(`${path} was left out: ${reason}.`);
-  out.text(`${counted(saved, 'file')} written to ${exported}\n`);
+  const andFolders = folders > 0 ? ` and ${counted(folders, 'folder')}` : '';
+  out.text(`${counted(saved - folders, 'file')}${andFolders} written to ${exported}\n`);
   if (left.length > 0) outcome.exit = EXIT.incomplete;
 }

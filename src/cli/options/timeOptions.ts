@@ -20,7 +20,7 @@ const DATE_WORD =
  * @throws `cli.usage`
  */
 export function parseAt(cli: Cli, text: string, zone: string): number {
-  return parseTime(cli, text, zone, 'time');
+  return inUsersZone(cli, () => parseTime(cli, text, zone, 'time'));
 }
 
 /**
@@ -33,7 +33,9 @@ export function parsePeriod(
   texts: { since?: string; at?: string },
   zone: string,
 ): Period {
-  const since = texts.since === undefined ? undefined : parseTime(cli, texts.since, zone, 'start');
+  const { since: start } = texts;
+  const since =
+    start === undefined ? undefined : inUsersZone(cli, () => parseTime(cli, start, zone, 'start'));
   const at = texts.at === undefined ? undefined : parseAt(cli, texts.at, zone);
   const from = since === undefined ? '' : ` since ${zonedTimeText(since, zone)}`;
   const until = at === undefined ? '' : ` until ${zonedTimeText(at, zone)}`;
@@ -80,4 +82,17 @@ function releasedMeaningOf(text: string): number | undefined {
   if (Number.isNaN(time) || !/\d{4}/.test(text) || NAMED_ZONE.test(text)) return undefined;
   const words = text.replace(/\(.*\)/, '').match(/[a-z]+/gi) ?? [];
   return words.every((word) => DATE_WORD.test(word)) ? time : undefined;
+}
+
+/** `Date.parse` takes no zone, so a server's process has that of the laptop during this synchronous call. */
+function inUsersZone({ terminal: { laptop } }: Cli, parse: () => number): number {
+  if (laptop === undefined) return parse();
+  const { TZ } = process.env;
+  process.env.TZ = laptop.timeZone;
+  try {
+    return parse();
+  } finally {
+    if (TZ === undefined) delete process.env.TZ;
+    else process.env.TZ = TZ;
+  }
 }

@@ -131,13 +131,18 @@ async function askServer(
     await within(isAlone && cli.interactive ? undefined : timeout, server, login);
     const run = runOnServer(unattended, command, connection, { take, sharesTable: isAll });
     const seconds = isStatusTable(command) ? statusSeconds(timeout ?? 0) : undefined;
-    const { exit, report } = await within(seconds, server, run);
+    const { exit, report, clusters } = await within(seconds, server, run);
     const rows = parseReply(rowsSchema, report);
     // A server that was installed again must not hide the clusters that it had.
     if (isAll && isStatusTable(command) && !rows?.length) {
+      const isEmpty = clusters?.length === 0;
+      // The server's own output says the same.
+      if (isEmpty) parts.length = 0;
       throw cliErrors.noConfiguration({
         message: `The server ${server.name} reports no cluster.`,
-        next: `Check its configuration, or run "cluster-backup init --server ${server.name}".`,
+        next: isEmpty
+          ? `To add one, run "cluster-backup init --server ${server.name}".`
+          : 'Check its configuration.',
       });
     }
     const parsed = tryParse((): unknown => JSON.parse(Buffer.concat(json).toString()));

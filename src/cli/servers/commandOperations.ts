@@ -52,7 +52,7 @@ async function runCommand(
   request: CommandRequest,
   context: RunContext,
 ): Promise<CommandResult> {
-  const { serverName, variables, printsData, isTerminal, hasWidth } = request;
+  const { serverName, timeZone, variables, printsData, isTerminal, hasWidth } = request;
   const download = new AbortController();
   const signal = AbortSignal.any([context.signal, cli.context.signal, download.signal]);
   const sender = new OutputSender(request.print, ({ type }) => {
@@ -85,7 +85,16 @@ async function runCommand(
       NO_COLOR: request.hasColour ? undefined : '1',
     },
     cwd: homeFolder(),
-    laptop: { serverName, variables, printsData, progress, files: sender.files, prompt, report },
+    laptop: {
+      serverName,
+      timeZone,
+      variables,
+      printsData,
+      progress,
+      files: sender.files,
+      prompt,
+      report,
+    },
     ...(request.sharesTable && { shareRows: report }),
   };
   const services = createServices(terminal, { listener: undefined }, by);

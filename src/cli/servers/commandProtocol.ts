@@ -34,6 +34,7 @@ export type CommandResult = z.infer<typeof commandResultSchema>;
 export interface CommandRequest {
   argv: readonly string[];
   serverName: string;
+  timeZone: string;
   variables: Record<string, string>;
   isTerminal: Terminal['isTerminal'];
   columns: number;

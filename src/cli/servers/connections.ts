@@ -77,7 +77,7 @@ export function withServerAdvice(error: unknown, { name, address }: Server): unk
     ['server.outdated', update],
     [
       'server.goesOn',
-      `To see the result later, run "cluster-backup --server ${name} manage activities".`,
+      `To see the result later, or to cancel the work, run "cluster-backup --server ${name} manage activities".`,
     ],
   ]);
   if (!isClusterBackupError(error)) return error;

@@ -33,6 +33,7 @@ export async function download(
   let file: { handle: FileHandle; partial: string; to: string } | undefined;
   let exported = into;
   let saved = 0;
+  let folders = 0;
   let done = 0;
 
   const begin = async (isFolder: boolean, names: string[]) => {
@@ -47,7 +48,7 @@ export async function download(
         ? (exported = exportedFilePath(cli, target, safeFileName(first)))
         : await prepareBelow(into, names, isFolder);
     if (to === undefined) taken.push({ path: names.join('/'), reason: NAME_TAKEN });
-    else if (isFolder) saved++;
+    else if (isFolder) folders++;
     else {
       const partial = join(dirname(to), `${randomUUID()}.partial`);
       file = { handle: await open(partial, 'wx', 0o600), partial, to };
@@ -83,7 +84,11 @@ export async function download(
   if (result.exit !== EXIT.done) return;
   const { left, ...report } = parseReply(reportSchema, result.report);
   if (only !== undefined)
-    printExportedObjects(cli, { ...report, exported, saved, left: [...left, ...taken] });
+    printExportedObjects(
+      cli,
+      { ...report, exported, saved: saved + folders, left: [...left, ...taken] },
+      folders,
+    );
   else if (saved === 0) throw badReplyError();
   else {
     cli.out.document({ ...report, exported });

@@ -2,7 +2,6 @@ import { StringDecoder } from 'node:string_decoder';
 import type { Command } from 'commander';
 import { ulid } from 'ulid';
 import * as z from 'zod';
-import { backupFolderError } from '../../backupFolder/errors';
 import { messageOf } from '../../core/errors';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { serverErrors } from '../../runtime/servers/errors';
@@ -21,6 +20,9 @@ import {
 } from './commandProtocol';
 import { argvForServer, namedVariables, readsInput } from './commandWords';
 import { type CommandConnection, withServerAdvice } from './connections';
+import { machineZone } from '../../core/time/timeZone';
+import { writeResult } from '../terminal/writeResult';
+import { warnOfUnconfirmedCancel } from './unconfirmedCancel';
 
 const PRINT_DATA = ['cat', 'compare', 'diff', 'find', 'history', 'ls', 'sheet'];
 /** These end with their connection, and are not worth waiting for another. */
@@ -55,11 +57,9 @@ export function printerOf({ terminal, out }: Cli): (part: Part) => Promise<void>
     const { type, bytes } = part;
     out.clearProgress();
     const isShown = terminal.isTerminal[type];
+    if (type === 'stdout' && !isShown) return writeResult(terminal, bytes, { mayBeCut: true });
     const data = isShown ? printableWithColours(decoders[type].write(bytes)) : bytes;
-    const error = await new Promise((resolve) => terminal[type].write(data, resolve));
-    // A reader may leave early, but a full disk must not look like success.
-    if (error && type === 'stdout' && !isShown && (error as NodeJS.ErrnoException).code !== 'EPIPE')
-      throw backupFolderError(error, 'Writing the result', 'standard output', 'write');
+    await new Promise((resolve) => terminal[type].write(data, resolve));
   };
 }
 
@@ -92,6 +92,7 @@ export async function runOnServer(
   const request: CommandRequest = {
     argv: argvForServer(cli.argv),
     serverName: server.name,
+    timeZone: machineZone(),
     variables: namedVariables(command, terminal.env),
     isTerminal: terminal.isTerminal,
     columns: terminal.columns(),
@@ -116,11 +117,13 @@ export async function runOnServer(
     },
   };
   const workId = QUERIES.includes(command.name()) ? undefined : ulid();
+  const onEnd = workId === undefined ? undefined : warnOfUnconfirmedCancel(cli, server.name);
   const reply = await connection
     .call('runCommand', request, { signal: context.signal, progress: context.progress, workId })
     .catch((error: unknown) => {
       throw withServerAdvice(error, server);
-    });
+    })
+    .finally(onEnd);
   const result = parseReply(commandResultSchema, reply);
   await recordContact(await cli.services.folders(), server, result.clusters).catch(
     (error: unknown) =>

@@ -1,5 +1,5 @@
 import { adviceOf, type Advice } from '../../core/advice';
-import { withServerOption } from './laptop';
+import { serverStepOf, withServerOption } from './laptop';
 import { renderAdvice, withRenderedAdvice, type GivenOptions } from './renderAdvice';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
@@ -102,7 +102,8 @@ export class Output {
   /** Renders a sheet at the terminal's width. Secrets are masked first, because wrapping could split them. */
   sheetText(sheet: Partial<Sheet>, now = new Date()): string {
     const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
-    const isUnchanged = this.secrets.size === 0 && this.given === undefined;
+    const isUnchanged =
+      this.secrets.size === 0 && this.given === undefined && !this.terminal.laptop;
     const masked = isUnchanged ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
     return renderSheet(masked, { width, now });
   }
@@ -176,7 +177,8 @@ export class Output {
   /** Prints an error's message, its code in brackets, and what to do next. */
   error(info: ErrorInfo): void {
     const detail = this.options.verbose ? info.detail : undefined;
-    const next = this.mask(this.adviceText(adviceOf(info)));
+    const serverStep = this.terminal.laptop ? this.forUser(serverStepOf(info.code)) : '';
+    const next = this.mask(this.adviceText(adviceOf(info))) + serverStep;
     if (this.options.json) {
       const { code, category, unfinished } = info;
       const message = this.mask(info.message);

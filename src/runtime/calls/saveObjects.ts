@@ -33,12 +33,13 @@ export async function saveObjects(
   path: string,
   into: string | SaveTarget,
   { signal, progress }: RunContext,
-): Promise<{ saved: number; left: { path: string; reason: string }[] }> {
+): Promise<{ saved: number; folders: number; left: { path: string; reason: string }[] }> {
   const folder = path === '' || path.endsWith('/') ? path : `${path}/`;
   const top = path.replace(/\/$/, '').lastIndexOf('/') + 1;
   const skipped: { path: string; reason: string }[] = [];
   const target = typeof into === 'string' ? folderTarget(into) : into;
   let saved = 0;
+  let folders = 0;
   const save = async (object: ContentsObject): Promise<void> => {
     throwIfCancelled(signal);
     progress({ phase: `Writing ${object.path}`, done: saved });
@@ -60,6 +61,7 @@ export async function saveObjects(
       if (isFolder) await target.folder(names);
       else await target.file(names, bytesOf(object, signal));
       saved++;
+      if (isFolder) folders++;
     } catch (error) {
       throwIfCancelled(signal);
       skipped.push({ path: object.path, reason: failureReasonOf(error) });
@@ -77,7 +79,7 @@ export async function saveObjects(
   }
   const quiet = { signal, progress: () => undefined };
   for await (const object of inReadingOrder(contents, objects, quiet)) await save(object);
-  return { saved, left: skipped };
+  return { saved, folders, left: skipped };
 }
 
 /**

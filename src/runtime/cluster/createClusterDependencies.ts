@@ -66,17 +66,10 @@ export function withClusterDependencies<T>(
 ): Promise<T> {
   return withAdapter(cluster, { env, state }, async (adapter, definition) => {
     const deps: ClusterDependencies = {
-      name: cluster.connected.name,
+      ...(await storageDependencies(cluster, log)),
       definition,
       adapter,
-      backupFolder: openBackupFolder(backupFolderOptions(cluster.backupFolder, log)),
       format: withWalkSettings(await formatOfSystem(definition), { env, state }),
-      encryptor: await loadEncryptor(),
-      encryption: cluster.encryption,
-      decryption: cluster.decryption,
-      listCopies: (signal) => listAllCopies(cluster, log, signal),
-      withLocation: async (at, work) =>
-        (await import('../storage/copyLocation')).withCopiesAsBackupFolder(at, log, work),
     };
     if (definition.capabilities.incremental === true) {
       const { ClusterRepositories } = await import('../../restic/clusterRepositories');
@@ -84,6 +77,20 @@ export function withClusterDependencies<T>(
     }
     return run(deps);
   });
+}
+
+/** The parts that need no connection to the cluster. */
+export async function storageDependencies(cluster: ResolvedCluster, log: Log) {
+  return {
+    name: cluster.connected.name,
+    backupFolder: openBackupFolder(backupFolderOptions(cluster.backupFolder, log)),
+    encryptor: await loadEncryptor(),
+    encryption: cluster.encryption,
+    decryption: cluster.decryption,
+    listCopies: (signal) => listAllCopies(cluster, log, signal),
+    withLocation: async (at, work) =>
+      (await import('../storage/copyLocation')).withCopiesAsBackupFolder(at, log, work),
+  } satisfies Partial<ClusterDependencies>;
 }
 
 async function listAllCopies({ config }: ResolvedCluster, log: Log, signal: AbortSignal) {

@@ -44,8 +44,13 @@ export class LastingWork {
   ): Promise<unknown> {
     const file = this.#fileOf(id);
     // A full disk must not prevent a restore, or the deletion that frees it.
+    let hasWarned = false;
     const goOn = (error: unknown) => {
-      context.log.warn(`The result can't be stored for another connection: ${messageOf(error)}`);
+      if (!hasWarned)
+        context.log.warn(
+          `The server can't write to its disk (${messageOf(error)}). If the connection is lost, you won't see the result of this work. Check the free space and the permissions of ${this.folders.state} on the server.`,
+        );
+      hasWarned = true;
       return true;
     };
     if (!(await this.#claim(file).catch(goOn))) throw notStartedError();

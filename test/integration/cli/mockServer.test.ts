@@ -125,6 +125,22 @@ describe('The command line with a mock server', () => {
     assert.equal(await readFile(at('out/app/mine'), 'utf8'), 'old');
   });
 
+  it('does not count a folder as a file', async () => {
+    const parts = [{ type: 'folder', names: ['app'] }, ...fileParts('app', 'a')];
+    const { out } = await run('export prod out --only kv/app/', { parts, result: { report: {} } });
+    assert.match(out, /^1 file and 1 folder written/);
+  });
+
+  it('reports a missing configuration once, and keeps the mistake of an invalid one', async () => {
+    const parts = [printed('Its own error')];
+    const missing = await run('status', { parts, result: { exit: 2, clusters: [] } });
+    assert.match(missing.out, /init --server web1/);
+    assert.doesNotMatch(missing.out, /Its own error/);
+    const invalid = await run('status', { parts, result: { exit: 2 } });
+    assert.match(invalid.out, /Its own error/);
+    assert.doesNotMatch(invalid.out, /init --server web1/);
+  });
+
   it('keeps no file that was not asked for, or is incomplete', async () => {
     for (const [line, parts] of [
       ['export prod out --only kv/app', fileParts('other')],

@@ -79,6 +79,36 @@ describe('A command on a server, when the laptop goes away', () => {
     assert.match(await laptop.run('manage', 'activities'), /backup +prod +cancelled/);
   });
 
+  for (const [when, prompt] of [
+    ['after the warning', /not confirmed/],
+    ['at once', /Cancelling/],
+  ] as const)
+    it(`says how to cancel if Ctrl+C does not arrive, and is pressed again ${when}`, async () => {
+      signalConsul('SIGSTOP');
+      const cancelUnheard = () => {
+        server.link.state = 'silent';
+        return '\x03';
+      };
+      const { code, out } = await onLaptop(laptop, 'backup prod', [
+        [/\[K\w/, cancelUnheard],
+        [prompt, () => '\x03'],
+      ]);
+      reset();
+      server.link.state = 'up';
+      assert.equal(code, 130, out);
+      assert.match(out, /web1 has not confirmed the cancellation/);
+      const commandIn = (text: string) =>
+        /"(cluster-backup [^"]+)"/.exec(text)?.[1] ?? assert.fail(text);
+      const cancel = commandIn((await onLaptop(laptop, commandIn(out))).err);
+      assert.equal((await onLaptop(laptop, cancel)).code, 0);
+      await waitFor(
+        'its end',
+        async () => (await onLaptop(laptop, cancel)).code === 2 || undefined,
+        { timeoutMs: 50_000 },
+      );
+      assert.match(await laptop.run('manage', 'activities', '--limit', '1'), /cancelled/);
+    });
+
   it('does not restore if the question is not answered', async () => {
     await server.consul?.request('PUT', '/v1/kv/newer', { body: 'a' });
     const { code, out } = await onLaptop(laptop, 'restore prod', [[/to confirm/, reset]]);
@@ -98,12 +128,13 @@ describe('A command on a server, when the laptop goes away', () => {
     assert.match(out.slice(-500), /output is incomplete/);
   });
 
-  it('needs no laptop for a new passphrase after the advised setup', async () => {
+  it('needs no laptop for a new passphrase after encryption was turned on', async () => {
     await server.consul?.request('PUT', '/v1/kv/newer', { body: 'a' });
-    const { err } = await onLaptop(laptop, 'manage passphrase prod --turn-on');
-    const [command = err] = /cluster-backup --server web1 agent setup/.exec(err) ?? [];
     const typed: Reaction = [/\[web1] .*: /, 'seven green lamps on a wet roof'];
-    const { code, out } = await onLaptop(laptop, command, [typed, typed]);
+    const { code, out } = await onLaptop(laptop, 'manage passphrase prod --turn-on', [
+      typed,
+      typed,
+    ]);
     assert.equal(code, 0, out);
     assert.match(await laptop.run('backup', 'prod'), /\.gpg/);
     const found = await onLaptop(laptop, 'find --cluster prod - <<END\nnewer\nEND');

@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
-import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { readSource } from '../../../runtime/reading/readSource';
 import { selfContainedExport } from '../../../runtime/reading/selfContained';
 import { throwIfCancelled } from '../../../core/errors';
 import type { StoredSource } from '../../../core/operations/storedSource';
 import { assertMatchesManifest } from '../../../core/operations/verifySource';
-import type { DecryptionSecrets } from '../../../core/ports';
-import { backupFolderError } from '../../../backupFolder/errors';
+import type { DecryptionSecrets, RunContext } from '../../../core/ports';
 import { exportedFilePath, printExportedObjects } from '../../lookup/exportTarget';
 import { findBackup } from '../../lookup/folderBackups';
 import type { FoundBackup } from '../../lookup/lookupTypes';
@@ -23,6 +21,8 @@ import {
 } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { absolutePath } from '../../terminal/terminal';
+import { writeResult } from '../../terminal/writeResult';
+import { recordActivity } from '../../../core/operations/activity';
 
 /** The target that means standard output. */
 const STDOUT = '-';
@@ -55,7 +55,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
         : {};
       if (target === STDOUT) {
         await streamBackup(cli, found, decryption, (chunk) =>
-          writeChunk(cli.terminal.stdout, chunk),
+          writeResult(cli.terminal, chunk, { mayBeCut: false }),
         );
         return;
       }
@@ -83,28 +83,25 @@ async function streamBackup(
   send: (chunk: Uint8Array) => Promise<void>,
 ): Promise<void> {
   let bytes = 0;
-  const write = async (file: StoredSource) => {
-    const stored = (await selfContainedExport(file, decryption, cli.context)) ?? file;
+  const write = async (file: StoredSource, context: RunContext) => {
+    const stored = (await selfContainedExport(file, decryption, context)) ?? file;
     const hash = createHash('sha256');
     for await (const chunk of (await stored.open()) as AsyncIterable<Uint8Array>) {
-      throwIfCancelled(cli.context.signal);
+      throwIfCancelled(context.signal);
       hash.update(chunk);
       bytes += chunk.length;
       await send(chunk);
     }
     assertMatchesManifest(stored, hash.digest('hex'), bytes);
   };
-  await readSource(backupSource(found).ref, cli.context, write, { hasOutput: () => bytes > 0 });
-}
-
-/** Node does not report a full disk behind standard output unless the write has a callback. */
-function writeChunk(out: Writable, chunk: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    out.write(chunk, (error) => {
-      if (error) reject(backupFolderError(error, 'Writing the backup', 'standard output', 'write'));
-      else resolve();
+  const run = (context: RunContext) =>
+    readSource(backupSource(found).ref, context, (file) => write(file, context), {
+      hasOutput: () => bytes > 0,
     });
-  });
+  if (cli.terminal.laptop === undefined) return run(cli.context);
+  const { cluster, file: subject, id } = found.backup.manifest;
+  const activity = { kind: 'export', cluster, subject, by: await cli.services.owner() } as const;
+  await recordActivity(await cli.services.activities(), activity, [], cli.context, run, () => id);
 }
 
 async function exportObjects(
@@ -116,7 +113,7 @@ async function exportObjects(
   const { source, decryption, operations, session } = await openContents(cli, text, options);
   const { laptop } = cli.terminal;
   const request = { session, path: options.only, into: laptop?.files ?? into };
-  const { saved, left } = await operations
+  const { saved, folders, left } = await operations
     .contentsSave(request, cli.context)
     .catch(async (error: unknown) => {
       throw await withPathHelp(cli, { source: source.ref, decryption }, options.only, error);
@@ -128,6 +125,6 @@ async function exportObjects(
     saved,
     left,
   };
-  if (laptop === undefined) printExportedObjects(cli, document);
+  if (laptop === undefined) printExportedObjects(cli, document, folders);
   else laptop.report(document);
 }

@@ -28,6 +28,7 @@ import {
   newRepositoryAdvice,
 } from '../../../core/incremental/advice';
 import { askYesOrNo } from '../../terminal/questions';
+import { KEEP_PASSPHRASE } from '../../init/noteSecrets';
 
 interface Options extends EncryptOptions {
   encryptAgain?: boolean;
@@ -98,7 +99,9 @@ async function encryptBackups(cli: Cli, config: ClusterConfig, options: Options)
   const isExposed = await hasExposedRepository(cli, cluster);
   const result = await encryptFiles(cli, config, cluster, options);
   if (isExposed) await offerNewRepository(cli, config, options);
-  reportEncryption(cli, document, result, { needsPassphrase: previousPassphraseAdvice(config) });
+  reportEncryption(cli, document, result, {
+    needsPassphrase: previousPassphraseAdvice(cli, config),
+  });
 }
 
 /** @throws `config.otherPassphrase` if no known passphrase opens a backup */
@@ -126,7 +129,7 @@ async function showPassphrases(cli: Cli, config: ClusterConfig, options: Options
   if (unopened.length === 0) return;
   throw configErrors.otherPassphrase({
     message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
-    next: previousPassphraseAdvice(config),
+    next: previousPassphraseAdvice(cli, config),
   });
 }
 
@@ -155,9 +158,9 @@ function passphraseVariable({ encryption }: ClusterConfig): string | undefined {
   return 'env' in passphrase ? passphrase.env : secretVariable(passphrase.secret);
 }
 
-function previousPassphraseAdvice(config: ClusterConfig): string {
+function previousPassphraseAdvice(cli: Cli, config: ClusterConfig): string {
   const variable = passphraseVariable(config);
-  if (variable === undefined)
+  if (variable === undefined || cli.terminal.laptop !== undefined)
     return 'Put the previous passphrase into an environment variable and name it with --passphrase-env.';
   const previous = previousValuesVariable(variable);
   return `Put the previous passphrases into ${previous}, one per line. Or put them into a file, and its path into ${previous}_FILE.`;
@@ -212,31 +215,35 @@ function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): Tab
  */
 async function turnOnEncryption(
   cli: Cli,
-  { name, file, encryption }: ClusterConfig,
+  config: ClusterConfig,
 ): Promise<ClusterConfig['encryption']> {
+  const { name, file, encryption } = config;
   if (encryption !== 'none') {
     cli.out.note(`Backups of "${name}" are encrypted already.`);
     return encryption;
   }
+  const secret = passphraseSecretName(name);
+  const reference = { passphrase: { secret } };
+  const variable = secretVariable(secret);
+  const server = cli.terminal.laptop && (await import('../../init/serverSchedules'));
+  await server?.requireStoredPassphrase(cli, { ...config, encryption: reference }, variable);
   const decoded = await readConfigText(file);
   if (decoded === undefined) throw configErrors.unreadable({ message: `${file} can't be read.` });
   const { text, encoding } = decoded;
-  const secret = passphraseSecretName(name);
-  const reference = { passphrase: { secret } };
   const editedText = editConfig(text, ['clusters', name, 'encryption'], reference);
   try {
     await writeFileAtomic(file, encodeText({ text: editedText, encoding }));
   } catch (cause) {
     throw configErrors.notWritten({ message: `${file} could not be written.`, cause });
   }
-  const variable = secretVariable(secret);
+  if (server !== undefined) {
+    cli.out.note(`New backups of "${name}" are encrypted. ${KEEP_PASSPHRASE}`);
+    await server.renewServerSchedules(cli);
+    return reference;
+  }
   cli.out.note(
     `New backups of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
       'names. On a terminal, you are asked for it. Keep a copy in a safe place: without it, nobody can open the backups.',
   );
-  if (cli.terminal.laptop !== undefined)
-    cli.out.alert(
-      'Scheduled backups need the passphrase. To store it on the server, run "cluster-backup agent setup".',
-    );
   return reference;
 }

@@ -9,6 +9,7 @@ import { withPathHelp } from '../../lookup/missingPath';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
+import { writeResult } from '../../terminal/writeResult';
 
 interface Options extends DecryptionOptions {
   showSecrets?: boolean;
@@ -81,7 +82,8 @@ export function catCommand(program: Command, withCli: WithCli): void {
       if (masked === true) cli.out.warn('Secrets are masked. To show them, add --show-secrets.');
       if (cli.out.options.json) return;
       // A file or pipe gets the exact bytes. A terminal gets readable text without control characters.
-      if (!cli.terminal.isTerminal.stdout) cli.out.raw(bytes);
+      if (!cli.terminal.isTerminal.stdout)
+        await writeResult(cli.terminal, bytes, { mayBeCut: true });
       else cli.out.text(shown === '' || shown.endsWith('\n') ? shown : `${shown}\n`);
     }),
   );

@@ -199,7 +199,7 @@ async function printSetupScript(cli: Cli, inherited: InheritedOptions): Promise<
     cli.out.raw(await setupScript(cli, inherited.listen));
   } else {
     const { startServerSchedules } = await import('../../init/serverSchedules');
-    await startServerSchedules(cli, (await cli.configuration()).clusters);
+    await startServerSchedules(cli, (await cli.configuration()).clusters, { replaces: true });
   }
   assertAllClustersValid(cli.out, await cli.configuration());
 }

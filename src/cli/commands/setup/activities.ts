@@ -1,10 +1,12 @@
 import type { Command } from 'commander';
-import type { WithCli } from '../../cli';
+import type { Cli, WithCli } from '../../cli';
 import { utcTimeText } from '../../../text/terminal';
 import { parsePositiveInteger } from '../../options/optionValues';
+import { cliErrors } from '../../cliErrors';
 
 interface Options {
   limit: number;
+  cancel?: string;
 }
 
 export function activitiesCommand(program: Command, withCli: WithCli): void {
@@ -12,8 +14,10 @@ export function activitiesCommand(program: Command, withCli: WithCli): void {
     .command('activities')
     .description('list current and past activities, including those of the editor, newest first')
     .option('--limit <n>', 'maximum number of activities to show', parsePositiveInteger, 20)
+    .option('--cancel <id>', 'cancel a running activity')
     .action(
-      withCli<Options>(async (cli, _args, { limit }) => {
+      withCli<Options>(async (cli, _args, { limit, cancel }) => {
+        if (cancel !== undefined) return cancelActivity(cli, cancel);
         const activities = await (await cli.services.activities()).list(limit);
         cli.out.document({ activities });
         if (activities.length === 0) cli.out.note('No activities.');
@@ -24,6 +28,25 @@ export function activitiesCommand(program: Command, withCli: WithCli): void {
         }));
         const noun = ['activity', 'activities'] as const;
         cli.out.sheet({ tables: [{ id: 'activities', title: '', noun, columns, rows }] });
+        for (const { id, kind, cluster, state } of activities)
+          if (state === 'running')
+            cli.out.note(
+              `To cancel the ${kind} of "${cluster}", run "cluster-backup manage activities --cancel ${id}".`,
+            );
       }),
     );
+}
+
+async function cancelActivity(cli: Cli, id: string): Promise<void> {
+  const activities = await (await cli.services.activities()).list(Infinity);
+  if (!activities.some((one) => one.id === id && one.state === 'running'))
+    throw cliErrors.usage({
+      message: `No activity with the ID "${id}" is running.`,
+      next: 'To see what runs, run "cluster-backup manage activities".',
+    });
+  await (await cli.operations()).cancelActivity({ id }, cli.context);
+  cli.out.document({ cancelRequested: id });
+  cli.out.note(
+    'The cancellation was requested. To see the result, run "cluster-backup manage activities".',
+  );
 }

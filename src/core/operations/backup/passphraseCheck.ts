@@ -57,7 +57,7 @@ export async function assertPassphraseOpensCopy(
  * backup of the restore shows the passphrase.
  */
 export async function assertPassphraseOpensRecovered(
-  deps: ClusterDependencies,
+  deps: Dependencies & Pick<ClusterDependencies, 'withLocation' | 'listCopies'>,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<void> {
   const { backupFolder, name, encryption, decryption } = deps;
