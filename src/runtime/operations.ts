@@ -21,6 +21,7 @@ import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core
 import { openBackupFolder } from '../backupFolder/backupFolder';
 import { createActivityOperations } from './calls/activityOperations';
 import { createConfigurationOperations } from './calls/configurationOperations';
+import { type CopyHandOver, copyIfCallerIsGone } from './calls/copyHandOver';
 import { createReadinessOperations } from './calls/readinessOperations';
 import { SourceComparison } from './calls/sourceComparison';
 import { createWatchOperations } from './calls/watchOperations';
@@ -89,7 +90,7 @@ interface RestoreSource {
 
 type PlanParams = RestoreSource &
   Omit<PlanOptions, 'known'> & { known?: AnyRestorePlan | undefined };
-type RestoreParams = ActivityParams & RestoreSource & RestoreOptions;
+type RestoreParams = ActivityParams & RestoreSource & RestoreOptions & CopyHandOver;
 type DownloadParams = Pick<RestoreSource, 'decryption'> & {
   id: string;
   label?: string | undefined;
@@ -111,7 +112,6 @@ interface RemoveParams extends ActivityParams {
 export function createOperations(options: OperationsOptions) {
   const runtime = createRuntime(options);
   const { record, onCluster, asActivity, threaded } = runtime;
-  const copies = createCopyOperations(runtime);
   const makeBackup = asActivity(
     async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
       if (newBackupFolder && !isHostedMode(deps, of.mode))
@@ -133,7 +133,7 @@ export function createOperations(options: OperationsOptions) {
     ...createIndexOperations(runtime),
     ...createHistoryOperations(runtime),
     ...createSearchOperations(runtime),
-    ...copies,
+    ...createCopyOperations(runtime),
     ...createRefillOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createDatabaseOperations(runtime),
@@ -162,33 +162,12 @@ export function createOperations(options: OperationsOptions) {
 
     surveyFolders: onCluster((deps, _, c) => surveyFolders(deps, c)),
 
-    /**
-     * Backs up into the backup folder, or on the platform if the mode is `hosted`.
-     *
-     * @param params.handOverCopying fails if the caller is gone, and the backup is then copied here
-     */
-    async backup(
-      {
-        handOverCopying,
-        ...params
-      }: BackupParams & ActivityParams & { handOverCopying?: () => Promise<void> },
-      context: RunContext,
-    ) {
-      const made = await makeBackup(params, context);
-      await handOverCopying?.().catch(async () => {
-        const { backupFolder, config } = params.cluster;
-        if (made.backup === undefined || !config?.policy?.copies?.length) return;
-        const request = {
-          backupFolder,
-          cluster: config.name,
-          policy: config.policy,
-          targets: config.policy.copies,
-        };
-        // The backup is made, and the activity log has the failure of its copy.
-        await copies.copyBackups(request, context).catch(() => undefined);
-      });
-      return made;
-    },
+    /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
+async backup(params: BackupParams & ActivityParams & CopyHandOver, context: RunContext) {
+const { handOverCopying: _, ...request } = params;
+const made = await makeBackup(request, context);
+if (made.backup !== undefined) await copyIfCallerIsGone(runtime, params, context);
+return made; },
 
     /** The answer to `vault.notMounted` before a restore, whose safety backup needs a backup folder. */
     beginBackupFolder: (p: { backupFolder: string }, c: RunContext) =>
@@ -323,6 +302,7 @@ export function createOperations(options: OperationsOptions) {
       const result = await readSource(source, context, read, reading);
       if (plan.choices?.only === undefined)
         await stopAwaitingRestore(restoreOptions.cluster, context, plan.backupId);
+if (result.safetyBackup !== undefined) await copyIfCallerIsGone(runtime, restoreOptions, context);
       return result;
     },
   };

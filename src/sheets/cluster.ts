@@ -10,6 +10,7 @@ import { SECRET_LABELS, nextBackupText, otherProblemLabels, verdictDisplay } fro
 import type { ClusterState } from './clusterState';
 import type { RowSheet } from './row';
 import { backupFolderLabels } from './backupFolder';
+import { isClusterMissing } from './silence';
 
 export const HEALTH_DISPLAY = {
   healthy: { word: 'healthy', tone: 'good' },
@@ -33,7 +34,7 @@ export function isCredentialError(
 
 /** A cluster's own health in a few words. */
 export function healthText({ health, definition, silence }: ClusterEntry): string {
-  if (silence?.error) return 'not connected';
+  if (silence?.error) return isClusterMissing(silence) ? 'not configured' : 'not connected';
   if (health.state === 'known') return HEALTH_DISPLAY[health.status.health].word;
   if (health.state === 'unknown') return 'connecting…';
   return failureLabel(health.error.code, definition);

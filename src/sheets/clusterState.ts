@@ -39,6 +39,8 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   isBackingUp?: true;
   /** Its machine does not respond. */
   silence?: Silence;
+/** See `ClusterEntry`. */
+clockOffsetMs?: number;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */
@@ -82,6 +84,8 @@ export interface Findings {
   isRestoring?: boolean;
   /** On this machine, systemd or cron lacks a secret that the editor has. */
   hasOutdatedSecrets?: boolean;
+/** A mistake in the configuration that systemd or cron reads. */
+mistake?: string | undefined;
 }
 
 export function clusterState(
@@ -92,7 +96,7 @@ export function clusterState(
   }: Pick<ClusterEntry, 'health'> & Partial<Pick<ClusterEntry, 'backups' | 'server'>>,
   findings: Findings,
 ): ClusterState {
-  const { policyStatus, idle } = findings;
+  const { policyStatus, idle, mistake } = findings;
   const runSchedules = server === undefined ? RUN_SCHEDULES : `Run them on the server ${server}.`;
   const verdict = findings.verdict && {
     ...findings.verdict,
@@ -117,6 +121,8 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
+mistake !== undefined && problemFromError('warning', 'mistake', 'configuration not valid', {
+message: `The configuration has a mistake, so cron, or an agent that starts now, makes no backups. ${mistake}`, next: 'Correct the configuration.' }),
     !reasons.some(isNotRunning) &&
       !hasOnlyCopies &&
       idle &&
@@ -138,7 +144,7 @@ export function clusterState(
       }),
   ]).sort((a, b) => SEVERITY_RANKS[a.severity] - SEVERITY_RANKS[b.severity]);
   const lines = [...reasons, ...others];
-  const next = idle || lines.some(isNotRunning) ? undefined : policyStatus?.next;
+  const next = idle || mistake || lines.some(isNotRunning) ? undefined : policyStatus?.next;
   const isUnsure = next !== undefined && findings.isRunnerUnknown === true;
   return {
     lines,
@@ -167,7 +173,7 @@ export function needsAttention({
 
 /** Returns how every view shows a cluster's verdict. It is green only if there is no problem. */
 export function verdictDisplay(
-  state: Pick<ClusterState, 'verdict' | 'lines' | 'isRestoring' | 'silence'>,
+  state: Pick<ClusterState, 'verdict' | 'lines' | 'isRestoring' | 'silence' | 'clockOffsetMs'>,
   now: Date,
 ): { label: string; tone: Tone; icon: string } {
   const { verdict } = state;
@@ -175,12 +181,12 @@ export function verdictDisplay(
     return {
       label: capitalised(silenceLabel(state.silence, now)),
       tone: state.silence.error ? 'warning' : 'info',
-      icon: VERDICT_ICONS.unknown,
+      icon: VERDICT_ICONS[state.silence.error ? 'unknown' : 'unchecked'],
     };
   if (state.isRestoring) return { label: 'Being restored', tone: 'info', icon: 'sync' };
   if (verdict === undefined)
     return { label: 'Not checked', tone: 'info', icon: VERDICT_ICONS.unchecked };
-  const label = verdictLabel(verdict, now);
+  const label = verdictLabel(verdict, new Date(now.getTime() + (state.clockOffsetMs ?? 0)));
   return needsAttention(state)
     ? { label, tone: 'warning', icon: VERDICT_ICONS.atRisk }
     : { label, tone: verdictTone(verdict), icon: VERDICT_ICONS[verdict.state] };

@@ -12,6 +12,7 @@ import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
+import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { shellWord } from '../text/escape';
 import {
   ageText,
@@ -282,11 +283,11 @@ export function comparisonFacts(plan: RestorePlan): Fact[] {
   ];
 }
 
-export function restoreQuestion(plan: AnyPlan): string {
-  const { cluster, source } = plan;
-  if (isUndoPlan(plan)) return `Undo the changes in cluster "${cluster}"?`;
-  if (isHostedPlan(plan)) return `Restore ${source} on the platform of cluster "${cluster}"?`;
-  return `${plan.changes ? 'Restore into' : 'Replace everything in'} cluster "${cluster}"?`;
+export function restoreQuestion(plan: AnyPlan, on = THIS_MACHINE): string {
+const cluster = withServer(`cluster "${plan.cluster}"`, on);
+if (isUndoPlan(plan)) return `Undo the changes in ${cluster}?`;
+if (isHostedPlan(plan)) return `Restore ${plan.source} on the platform of ${cluster}?`;
+return `${plan.changes ? 'Restore into' : 'Replace everything in'} ${cluster}?`;
 }
 
 /** Builds the final confirmation in a terminal. `losses` are repeated even directly below the plan. */

@@ -2,6 +2,7 @@
 import type { ChangeResult, ItemSelector } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
 import { countActions, isActiveChange } from '../core/restoreChoices';
+import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { counted, truncatedListText } from '../text/figures';
 
 /** `, but 2 objects need attention`, or nothing if the check afterwards found no problem. */
@@ -39,7 +40,7 @@ export function restoredMessage(
   backup: string,
   canRevert: boolean,
   results?: readonly ChangeResult[],
-  only: readonly ItemSelector[] = [],
+  only: readonly ItemSelector[] = [], on = THIS_MACHINE,
 ) {
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };
@@ -56,7 +57,7 @@ export function restoredMessage(
     .every(({ action, destructive }) => action === 'create' && !destructive);
   const final = canRevert || hasOnlyCreated ? '' : "; this can't be reverted";
   return {
-    text: `Restored ${part}"${plan.cluster}" from ${backup}${rest}${final}.`,
+    text: `Restored ${part}${withServer(`"${plan.cluster}"`, on)} from ${backup}${rest}${final}.`,
     isPartial: rest !== '',
   };
 }

@@ -1,14 +1,20 @@
 import type { OnMachine, Silence } from '../runtime/cluster/clusterEntry';
+import { ageText } from '../text/figures';
 import { clockText, dayText, timeText } from '../text/localTime';
 
 export const machineTitle = ({ server }: OnMachine): string => server ?? 'This machine';
 
-/** `not known since 14:02`. */
+/** `not known since 14:02`, or `connecting… · seen 5 minutes ago`. */
 export function silenceLabel({ since, error }: Silence, now = new Date()): string {
-  if (since !== undefined)
+  if (error === undefined) return since === undefined ? 'connecting…' : `connecting… · seen ${ageText(since, now)}`;
+if (since === undefined) return 'not known';
+
     return `not known since ${dayText(since) === dayText(now.getTime()) ? clockText(since) : timeText(since, now)}`;
-  return error ? 'not known' : 'connecting…';
+  
 }
 
 /** The code of the problem that a machine does not respond. */
 export const MACHINE_SILENT = 'machineSilent';
+
+/** The server responds, but has lost the cluster's configuration. */
+export const isClusterMissing = (silence: Silence | undefined): boolean => silence?.error?.code === 'editor.clusterMissing';

@@ -5,6 +5,7 @@ import type { ChangeAction, UndoPlan, UndoSide } from '../core/plan';
 import { chosenWith, countActions } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section } from '../core/sheet';
+import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { shellWord } from '../text/escape';
 import { counted, countText } from '../text/figures';
 import { changeNotice } from './restoreChanges';
@@ -74,7 +75,7 @@ export function stoppedUndoText(
 }
 
 /** Returns the editor's notification about a finished undo. */
-export function undoneMessage(plan: UndoPlan, result: UndoResult) {
+export function undoneMessage(plan: UndoPlan, result: UndoResult, on = THIS_MACHINE) {
   const { error, revert } = result;
   const results = changeResultsOf(result);
   const done = countResults(results, 'done');
@@ -86,7 +87,7 @@ export function undoneMessage(plan: UndoPlan, result: UndoResult) {
   const kept = chosenWith(plan, 'conflict', 'cannot').length + countResults(results, 'conflict');
   const rest = kept > 0 ? `, and kept ${countText(kept)}` : '';
   const final = done > 0 && revert === undefined ? "; this can't be reverted in one step" : '';
-  const text = `Undid ${counted(done, 'change')} in "${plan.cluster}"${rest}${final}.`;
+  const text = `Undid ${counted(done, 'change')} in ${withServer(`"${plan.cluster}"`, on)}${rest}${final}.`;
   return { level: kept > 0 ? 'warn' : 'info', text } as const;
 }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { userInfo } from 'node:os';
 import { writeFile } from 'node:fs/promises';
 import { waitFor } from '../programs/wait';
 import { ensureDownloads } from '../programs/server/downloadSite';
@@ -105,7 +106,7 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
       .click();
     await workbench.pick('Restore Only This…');
     await confirmRestore(server);
-    await workbench.row('Activity', /Restore shop on web1.*@/);
+    await workbench.row('Activity', new RegExp(`Restore shop on web1\\s*${userInfo().username}`));
   });
 
   it('loses the server, and sees it as not known', async () => {
@@ -125,7 +126,8 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
     await next.engine?.importBusybox('shop/web:1');
     await page()
       .getByRole('button', { name: /^Recover on a New Server…/ })
-      .click();
+// It is offered after a minute.
+.click({ timeout: 150_000 });
     await workbench.pick(COPIES);
     await workbench.pick('web2');
     await workbench.answerDialog('Install');

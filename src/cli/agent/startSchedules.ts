@@ -42,7 +42,7 @@ export function scheduleStarter({ terminal, services }: Cli, config: string): St
     progress({
       phase: usesSystemd
         ? 'Starting the schedules'
-        : 'Starting the schedules, and running what is due',
+        : 'Making the backups that are due',
     });
     await shareAgentSecrets((await services.folders()).configFile, scheduler);
     await runScript(

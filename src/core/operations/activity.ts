@@ -1,7 +1,7 @@
 import { ulid } from 'ulid';
 import { defined } from '../util/defined';
 import { redact } from '../util/redact';
-import { toErrorInfo } from '../errors';
+import { toErrorInfo, fromErrorInfo, isCancellation } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { AskKey, Log, ProgressUpdate, RunContext } from '../ports';
 
@@ -57,6 +57,7 @@ export interface ActivityWriter {
   readonly id: string;
   /** Aborted when another process cancels the activity. */
   readonly cancelled?: AbortSignal;
+cancelledBy?(): Promise<string | undefined>;
   log(level: 'debug' | 'info' | 'warn' | 'error', message: string): void;
   /** Saved at most a few times per second. */
   progress(update: ProgressUpdate): void;
@@ -164,8 +165,10 @@ export async function recordActivity<T>(
       ...defined({ backupId: id }),
     });
     return result;
-  } catch (error) {
-    // The result of each change is already in the log.
+  } catch (thrown) {
+const by = isCancellation(thrown) ? await writer.cancelledBy?.() : undefined;
+const error = by && by !== activity.by ? cancelledByOther(toErrorInfo(thrown), by) : thrown;
+// The result of each change is already in the log.
     const { detail, ...info } = toErrorInfo(error);
     const masked = maskedInfo(info);
     log.error(`${masked.code}: ${masked.message} ${masked.next}`);
@@ -176,4 +179,10 @@ export async function recordActivity<T>(
     });
     throw error;
   }
+}
+
+/** Keeps what the error says about the state that was left. */
+function cancelledByOther(info: ErrorInfo, by: string): Error {
+const rest = info.message === 'Cancelled.' ? '' : ` ${info.message}`;
+return fromErrorInfo({ ...info, message: `Cancelled by ${by}.${rest}` });
 }

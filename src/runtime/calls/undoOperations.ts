@@ -9,6 +9,7 @@ import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../../c
 import { withSafetyEncryption } from '../../core/operations/restore/safetyEncryption';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { SourceRef } from '../cluster/createClusterDependencies';
+import { type CopyHandOver, copyIfCallerIsGone } from './copyHandOver';
 import { openBackupContents, withTempFiles } from './openContents';
 import type { OpenContents } from './openContents';
 import type { ActivityParams, Runtime } from './runtime';
@@ -28,7 +29,8 @@ export interface UndoTarget {
 }
 
 /** Operations that revert what changed between two backups, or since a backup. */
-export function createUndoOperations({ options, onCluster, record, threaded }: Runtime) {
+export function createUndoOperations(runtime: Runtime) {
+const { options, onCluster, record, threaded } = runtime;
   async function withSources<T>(
     { cluster, from, to }: UndoTarget,
     configured: ClusterDependencies,
@@ -84,8 +86,8 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     ),
 
     /** Carries out a confirmed plan. If some objects can't be written, the result has an `error`. */
-    undo(
-      params: ActivityParams & UndoTarget & { plan: UndoPlan },
+    async undo(
+      params: ActivityParams & CopyHandOver & UndoTarget & { plan: UndoPlan },
       context: RunContext,
     ): Promise<UndoResult> {
       const { activityId: id, cluster, plan } = params;
@@ -94,13 +96,15 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
         withSources(params, deps, c, (sources, on) => undo(sources, threaded(on), plan, c)),
       );
       // Earlier releases read the same activity log, so an undo is recorded as a restore.
-      return record(
+      const result = await record(
         { kind: 'restore', id, cluster, subject },
         context,
         (c) => run(params, c),
         ({ safetyBackup }) => safetyBackup,
         ({ error }) => error,
       );
+if (result.safetyBackup !== undefined) await copyIfCallerIsGone(runtime, params, context);
+return result;
     },
   };
 }

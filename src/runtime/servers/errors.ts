@@ -1,5 +1,8 @@
 import { errorTable } from '../../core/errors';
 
+/** Trying again does not end other errors, and refused logins get an address banned. */
+export const PASSING_ERRORS = /^server\.(lost|unreachable)$/;
+
 /** Errors of the connection to a server. */
 export const serverErrors = errorTable('server', {
   /** The address of a server can't be used. */

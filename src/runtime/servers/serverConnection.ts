@@ -13,7 +13,7 @@ import {
   type ParamsOf,
   type ResultOf,
 } from '../workers/caller';
-import { serverErrors } from './errors';
+import { PASSING_ERRORS, serverErrors } from './errors';
 import { type LoginOptions, ServerLogin } from './login';
 import { encodeMessage } from './messageText';
 import {
@@ -34,8 +34,7 @@ import { serverScript } from './serverScript';
 const LOGIN_LIMIT = { count: 4, withinMs: 31_000 };
 /** The pause after a failure. */
 const LOGIN_INTERVAL_MS = 8_000;
-/** Trying again does not end other errors, and refused logins get an address banned. */
-const PASSING_ERRORS = /^server\.(lost|unreachable)$/;
+
 
 export interface ServerConnectionOptions extends LoginOptions {
   /** Who uses the server, for its activity log. */
@@ -101,7 +100,7 @@ export class ServerConnection<More = object> implements Connection<ServerOperati
     const { reconnectMs = Infinity } = this.options;
     let lostAt = performance.now();
     for (;;) {
-      progress?.({ phase: `Connecting to ${name} again. The work goes on` });
+      progress?.({ phase: `Connecting to ${name} again while the work continues there` });
       const isLastAttempt = stop.aborted;
       let caller: Caller | undefined;
       const cancel = () => void caller?.call('cancelActivity', { id }, {}).catch(() => undefined);

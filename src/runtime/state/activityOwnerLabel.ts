@@ -1,6 +1,8 @@
-import { hostname } from 'node:os';
+import { hostname, userInfo } from 'node:os';
+import { tryParse } from '../../core/util/catchErrors';
 
-/** Identifies this process in the activity log. */
+/** Identifies this user and process in the activity log. */
 export function activityOwnerLabel(kind: 'editor' | 'command line' | 'agent'): string {
-  return `${hostname()}:${process.pid} (${kind})`;
+  const user = tryParse(() => userInfo().username) ?? 'unknown';
+return `${user}@${hostname()}:${process.pid} (${kind})`;
 }

@@ -9,7 +9,7 @@ import type { Clock } from '../../core/ports';
 import type { ActivityLine } from './activityLines';
 import { messageText } from '../../text/escape';
 import { FileLimitError, withFileTimeout } from '../../backupFolder/fs/smallFile';
-import { watchCancelRequest } from './cancelRequests';
+import { watchCancelRequest, readCancelRequest } from './cancelRequests';
 
 /** The limit for one activity. It is a little less than is shown of a log, so that the result fits too. */
 const MAX_LOG_BYTES = 15 * 1024 ** 2;
@@ -68,6 +68,8 @@ export async function startActivityWriter(
   return {
     id,
     cancelled: cancellation.signal,
+// Read again, because a server may have passed the request on before it was seen here.
+cancelledBy: async () => isResponding ? readCancelRequest(folder, id) : undefined,
     log: (level, message) =>
       writeUpToLimit({ event: 'log', at: now(), level, message: messageText(message) }),
     progress: (update) => {

@@ -18,6 +18,11 @@ export async function requestCancel(folder: string, id: string, by: string): Pro
   await writeFile(requestFile(folder, id), by, { mode: 0o600 });
 }
 
+/** Returns who has asked to cancel an activity that has not ended yet. */
+export function readCancelRequest(folder: string, id: string): Promise<string | undefined> {
+return readSmallText(requestFile(folder, id)).catch(() => undefined);
+}
+
 /** @returns a function that stops watching */
 export function watchCancelRequest(
   folder: string,

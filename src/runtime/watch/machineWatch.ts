@@ -108,6 +108,6 @@ export class MachineWatch {
       return [];
     });
     this.#hasRunningActivity = activities.some(({ state }) => state === 'running');
-    await this.parts.send({ type: 'activities', ...this.#sentActivities.changesTo(activities) });
+    await this.parts.send({ type: 'activities', now: Date.now(), ...this.#sentActivities.changesTo(activities) });
   }
 }

@@ -3,7 +3,7 @@ import { toErrorInfo } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import { systems } from '../../systems/registry';
 import type { UserFolders } from '../environment/userFolders';
-import { readConfigFile } from '../setup/configFiles';
+import { readConfigFile, readConfigText } from '../setup/configFiles';
 import { followRenames } from '../setup/followRenames';
 
 /** A configuration problem, and the file that it is in. */
@@ -17,6 +17,8 @@ export interface MachineConfig {
   usesLastValid: boolean;
   /** The backups of a renamed cluster could not be moved yet. Reading again tries that again. */
   isRenaming?: true;
+/** A file does not exist or is blank. Removing its last cluster leaves neither. */
+isFileMissing?: true;
 }
 
 export const NO_CONFIG: MachineConfig = { clusters: [], problems: [], usesLastValid: false };
@@ -45,7 +47,8 @@ export async function readClusters(
     const { clusters = [], problems = [] } = parsed ?? {};
     if (parsed !== undefined && (await followRenames({ ...parsed, file }, folders, log)))
       result.isRenaming = true;
-    const known = before.clusters.filter((one) => one.file === file);
+    if (clusters.length === 0 && (await isMissingOrBlank(file))) result.isFileMissing = true;
+const known = before.clusters.filter((one) => one.file === file);
     // After a syntax error the parser guesses, and may drop settings such as the encryption.
     const isFileInvalid = problems.some(({ cluster }) => cluster === undefined);
     const merged = isFileInvalid && known.length > 0 ? [] : [...clusters];
@@ -62,4 +65,8 @@ export async function readClusters(
     result.problems.push(...problems.map((problem) => ({ ...problem, file })));
   }
   return result;
+}
+
+function isMissingOrBlank(file: string): Promise<boolean> {
+return readConfigText(file).then((read) => !read?.text.trim(), () => false);
 }

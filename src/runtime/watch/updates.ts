@@ -29,8 +29,8 @@ export type MachineUpdate =
   /** A long list comes in parts, of which only the last has `facts`. */
   | ({ type: 'backups'; cluster: string; facts?: ListingFacts } & ListChanges<SentBackup>)
   | { type: 'observed'; cluster: string; observed: Observations }
-  /** Sent at least once a minute. */
-  | ({ type: 'activities' } & ListChanges<Activity>)
+  /** Sent at least once a minute. `now` is the machine's time. */
+  | ({ type: 'activities'; now?: number } & ListChanges<Activity>)
   | { type: 'warning'; text: string };
 
 /** What a watched machine is to read again. */

@@ -97,8 +97,8 @@ export class ActivityTree extends Observable<undefined> {
   /** Returns the activities of this window's clusters, newest first. */
   list(): MachineActivity[] {
     return this.clusters.mirrors
-      .flatMap(({ entries, activities }) => {
-        const names = new Set(entries.map(({ config }) => config.name));
+      .flatMap(({ entries, missing, activities }) => {
+        const names = new Set([...entries, ...missing].map(({ config }) => config.name));
         return activities.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
       })
       .sort((a, b) => b.id.localeCompare(a.id));
@@ -138,12 +138,16 @@ export class ActivityTree extends Observable<undefined> {
     // Another folder has a cluster of that name, too.
     const folderSuffix = from === undefined || isHere ? '' : ` in ${basename(from)}`;
     const running = state === 'running';
-    const progress = this.#local.get(id)?.progress ?? activity.progress;
+    const isUnknown = running && this.clusters.mirrorOf(activity)?.silence !== undefined;
+const progress = isUnknown ? { phase: 'not connected, may still run' } : (this.#local.get(id)?.progress ?? activity.progress);
     const ending = ENDINGS[state];
     const stateText = running && progress ? amountText(progress) || progress.phase : state;
     const interrupted = 'The run was interrupted: its process ended unexpectedly.';
     const sheet: RowSheet = {
       ...ICONS[state],
+...(isUnknown && { icon: 'question' }),
+// A side bar has room for the user, and the tooltip has the rest.
+words: [activity.server !== undefined && !activity.scheduled && activity.by.split('@')[0]],
       // The log does not record whether a restore has left objects out, so it is not green.
       ...(state === 'done' && activity.kind === 'restore' && { tone: 'info' as const }),
       title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,
@@ -155,7 +159,7 @@ export class ActivityTree extends Observable<undefined> {
         ],
         ['Started', started, { as: 'time', row: !running }],
         ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000)],
-        ['Started by', activity.by, { row: activity.server !== undefined && !activity.scheduled }],
+        ['Started by', activity.by],
         ['Folder', from],
         ['Reason', activity.scheduled && 'scheduled by the policy'],
         ['Subject', !isRefill(activity) && activity.subject],

@@ -1,14 +1,17 @@
 import { basename } from 'node:path';
+import { mayReplace } from '../../core/backups/policyBackup';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
 import { backupDisplayName } from '../../sheets/backup';
 import { timeText } from '../../text/localTime';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { withOwnDamageReport } from '../status/problemNotifier';
 import { notify } from '../ui/messages/notify';
 import type { CommandButton } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
 import { commands } from '../../ids';
+import { REPLACE } from '../ui/remedies';
 import { backupName } from '../tree/backupItem';
 import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from '../commands/runOperation';
@@ -60,10 +63,10 @@ async function verifyStored(
   const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
   return withDecryption(services, entry, path, configured, (decryption) =>
-    runOperation(services, entry, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
+    withOwnDamageReport(backup.id, runOperation(services, entry, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
       source: backupSourceOf(entry, manifest.id),
       decryption,
-    }),
+    })),
   );
 }
 
@@ -92,7 +95,7 @@ export async function verifyFile(
   return result;
 }
 
-function notifyVerified({ ui }: Services, chosen: ListedBackup, result: VerifyResult): void {
+function notifyVerified({ ui, store }: Services, chosen: ListedBackup, result: VerifyResult): void {
   const { entry, backup } = chosen;
   const { incomplete } = backup.files[0].manifest;
   const name = `"${backupName(backup)}"`;
@@ -101,5 +104,7 @@ function notifyVerified({ ui }: Services, chosen: ListedBackup, result: VerifyRe
     level === 'error'
       ? ['Back Up Now', commands.createBackup, { entry }]
       : ['Open', commands.openBackup, chosen];
-  notify(ui[level], message, button);
+  const current = store.findBackup(entry, backup.id)?.backup;
+const replace: CommandButton[] = level === 'error' && current && mayReplace(current) ? [[REPLACE.title, REPLACE.command, { entry }]] : [];
+notify(ui[level], message, ...replace, button);
 }

@@ -58,7 +58,9 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
     accept: 'Remove Cluster',
   });
   if (!isConfirmed) return;
-  let before = '';
+  const mirror = services.store.mirrorOf(entry);
+if (mirror?.missing.some(({ key }) => key === entry.key)) { mirror.removeMissing(entry); return; }
+let before = '';
   let after = '';
   await changeConfigText(services, configFileOf(entry), (text) => {
     [before, after] = [text, editConfig(text, ['clusters', name], undefined)];

@@ -3,7 +3,7 @@ import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/sheet';
 import { editorErrors } from '../editorErrors';
-import { MAY_BE_RESTORED, errorMessage, nextStepOf } from '../ui/messages/errorMessage';
+import { MAY_BE_RESTORED, errorMessage, nextStepOf, RESULT_UNKNOWN } from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -76,7 +76,7 @@ export async function showCommandError(
 
 /** An invalid request would only fail again. */
 function canTryAgain({ category, code }: ErrorInfo): boolean {
-  return category !== 'usage' && !MAY_BE_RESTORED.test(code);
+  return category !== 'usage' && !MAY_BE_RESTORED.test(code) && !RESULT_UNKNOWN.test(code);
 }
 
 /**

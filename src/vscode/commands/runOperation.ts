@@ -1,7 +1,9 @@
 import { ulid } from 'ulid';
+import { isCancellation, messageOf } from '../../core/errors';
 import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import type { Operations, ActivityParams } from '../../runtime/operations';
 import type { ParamsOf, ResultOf } from '../../runtime/workers/caller';
+import { messageFrom } from '../ui/messages/message';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import type { ProgressHandle } from '../ui/progress';
 import { progressText, RateMeter } from '../ui/progressText';
@@ -71,7 +73,13 @@ export function runOperation<M extends LongMethod>(
       percent = Math.max(percent, currentPercent ?? percent);
     });
   };
-  return services.store.refreshAfter(on, withProgress(withServer(title, on), run, abort));
+  const running = withProgress(withServer(title, on), run, abort).catch((error: unknown) => {
+// The page of a restore or an undo shows who has cancelled it.
+const isNews = on.server !== undefined && !abort.signal.aborted && method !== 'restore' && method !== 'undo';
+if (isNews && isCancellation(error)) void services.ui.warn(messageFrom(`${withServer(title, on)}: ${messageOf(error)}`));
+throw error;
+});
+return services.store.refreshAfter(on, running);
 }
 
 export function keyPrompt(services: Services, title: string): AskKey {

@@ -81,7 +81,15 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       this.#update({});
       if (owner) services.changes.open(owner.entry);
     };
-    this.#clusterListener = vscode.Disposable.from(
+    const isSilent = () => services.store.mirrorOf(this)?.silence !== undefined;
+let wasSilent = isSilent();
+const readAfterSilence = () => {
+const { state } = this.#page;
+const isBack = wasSilent && !isSilent();
+wasSilent = isSilent();
+if (isBack && state.kind === 'failed' && state.error.code.startsWith('server.')) void this.start();
+};
+this.#clusterListener = vscode.Disposable.from( services.store.onDidChange(readAfterSilence),
       services.store.onDidChange(summarize),
       services.changes.onDidChange(summarize),
     );

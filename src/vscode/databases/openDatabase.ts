@@ -1,3 +1,4 @@
+import { messageOf } from '../../core/errors';
 import type { DecryptionSecrets, ProgressUpdate } from '../../core/ports';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import { serverNameOf } from '../../sheets/databases';
@@ -62,8 +63,10 @@ export async function openDatabase(
         return { running: call };
       });
       await running;
-    } finally {
-      terminal.dispose();
+    terminal.dispose();
+} catch (error) {
+terminal.endWith(`${messageOf(error)} To continue, open the database again.`);
+throw error;
     }
   };
   const configured = await configuredDecryption(services, entry);

@@ -34,8 +34,8 @@ export class ServerMemory {
     this.#file = join(serverStateFolder(folders, server), 'clusters.json-seq');
   }
 
-  /** Returns the updates that rebuild a mirror. They are not checked yet. */
-  async read(): Promise<{ since: number | undefined; updates: unknown[] }> {
+  /** Returns the updates that rebuild a mirror. They are not checked yet. `missing`: since when, by cluster name. */
+  async read(): Promise<{ since: number | undefined; missing: Map<unknown, unknown>; updates: unknown[] }> {
     const [contact, updates] = await Promise.all([
       readLastContact(this.folders, this.server),
       readSmallFile(this.#file, MAX_MESSAGE_BYTES)
@@ -46,15 +46,20 @@ export class ServerMemory {
     // The command line records its contacts too, but not what the backups were then.
     return {
       since: typeof since === 'number' ? since : contact && Date.parse(contact.at),
-      updates: rest,
+      missing: rest.find((one) => one instanceof Map) ?? new Map(),
+updates: rest.filter((one) => !(one instanceof Map)),
     };
   }
 
-  /** @param isComplete no mistake in the configuration may hide a cluster */
+  /**
+ * @param entries those with a `silence` are missing on the server
+ * @param isComplete no mistake in the configuration may hide a cluster
+ */
   saveSoon(entries: readonly ClusterEntry[], isComplete: boolean): void {
     clearTimeout(this.#timer);
+const missing = new Map(entries.flatMap(({ config, silence }) => silence ? [[config.name, silence.since] as const] : []));
     this.#timer = setTimeout(() => {
-      this.#save(entries, isComplete).catch((error: unknown) =>
+      this.#save(entries, missing, isComplete).catch((error: unknown) =>
         this.log.warn(
           `The clusters of ${this.server.name} could not be stored: ${messageOf(error)}`,
         ),
@@ -66,7 +71,7 @@ export class ServerMemory {
     clearTimeout(this.#timer);
   }
 
-  async #save(entries: readonly ClusterEntry[], isComplete: boolean): Promise<void> {
+  async #save(entries: readonly ClusterEntry[], missing: Map<string, unknown>, isComplete: boolean): Promise<void> {
     const clusters = entries.map(({ config }) => config);
     const updates: MachineUpdate[] = [
       { type: 'configuration', clusters, problems: [], usesLastValid: false },
@@ -78,7 +83,7 @@ export class ServerMemory {
       })),
     ];
     await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
-    await writeFileAtomic(this.#file, encodeMessage([Date.now(), ...updates]), {
+    await writeFileAtomic(this.#file, encodeMessage([Date.now(), missing, ...updates]), {
       mode: 0o600,
     });
     const located = clusters.map((config) => ({

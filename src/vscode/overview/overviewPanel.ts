@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import * as z from 'zod';
+import { withServer } from '../../runtime/cluster/clusterEntry';
 import type {
   BackupKey,
   OverviewMessage,
@@ -115,7 +116,9 @@ class OverviewPanel {
         ? drawn.map((mark) => ({ ...mark, style: 'open', text: 'not known now' }))
         : drawn;
     }
-    const message: OverviewMessage = {
+    const [problem] = store.problems;
+const mistake = problem && `${withServer(problem.file, problem)}, line ${problem.line}: ${problem.message}`;
+const message: OverviewMessage = {
       type: 'overview',
       now: now.getTime(),
       marks,
@@ -125,7 +128,7 @@ class OverviewPanel {
           ...all.map((one) => clusterSummary(one, now).shown),
         ],
       }),
-      ...defined({ mistake: store.problems[0]?.message, reveal: this.#toReveal }),
+      ...defined({ mistake, reveal: this.#toReveal }),
     };
     this.#toReveal = undefined;
     void this.panel.webview.postMessage(message);

@@ -4,6 +4,7 @@ import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import { countActions, destructiveChanges, destructiveLines } from '../../core/restoreChoices';
 import { applicableEntries } from '../../core/sheet';
+import { THIS_MACHINE, withServer } from '../../runtime/cluster/clusterEntry';
 import { serverNameOf } from '../../sheets/databases';
 import { wordsOf } from '../../sheets/planWords';
 import {
@@ -20,22 +21,22 @@ import type { DialogText } from '../ui/messages/dialog';
 const MAX_NAMES = 2;
 
 /** @param only what the user has selected, if that is not the whole backup */
-export function restoreDialog(plan: AnyPlan, backup: string, only: readonly ItemSelector[] = []) {
+export function restoreDialog(plan: AnyPlan, backup: string, only: readonly ItemSelector[] = [], on = THIS_MACHINE) {
   const databases = 'databases' in plan ? plan.databases : [];
   const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => {
     const database = databases.find(({ place }) => place === id);
     return database ? `${id} with the database ${serverNameOf(database.id)}` : id;
   });
   const message = isHostedPlan(plan)
-    ? `Restore "${plan.cluster}" from ${backup}?`
-    : restoreQuestion(plan);
+    ? `Restore ${withServer(`"${plan.cluster}"`, on)} from ${backup}?`
+    : restoreQuestion(plan, on);
   const counts = restoreEffectParts(plan).join(', ');
   const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
   const losses = lossLines(plan.items, overwritten, wordsOf(plan).overwritten);
   if (isUndoPlan(plan))
     return {
       ...dialog(message, [restoreEffectText(plan)], losses, plan),
-      accept: `Undo in ${plan.cluster}`,
+      accept: withServer(`Undo in ${plan.cluster}`, on),
     };
   const { conflict, cannot } = countActions(plan.changes ?? []);
   if (conflict + cannot > 0)
@@ -43,7 +44,7 @@ export function restoreDialog(plan: AnyPlan, backup: string, only: readonly Item
   const paths = only.map(({ kind, name }) => `${kind}/${name}`);
   const selected = paths.length > 0 && `Selected: ${truncatedListText(paths, MAX_NAMES)}.`;
   const summary = applicableEntries([selected, effect !== '' && effect]);
-  return { ...dialog(message, summary, losses, plan), accept: `Restore ${plan.cluster}` };
+  return { ...dialog(message, summary, losses, plan), accept: withServer(`Restore ${plan.cluster}`, on) };
 }
 
 function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {

@@ -3,7 +3,7 @@ import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import { commands } from '../../ids';
-import { withServer } from '../../runtime/cluster/clusterEntry';
+import { withServer, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { wordsOf } from '../../sheets/planWords';
 import type { AnySession, ConfirmedPlan, PlanSession } from './planSession';
@@ -38,11 +38,7 @@ export async function runWhenStarted<Plan extends AnyPlan>(
 /** Asks the last question. The page then shows the plan as running, or can be edited again. */
 export async function confirmPlan({ ui }: Services, page: AnySession): Promise<boolean> {
   const { plan, backupName, choices, server } = page.shown;
-  const dialog = restoreDialog(plan, backupName, choices.only);
-  const isConfirmed = await ui.confirm({
-    ...dialog,
-    accept: withServer(dialog.accept, { server }),
-  });
+  const isConfirmed = await ui.confirm(restoreDialog(plan, backupName, choices.only, { server }));
   page.setOutcome(isConfirmed ? { kind: 'running' } : undefined);
   return isConfirmed;
 }
@@ -67,8 +63,8 @@ export function logFailure(
   if (detail !== undefined) log.debug(detail);
 }
 
-export function incompleteText(plan: AnyPlan, { category }: ErrorInfo): string {
-  const start = `The ${isUndoPlan(plan) ? 'undo in' : 'restore of'} "${plan.cluster}"`;
+export function incompleteText(plan: AnyPlan, { category }: ErrorInfo, on: OnMachine): string {
+  const start = `The ${isUndoPlan(plan) ? 'undo in' : 'restore of'} ${withServer(`"${plan.cluster}"`, on)}`;
   if (category !== 'cancelled') return `${start} failed, and may have changed the cluster.`;
   return isHostedPlan(plan)
     ? `${start} was cancelled, but the platform may continue it.`

@@ -21,7 +21,7 @@ import { offerProtection } from './offerProtection';
 import type { ConfirmedPlan } from './planSession';
 import { revealPlan } from './restorePlanPanel';
 import type { Services } from '../services';
-import { errorMessage, STILL_SEALED } from '../ui/messages/errorMessage';
+import { errorMessage, STILL_SEALED, RESULT_UNKNOWN } from '../ui/messages/errorMessage';
 import { offerWaysOut } from '../ui/messages/unfinishedMessage';
 import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
@@ -60,7 +60,7 @@ export async function confirmAndRestore(
   const isRecovery = entry.observed?.awaitsRestore === true;
   const start = performance.now();
   try {
-    const params = { ...target, plan, checkSecrets, payloads, keepsToPlan: !shown.wasOutdated };
+    const params = { ...target, plan, checkSecrets, payloads, keepsToPlan: !shown.wasOutdated, handOverCopying: () => Promise.resolve() };
     const running = runOperation(
       services,
       entry,
@@ -121,11 +121,12 @@ export async function confirmAndRestore(
     const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
     // A sealed cluster accepts no other restore, so the notification offers to recover it instead.
     if (STILL_SEALED.test(code)) throw error;
+if (RESULT_UNKNOWN.test(code)) { void showCommandError(services, commands.restoreBackup, info); return 'over'; }
     if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
     else if (isWhole) throw error;
     else if (outcome.kind === 'failed')
       void showCommandError(services, commands.restoreBackup, info);
-    else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info));
+    else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info, entry));
     return isWhole ? 'over' : 'again';
   } finally {
     if (isHostedPlan(plan)) void services.hosted.refresh(entry);
@@ -182,7 +183,7 @@ async function reportResult(
     backupName,
     typeof revert !== 'string',
     changes,
-    choices.only,
+    choices.only, shown.entry,
   );
   await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
 }
@@ -195,7 +196,7 @@ async function reportIncomplete(
 ): Promise<void> {
   logFailure(services, error);
   const level = error.category === 'cancelled' ? 'warn' : 'error';
-  await notify(services, shown, level, incompleteText(shown.page.shown.plan, error), revert);
+  await notify(services, shown, level, incompleteText(shown.page.shown.plan, error, shown.entry), revert);
 }
 
 /** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */

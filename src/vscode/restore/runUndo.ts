@@ -62,7 +62,8 @@ export async function confirmAndUndo(
   if (!(await confirmPlan(services, page))) return 'again';
   try {
     const title = `Undo changes in ${plan.cluster}`;
-    const result = await runOperation(services, entry, title, 'undo', { ...target, plan }, abort);
+    const params = { ...target, plan, handOverCopying: () => Promise.resolve() };
+const result = await runOperation(services, entry, title, 'undo', params, abort);
     const { error, safetyBackup, dataBackup } = result;
     const revert = revertOfUndo(result);
     const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };
@@ -74,14 +75,14 @@ export async function confirmAndUndo(
       revert,
     });
     if (error) logFailure(services, error, commands.undoChanges);
-    const { level, text } = undoneMessage(plan, result);
+    const { level, text } = undoneMessage(plan, result, entry);
     void notify(services, shown, level, text, revert);
     if (safetyBackup !== undefined) copySafetyBackup(services, entry);
   } catch (error) {
     const info = toErrorInfo(error);
     if (info.category === 'cancelled') {
       page.setOutcome({ ...failureOutcome(info), next: afterCancelText(plan) });
-      void notify(services, shown, 'warn', incompleteText(plan, info), undefined);
+      void notify(services, shown, 'warn', incompleteText(plan, info, entry), undefined);
     } else {
       page.setOutcome(failureOutcome(info));
       void showCommandError(services, commands.undoChanges, info);

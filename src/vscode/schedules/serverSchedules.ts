@@ -5,6 +5,7 @@ import type { ServerMachine } from '../machines/serverMachine';
 import type { Services } from '../services';
 import { notify } from '../ui/messages/notify';
 import { withProgress } from '../ui/progress';
+import { progressText } from '../ui/progressText';
 
 /** Lets a server's systemd or cron run its policies. That begins with what is due, and goes on without this window. */
 export async function startServerSchedules(
@@ -19,8 +20,8 @@ export async function startServerSchedules(
     for (const need of needs)
       if ('secret' in need.reference && (await secrets.storedOrPrompt(need)) === undefined) return;
   }
-  const starting = withProgress(`Starting the schedules on ${server}`, ({ signal }) =>
-    machine.call('startSchedules', {}, { signal, workId: ulid() }),
+  const starting = withProgress(`Schedules on ${server}`, ({ signal, report }) =>
+    machine.call('startSchedules', {}, { signal, workId: ulid(), progress: (update) => report(progressText(update)) }),
   );
   const { scheduler } = await store.refreshAfter(machine, starting);
   notify(

@@ -28,8 +28,8 @@ export async function addServer(services: Services): Promise<void> {
   const { store, ui } = services;
   const machine = await chooseAndInstall(services, 'Add Server');
   if (machine === undefined) return;
-  const { entries = [], problems = [] } = store.mirrorOf(machine) ?? {};
-  if (entries.length + problems.length === 0) return setUp(services, machine);
+  const { entries = [], missing = [], problems = [] } = store.mirrorOf(machine) ?? {};
+  if (entries.length + missing.length + problems.length === 0) return setUp(services, machine);
   notify(ui.info, `Added ${machine.server} with ${counted(entries.length, 'cluster')}.`, [
     'Show Overview',
     commands.showOverview,

@@ -1,5 +1,6 @@
 import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../core/errors';
 import { applicableEntries } from '../../core/sheet';
+import { VERSION } from '../../core/version';
 import { withAskpass } from '../../runtime/servers/askpass';
 import { install } from '../../runtime/servers/install/install';
 import { planInstall } from '../../runtime/servers/install/planInstall';
@@ -72,16 +73,22 @@ function logIn(services: Services, server: Server): Promise<ServerLogin> {
 export async function installOnServer(
   { context, log, ui }: Services,
   login: ServerLogin,
-  verb: 'Install' | 'Update',
+  purpose: 'Install' | 'Update',
 ): Promise<void> {
   const { name } = login.server;
-  const plan = await planInstall(login, context.asAbsolutePath('dist'));
+  const plan = await planInstall(login, context.asAbsolutePath('dist'), {
+    keepsFitting: purpose === 'Install',
+  });
   if (plan.lines.length === 0) return;
+  const verb = plan.version === undefined ? 'Install' : 'Update';
+  const replaced = plan.version === VERSION ? 'another build of the same version' : plan.version;
   const downloads = applicableEntries([plan.node?.title, plan.restic?.title]);
   const dialog = fitDialog(
     `${verb} Cluster Backup on ${name}?`,
     [
-      'It goes into your home folder there, and needs no root.',
+      plan.build && replaced
+        ? `Version ${VERSION} replaces ${replaced}.`
+        : 'It goes into your home folder there, and needs no root.',
       downloads.length > 0 && `Also downloaded, verified and installed: ${listText(downloads)}.`,
     ],
     plan.lines,

@@ -47,7 +47,7 @@ export async function removeServer(services: Services, argument?: ClusterArgumen
 export async function recoverServer(services: Services, argument?: ClusterArgument): Promise<void> {
   const lost = await chooseServer(services, argument, 'Select the lost server');
   if (lost === undefined) return;
-  const title = `Recover ${lost.server} on a New Server`;
+  const title = `Recover the Clusters of ${lost.server}`;
   const items = [...(await rememberedLocations(services, lost))].map(([at, clusters]) => ({
     icon: 'cloud',
     label: at,

@@ -30,6 +30,18 @@ interface ProblemNotification {
 
 type Action = [title: string, command: string, argument?: object];
 
+/** The keys of the problems that a command of this window reports itself. */
+const reportedByCommand = new Set<string>();
+
+/** Leaves the notification about a backup's damage to the verification that the user has started. */
+export async function withOwnDamageReport<T extends { error?: unknown }>(id: string, verifying: Promise<T>): Promise<T> {
+const key = `damaged:${id}`;
+reportedByCommand.add(key);
+const result = await verifying.catch(() => undefined);
+if (result?.error === undefined) reportedByCommand.delete(key);
+return verifying;
+}
+
 /**
  * Notifies the user of failed scheduled runs, and of damaged, vanished or overdue backups. Each problem is shown once, in the
  * focused window. Nothing is shown when it is resolved.
@@ -77,8 +89,9 @@ export class ProblemNotifier extends Observable {
     if (due.length === 0) return;
     const kept = [...shown, ...due.map(({ key }) => key)].slice(-MAX_REMEMBERED);
     void this.memory.update(SHOWN_STORAGE_KEY, kept);
-    if (due.length <= MAX_SEPARATE) for (const notification of due) void this.#show(notification);
-    else void this.#show(combineNotifications(due));
+    const news = due.filter(({ key }) => !reportedByCommand.has(key));
+if (news.length <= MAX_SEPARATE) for (const notification of news) void this.#show(notification);
+else void this.#show(combineNotifications(news));
   }
 
   #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
@@ -114,7 +127,7 @@ export class ProblemNotifier extends Observable {
           [TRY_AGAIN, commands.createBackup, { entry }],
           ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
         ];
-        return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
+        return { key, severity, message: { ...message, ...(activity?.state === 'interrupted' && { text: `The scheduled backup of ${name} was interrupted.`, more: text }), code: activity?.error?.code }, actions };
       }
       const show: Action = ['Show Overview', commands.showOverview, { entry }];
       const remedy = remedyFor(code, verdict, entry, id);

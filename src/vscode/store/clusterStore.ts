@@ -90,8 +90,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /** The machines that do not respond, and have no cluster that could show it. */
   get unknownMachines(): (OnMachine & { silence: Silence })[] {
-    return this.#mirrors.flatMap(({ server, silence, entries }) =>
-      silence && entries.length === 0 ? { server, silence } : [],
+    return this.#mirrors.flatMap(({ server, silence, entries, missing }) => silence && entries.length + missing.length === 0 ? { server, silence } : [],
     );
   }
 
@@ -103,15 +102,15 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     return this.#mirrors.find((mirror) => mirror.server === server);
   }
 
-  entriesOn(on: OnMachine): readonly ClusterEntry[] {
+  /** Without those that a server has lost, so that their names can be used to recover them. */
+entriesOn(on: OnMachine): readonly ClusterEntry[] {
     return this.mirrorOf(on)?.entries ?? [];
   }
 
   /** Newest first. */
   activitiesOf(entry: ClusterEntry): MachineMirror['activities'] {
-    return (
-      this.mirrorOf(entry)?.activities.filter(({ cluster }) => cluster === entry.config.name) ?? []
-    );
+    const { activities = [], silence } = this.mirrorOf(entry) ?? {};
+return activities.filter(({ cluster, state }) => cluster === entry.config.name && !(silence && state === 'running'));
   }
 
   /** Called when the clusters are first shown. No health is checked before that. */
@@ -154,7 +153,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     const check = async (entry: ClusterEntry) => {
       const mirror = this.mirrorOf(entry);
       // Each check would be another login.
-      if (entry.server !== undefined && mirror?.silence) return;
+      if (entry.server !== undefined && (mirror?.silence ?? entry.silence?.error)) return;
       const health = await this.#checkHealth(entry);
       // The configuration may have been reloaded meanwhile, so update the current entry.
       const current = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
@@ -270,7 +269,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   #fireAll(): void {
-    this.#entries = this.#mirrors.flatMap(({ entries }) => entries);
+    this.#entries = this.#mirrors.flatMap(({ entries, missing }) => [...entries, ...missing]);
     const shown = [this.#entries, this.problems, this.machines.servers, this.unknownMachines];
     this.#state = shown.some(({ length }) => length > 0) ? 'ready' : 'empty';
     this.changed.fire(undefined);

@@ -47,7 +47,7 @@ export function needsListing(entry: Cluster, platform: HostedListingState, now: 
 }
 
 function withPlatform(
-  { backups, vanished, undelivered, unknown, config }: Cluster,
+  { backups, vanished, undelivered, unknown, config, clockOffsetMs = 0 }: Cluster,
   platform: HostedListingState,
   now: Date,
 ): BackupList | undefined {
@@ -57,7 +57,9 @@ function withPlatform(
     { what: 'platform', where: config.name, error: cause },
   ];
   if (error !== undefined) return { backups, vanished, undelivered, unknown: withError(error) };
-  if (hosted === undefined || ageOf(platform, now) > MAX_LISTING_AGE_MS) return undefined;
+  // This machine has dated the listing.
+const age = ageOf(platform, new Date(now.getTime() - clockOffsetMs));
+if (hosted === undefined || age > MAX_LISTING_AGE_MS) return undefined;
   const onPlatform = platformBackupsOf({ ...platform, backups: hosted, warnings });
   return {
     backups: [...backups, ...onPlatform].sort(newerFirst),

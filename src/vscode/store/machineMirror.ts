@@ -25,10 +25,11 @@ import { systems } from '../../systems/registry';
 import type { Machine } from '../machines/machine';
 import { checkedUpdate } from '../machines/replySchemas';
 import type { ServerMemory } from '../machines/serverMemory';
+import { asMissing, missingClusters, mistakeOf } from './missingClusters';
+import { Outage } from './outage';
 
-/** Firewalls block an address that logs in too often, so each pause is three times the one before. */
-const FIRST_PAUSE_MS = { local: 1_000, server: 10_000 };
-const MAX_PAUSE_MS = 5 * 60_000;
+/** A smaller difference between two clocks may be the time that a message took. */
+const CLOCK_TOLERANCE_MS = 5_000;
 /** A watch sends something each minute. */
 const MAX_SILENCE_MS = 150_000;
 const REMEMBER_MS = 5 * 60_000;
@@ -46,10 +47,12 @@ export interface MirrorListener {
 export class MachineMirror implements OnMachine {
   readonly server: string | undefined;
   entries: ClusterEntry[] = [];
+/** What a server last reported of the clusters whose configuration it has lost. */
+missing: ClusterEntry[] = [];
   problems: (FileProblem & OnMachine)[] = [];
   /** Some entries are as they were before a mistake was made in the configuration. */
   usesLastValid = false;
-  /** Newest first. */
+  /** Newest first. During a silence, the running ones may have ended. */
   activities: (Activity & OnMachine)[] = [];
   /** Undefined while the mirror is current. */
   silence: Silence | undefined = { since: undefined };
@@ -59,7 +62,8 @@ export class MachineMirror implements OnMachine {
   #watch: { stop: AbortController; started: Promise<void> } | undefined;
   /** Waits for the next update or, without a watch, for the next attempt. */
   #timer: NodeJS.Timeout | undefined;
-  #failures = 0;
+  #outage: Outage | undefined;
+#clockOffsetMs = 0;
   #heardAt = 0;
   #rememberedAt = 0;
   #isDisposed = false;
@@ -97,7 +101,14 @@ export class MachineMirror implements OnMachine {
     if (this.silence === undefined) await this.#request(() => Promise.resolve(request));
   }
 
-  dispose(): void {
+  /** Accepts the loss of a cluster's configuration. */
+removeMissing({ key }: ClusterEntry): void {
+this.missing = this.missing.filter((entry) => entry.key !== key);
+this.listener.onMachine();
+this.#remember();
+}
+
+dispose(): void {
     this.#isDisposed = true;
     this.#watch?.stop.abort();
     clearTimeout(this.#timer);
@@ -140,13 +151,13 @@ export class MachineMirror implements OnMachine {
     if (stop.signal.aborted) return;
     stop.abort();
     this.#watch = undefined;
-    const first = FIRST_PAUSE_MS[this.server === undefined ? 'local' : 'server'];
-    clearTimeout(this.#timer);
-    this.startIn(Math.min(first * 3 ** this.#failures++, MAX_PAUSE_MS));
     const error = toErrorInfo(cause);
-    if (error.message === this.silence?.error?.message) return;
+const { pauseMs, isBrief } = (this.#outage ??= new Outage(this)).add(error);
+clearTimeout(this.#timer);
+this.startIn(pauseMs);
+if (error.message === this.silence?.error?.message && isBrief === this.silence.isBrief) return;
     this.log.warn(`${error.code}: ${error.message} ${error.detail ?? ''}`);
-    this.#setSilence({ since: this.silence ? this.silence.since : this.#heardAt, error });
+    this.#setSilence({ since: this.silence ? this.silence.since : this.#heardAt, error, isBrief });
   }
 
   #setSilence(silence: Silence): void {
@@ -156,21 +167,24 @@ export class MachineMirror implements OnMachine {
       entry.silence = { ...silence, since: (entry.silence ?? silence).since };
       entry.health = { state: 'unknown' };
     }
-    // They may have ended by now.
-    this.activities = this.activities.filter(({ state }) => state !== 'running');
     this.listener.onMachine();
     this.listener.onActivities();
   }
 
   async #recall(): Promise<void> {
     if (this.memory === undefined) return;
-    const { since, updates } = await this.memory.read();
+    const { since, missing, updates } = await this.memory.read();
     try {
       for (const update of updates.map((stored) => this.#checked(stored))) {
         if (update.type === 'configuration') this.#setConfiguration(update);
         if (update.type === 'backups') this.#setBackups(update);
       }
-    } finally {
+    this.missing = this.entries.flatMap((entry) => {
+const lostAt = missing.get(entry.config.name);
+return typeof lostAt === 'number' ? asMissing(entry, lostAt) : [];
+});
+this.entries = this.entries.filter(({ config }) => !missing.has(config.name));
+} finally {
       this.#setSilence({ since });
     }
   }
@@ -186,6 +200,7 @@ export class MachineMirror implements OnMachine {
     this.#timer?.refresh();
     this.#heardAt = Date.now();
     if (update.type === 'configuration') {
+if (server !== undefined) this.missing = missingClusters(this, update);
       this.#setConfiguration(update);
       this.silence = undefined;
       listener.onMachine();
@@ -201,19 +216,36 @@ export class MachineMirror implements OnMachine {
       entry.observed = update.observed;
       listener.onObserved(entry);
     } else if (update.type === 'activities') {
-      this.activities = this.#activities.apply(update).map((activity) => ({ ...activity, server }));
-      listener.onActivities();
+      if (server !== undefined && update.now !== undefined) this.#setClockOffset(update.now - this.#heardAt);
+const before = this.activities.length;
+this.activities = this.#activities.apply(update).map((activity) => ({ ...activity, server }));
+// Most updates are only a sign of life.
+if (update.changed.length > 0 || this.activities.length !== before) listener.onActivities();
       if (this.#heardAt - this.#rememberedAt > REMEMBER_MS) this.#remember();
     } else if (update.type === 'warning') listener.onWarning(update.text);
   }
 
-  #setConfiguration({ clusters, problems, usesLastValid }: MachineConfig): void {
+  #setClockOffset(ms: number): void {
+if (Math.abs(ms - this.#clockOffsetMs) < CLOCK_TOLERANCE_MS) return;
+this.#clockOffsetMs = ms;
+for (const entry of this.entries) {
+entry.clockOffsetMs = ms;
+this.listener.onObserved(entry);
+}
+}
+
+#setConfiguration(current: MachineConfig): void {
+const { clusters, problems, usesLastValid } = current;
     const types = { systems, judgedCluster, dependsOnPlatform };
     this.entries = clusters.flatMap(
       (config) => createClusterEntry(config, types, this.entries, this) ?? [],
     );
-    // The machine responds again, but the backups are not listed yet.
-    for (const entry of this.entries) entry.silence &&= { since: entry.silence.since };
+    for (const entry of this.entries) {
+// The machine responds again, but the backups are not listed yet.
+entry.silence &&= { since: entry.silence.since };
+entry.mistake = mistakeOf(entry, current);
+entry.clockOffsetMs = this.#clockOffsetMs;
+}
     this.problems = problems.map((problem) => ({ ...problem, server: this.server }));
     this.usesLastValid = usesLastValid;
     this.#lists = new Map(
@@ -243,8 +275,8 @@ export class MachineMirror implements OnMachine {
   /** Stores the state if all of it is current. Only then has a connection succeeded. */
   #remember(): void {
     if (this.silence ?? this.entries.some(({ silence, listed }) => silence ?? !listed)) return;
-    this.#failures = 0;
+    this.#outage = undefined;
     this.#rememberedAt = Date.now();
-    this.memory?.saveSoon(this.entries, this.problems.length === 0);
+    this.memory?.saveSoon([...this.entries, ...this.missing], this.problems.length === 0);
   }
 }

@@ -88,6 +88,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const hasOutdatedSecrets = this.#outdatedSecrets.includes(entry.key);
     return {
       ...clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets }),
+...(entry.clockOffsetMs ? { clockOffsetMs: entry.clockOffsetMs } : {}),
       ...(this.runs.isBackingUp(entry) && { isBackingUp: true }),
     };
   }
@@ -119,7 +120,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const cached = this.#findingsOf(entry);
     if (cached.backups === undefined) return undefined;
     cached.decisions ??= new Map(
-      decideRetention(policy, cached.backups, new Date()).decisions.map((one) => [one.id, one]),
+      decideRetention(policy, cached.backups, timeOn(entry)).decisions.map((one) => [one.id, one]),
     );
     return cached.decisions.get(id);
   }
@@ -157,7 +158,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
 
   #findingsOf(entry: ClusterEntry): CachedFindings {
     const { policy } = entry.config;
-    const now = new Date();
+    const now = timeOn(entry);
     const listing = this.platforms.of(entry);
     const hosted = this.hosted.of(entry);
     const run = policy && this.runs.lastFinished(entry);
@@ -186,6 +187,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       inputs,
       backups,
       verdict: currentVerdict(entry, listing, now, runsInEditor || running),
+mistake: entry.server && entry.mistake,
     };
     if (policy !== undefined && backups !== undefined) {
       const last = toLastRun(run, running, backups);
@@ -194,15 +196,20 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       findings.policyStatus = policyStatusOf(policy, key, backups, now, { ...last, deleted });
       const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
       findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
-      findings.needsEditor =
-        (runsInEditor || runner?.state === 'active') &&
-        !isRunByAgent({ policy, key }, entry.observed?.runners, now);
+      const hasAgent = isRunByAgent({ policy, key }, entry.observed?.runners, now);
+findings.needsEditor = (runsInEditor || runner?.state === 'active') && !hasAgent;
+if (hasAgent) findings.mistake = entry.mistake;
       if (findings.isRunnerUnknown && last.failure === undefined)
         findings.idle = detectIdleSchedules(policy, key, [...backups, ...deleted], now);
     }
     this.#cache.set(entry, findings);
     return findings;
   }
+}
+
+/** A machine's own clock has dated its backups and runs, so only that clock gives their age. */
+function timeOn({ clockOffsetMs = 0 }: ClusterEntry): Date {
+return new Date(Date.now() + clockOffsetMs);
 }
 
 /**
@@ -230,6 +237,6 @@ function toLastRun(
 
 const INTERRUPTED_ERROR = {
   code: 'interrupted',
-  message: 'The run was interrupted: its process ended unexpectedly.',
+  message: 'Its process ended unexpectedly.',
   next: 'The next scheduled run tries again.',
 };

@@ -31,7 +31,7 @@ export function configProblemNodes(store: ClusterStore, on: OnMachine): SheetNod
   if (!store.mirrorOf(on)?.usesLastValid) return rows;
   return [
     ...rows,
-    noteNode(withServer('configuration', on), 'info', 'Using the last valid configuration'),
+    noteNode(withServer('configuration', on), 'info', `${on.server === undefined ? 'Using' : 'Showing'} the last valid configuration`),
   ];
 }
 

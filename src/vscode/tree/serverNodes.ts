@@ -28,12 +28,12 @@ export function serverNode(mirror: MachineMirror, rows: readonly ClusterTreeNode
     words: ['click to add'],
   });
   const empty = silence ? noteNode(id, 'loading', 'Connecting…') : addCluster;
-  const children = [...silenceNodes(mirror), ...rows];
+  const children = [...silenceNodes(mirror), ...missingNodes(mirror), ...rows];
   return {
     kind: 'server',
     id,
     server,
-    menu: contextValue('server', { silent: silence !== undefined }),
+    menu: contextValue('server', { silent: silence?.error !== undefined }),
     expanded: true,
     sheet: (now) => ({
       title,
@@ -56,7 +56,8 @@ export function serverNode(mirror: MachineMirror, rows: readonly ClusterTreeNode
 export function silenceNodes(mirror: MachineMirror): SheetNode[] {
   const error = mirror.silence?.error;
   if (error === undefined) return [];
-  return silenceFixes(mirror).map(({ command }) =>
+  const installVerb = error.code === 'server.notInstalled' ? 'install' : 'update';
+return silenceFixes(mirror).map(({ command }) =>
     hintNode(
       mirror,
       command,
@@ -72,11 +73,18 @@ export function silenceNodes(mirror: MachineMirror): SheetNode[] {
           }
         : {
             title: ERROR_TITLES.get(error.code) ?? 'Not connected',
-            words: [command === commands.updateServer ? 'click to update' : 'click to retry'],
+            words: [`click to ${command === commands.updateServer ? installVerb : 'retry'}`],
             verdict: { tone: 'warning', title: error.message, next: editorAdvice(error) },
           },
     ),
   );
+}
+
+function missingNodes(mirror: MachineMirror): SheetNode[] {
+const error = mirror.missing[0]?.silence?.error;
+// Other rows then name the cause.
+if (error === undefined || mirror.silence || mirror.problems.length > 0) return [];
+return [hintNode(mirror, commands.recoverServer, { title: 'Configuration lost', words: ['click to recover'], verdict: { tone: 'warning', title: error.message, next: editorAdvice(error) } })];
 }
 
 function hintNode({ server }: OnMachine, command: CommandId, sheet: RowSheet): SheetNode {

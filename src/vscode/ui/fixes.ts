@@ -5,7 +5,7 @@ import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
-import { MACHINE_SILENT } from '../../sheets/silence';
+import { MACHINE_SILENT, isClusterMissing } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { NEEDS_UPDATE } from './messages/errorMessage';
 import { BACK_UP, REVIEW, remedyFor } from './remedies';
@@ -74,8 +74,10 @@ export function silenceFixes({ server, silence }: Pick<ClusterEntry, 'server' | 
   });
   if (server === undefined) return [fix('Refresh', commands.refreshClusters)];
   if (silence?.error === undefined) return [];
-  if (NEEDS_UPDATE.test(silence.error.code)) return [fix('Update Server…', commands.updateServer)];
+  if (isClusterMissing(silence)) return [fix('Recover from Copies…', commands.recoverServer), fix('Open Configuration', commands.openConfig)];
+if (silence.error.code === 'server.notInstalled') return [fix('Install…', commands.updateServer)];
+if (NEEDS_UPDATE.test(silence.error.code)) return [fix('Update Server…', commands.updateServer)];
   const connect = fix('Connect', commands.connectServer);
-  const mayBeLost = silence.since !== undefined && silence.error.code !== 'server.newer';
+  const mayBeLost = silence.since !== undefined && !silence.isBrief && silence.error.code !== 'server.newer';
   return mayBeLost ? [connect, fix('Recover on a New Server…', commands.recoverServer)] : [connect];
 }

@@ -5,7 +5,7 @@ import type {
   OverviewRequest,
   ShownCluster,
 } from '../../runtime/messages/overviewMessages';
-import { counted } from '../../text/figures';
+import { capitalised, counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { Button, Icon, SearchField } from '../components/controls';
 import {
@@ -41,7 +41,7 @@ const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable',
   info: 'Only a copy',
   open: 'Not verified',
-  minor: 'Safety or partial backup',
+minor: 'Safety or partial backup',
   warning: 'Has a problem',
   bad: 'Damaged, missing or failed',
 };
@@ -159,7 +159,9 @@ function Clusters(
       );
     }
   };
-  const styles = new Set<string>(all.map(({ style }) => style));
+  const ringNames = clusters.filter((one) => marksOf(one).some(({ style }) => style === 'open')).map(({ isRemembered }) => isRemembered ? 'not known now' : 'not verified');
+const open = capitalised([...new Set(ringNames)].join(', or '));
+const styles = new Set<string>(all.map(({ style }) => style));
   return (
     <>
       <div class="toolbar">
@@ -192,7 +194,7 @@ function Clusters(
         <footer>
           <Legend
             names={Object.fromEntries(
-              Object.entries(STYLE_NAMES).filter(([style]) => styles.has(style)),
+              Object.entries({ ...STYLE_NAMES, open }).filter(([style]) => styles.has(style)),
             )}
           >
             {all.some(({ amount }) => amount) && (

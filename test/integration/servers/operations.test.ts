@@ -124,7 +124,7 @@ describe('The table of operations', () => {
             await waitFor('the backup to start', () => activityOf(activityId), { timeoutMs: 60_000 });
             if (who === 'its caller') abort.abort();
             else await grace.call('cancelActivity', { id: activityId });
-            await cancelled;
+            assert.equal((await cancelled).message.startsWith('Cancelled by '), who === 'another person');
           } finally {
             process.kill(pid, 'SIGCONT');
           }

@@ -11,6 +11,7 @@ import {
 import { installErrors } from '../../program/errors';
 import { PROGRAM_FOLDER } from '../../program/placeProgram';
 import type { ServerLogin } from '../login';
+import { compareWithOwnVersion } from '../protocol';
 import { serverScript } from '../serverScript';
 import look from './look.sh';
 
@@ -30,6 +31,8 @@ const PROCESSORS = new Map<string, Machine['arch']>([
 export interface InstallPlan {
   /** What will be done, as sentences. Empty if the server needs nothing. */
   lines: string[];
+/** The version that the server has, if that starts. */
+version?: string | undefined;
   build?: Build | undefined;
   node?: Download | undefined;
   restic?: Download | undefined;
@@ -39,9 +42,10 @@ export interface InstallPlan {
  * Finds out what a server needs, for a first installation or an update. A newer version is never replaced.
  *
  * @param distFolder contains this program's `cli.js`
+ * @param keepsFitting a version that this one can connect to stays as it is
  * @throws `server.*`, `install.noBuild`
  */
-export async function planInstall(login: ServerLogin, distFolder: string): Promise<InstallPlan> {
+export async function planInstall(login: ServerLogin, distFolder: string, { keepsFitting = false } = {}): Promise<InstallPlan> {
   // The image of a pod decides what it has.
   if (login.address.program === 'kubectl') return { lines: [] };
   const [{ output }, own] = await Promise.all([
@@ -56,6 +60,7 @@ export async function planInstall(login: ServerLogin, distFolder: string): Promi
   if (installed === '' && order >= 0 && fact('connects') === 'yes') return { lines: [] };
 
   const starts = version !== '';
+if (keepsFitting && starts && fact('connects') === 'yes' && compareWithOwnVersion(version) === 0) return { lines: [] };
   const build = order > 0 || (starts && installed === own.name) ? undefined : own;
   const needsNode =
     (build !== undefined || !starts) && compareVersions(fact('node'), OLDEST_NODE) < 0;
@@ -84,5 +89,5 @@ export async function planInstall(login: ServerLogin, distFolder: string): Promi
         : [],
     ),
   ];
-  return { lines, build, node, restic };
+  return { lines, version: version || undefined, build, node, restic };
 }

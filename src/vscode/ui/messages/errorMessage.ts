@@ -1,7 +1,7 @@
 import { adviceOf, type AdviceAction } from '../../../core/advice';
 import type { Notice } from '../../../core/sheet';
 import type { ErrorInfo } from '../../../core/errors';
-import { commands } from '../../../ids';
+import { commands, views } from '../../../ids';
 import { messageFrom } from './message';
 import type { Message } from './message';
 import type { CommandButton } from './notify';
@@ -10,6 +10,9 @@ type Shown = Pick<ErrorInfo, 'message' | 'next' | 'advice' | 'code'>;
 
 /** After these errors the cluster has, or may have, the restored state. The user must check that first. */
 export const MAY_BE_RESTORED = /\.restore(Unchecked|Unconfirmed)$/;
+
+/** The server may have done the work, or may still do it. */
+export const RESULT_UNKNOWN = /^server\.(goesOn|interrupted)$/;
 
 /** The cluster has the restored state, and needs keys or a restart. */
 export const STILL_SEALED = /\.restoreSealed$/;
@@ -83,7 +86,8 @@ export function errorMessage(
 const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
   [/^editor\.untrusted$/, ['Manage Workspace Trust', 'workbench.trust.manage']],
   [/^editor\.(noBackups|notAllowed)$/, ACTIONS.backUp],
-  [NEEDS_UPDATE, ['Update Server…', commands.updateServer]],
+  [RESULT_UNKNOWN, ['Show Activity', `${views.activity}.focus`]],
+[NEEDS_UPDATE, ['Update Server…', commands.updateServer]],
   [/^core\.needsEncryption$/, ACTIONS.encrypt],
   [
     /^config\.secretMissing$|\.(tokenUnknown|tokenExpired|badToken|badLogin|apiLogin)$/,

@@ -9,6 +9,7 @@ import { writeUndelivered } from '../../../../src/backupFolder/undelivered';
 import { commands } from '../../../../src/ids';
 import type { Activity } from '../../../../src/core/operations/activity';
 import { activityOwnerLabel } from '../../../../src/runtime/state/activityOwnerLabel';
+import { verifyBackup } from '../../../../src/vscode/backup/verifyBackup';
 import { ProblemNotifier } from '../../../../src/vscode/status/problemNotifier';
 import type { Services } from '../../../../src/vscode/services';
 import {
@@ -172,7 +173,22 @@ describe('Notifications in a window @repeatable', () => {
     assert.deepEqual(ui.told, []);
   });
 
-  it('wait until the window has the focus', async () => {
+  it('leave damage to the verification that has found it', async () => {
+await lay(0);
+await configure(services, { clusters: { [name]: cluster } });
+const entry = services.store.entries[0] ?? assert.fail();
+const backup = entry.backups[0] ?? assert.fail();
+const { path, manifest } = backup.files[0];
+await writeFile(path, Buffer.alloc(manifest.bytes));
+const { ui, notices } = open();
+services.ui = ui;
+await verifyBackup(services, { entry, backup });
+await until('the damage', () => codes().includes('damaged'));
+notices.check();
+assert.equal(ui.told.length, 1, ui.told.join());
+});
+
+it('wait until the window has the focus', async () => {
     const damaged = await lay(0, 'damaged');
     focused = false;
     await configure(services, { clusters: { [name]: cluster } });

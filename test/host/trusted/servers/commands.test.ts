@@ -4,16 +4,23 @@ import { promisify } from 'node:util';
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import * as vscode from 'vscode';
+import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import { editConfig } from '../../../../src/core/config/edit';
 import { commands } from '../../../../src/ids';
-import { THIS_MACHINE, backupsInFolder } from '../../../../src/runtime/cluster/clusterEntry';
+import {
+  THIS_MACHINE,
+  backupsInFolder,
+  backupSourceOf,
+} from '../../../../src/runtime/cluster/clusterEntry';
 import { removeServer } from '../../../../src/runtime/servers/serverList';
 import { verdictDisplay } from '../../../../src/sheets/clusterState';
 import { configFileOf, configUri } from '../../../../src/vscode/configText';
 import { showObjectActions } from '../../../../src/vscode/contents/browseContents';
 import { undoableChanges } from '../../../../src/vscode/documents/comparisonTabs';
+import { pageUri } from '../../../../src/vscode/documents/pageUri';
 import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
 import { showUndoPlan } from '../../../../src/vscode/restore/undoChanges';
+import { silenceFixes } from '../../../../src/vscode/ui/fixes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   type Answers,
@@ -63,7 +70,7 @@ describe('The commands, with Consul on a server', function () {
   async function run(command: string, argument?: object, answers: Answers = {}): Promise<string> {
     const ui = answer(answers);
     await vscode.commands.executeCommand(command, argument);
-    return [...ui.asked, ...ui.details].join('\n');
+    return [...ui.asked, ...ui.dialogs, ...ui.details].join('\n');
   }
 
   before(async () => {
@@ -135,9 +142,13 @@ describe('The commands, with Consul on a server', function () {
     assert.equal(history?.shown.current.state, 'removed');
     await compareBackup(services, newest());
     await until('the comparison', () => undoableChanges(services)?.entry.server === 'web1');
-    answer({ confirm: true });
+    const ui = answer({ confirm: true });
     await runPlan(await showUndoPlan(services, undoableChanges(services) ?? assert.fail()));
     assert.equal((await key('GET'))?.status, 200);
+    assert.match(
+      [...ui.asked, ...ui.told].join('\n'),
+      /cluster "prod" on web1\?[^]*Undid 1 change in "prod" on web1/,
+    );
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
     await until(
       'the copy of the safety backup',
@@ -207,10 +218,67 @@ describe('The commands, with Consul on a server', function () {
     assert.equal(backupsInFolder(entry()).length, length - 2);
   });
 
+  it('copy a safety backup on the server if the window can’t take that over', async () => {
+    const machine = services.machines.of(WEB1);
+    const target = {
+      cluster: await services.store.resolve(entry(), 'stored'),
+      source: backupSourceOf(entry(), newest().backup.id),
+    };
+    const plan = await machine.call('planRestore', { ...target, safetyBackup: true });
+    const handOverCopying = () => Promise.reject(new Error('The window is closed.'));
+    const { safetyBackup } = await machine.call('restore', { ...target, plan, handOverCopying });
+    assert.ok(
+      (await server.run(`cat ${COPIES}/prod/*.json`)).includes(safetyBackup ?? assert.fail()),
+    );
+  });
+
+  it('warn of a configuration that is broken or deleted, until it is back', async () => {
+    const { file } = entry().config;
+    const shown = () =>
+      services.policyStatus.of(
+        services.store.entries.find((one) => one.server === 'web1') ?? assert.fail(),
+      );
+    await server.run(`cp ${file} good; echo '{ oops' > ${file}`);
+    await until('the mistake', () => shown().lines.some(({ code }) => code === 'mistake'));
+    await server.run(`rm ${file}`);
+    await until('the loss', () => shown().silence?.error?.code === 'editor.clusterMissing');
+    await server.run(`mv good ${file}`);
+    await until('the verdict', () => verdictDisplay(shown(), new Date()).tone === 'good');
+  });
+
+  it('keep another build when the server is added, and offer to replace it in an update', async () => {
+    await server.run(
+      `cd .local/share/cluster-backup/program; b=$(ls builds); ln -s $b builds/$b.0; sed -i '/^build=/s/$/.0/' cluster-backup`,
+    );
+    const login = () => ({ inputs: ['of the key'], confirm: false });
+    assert.match(
+      await run(commands.updateServer, WEB1, login()),
+      /Version \S+ replaces another build/,
+    );
+    await run(commands.removeServer, WEB1, { confirm: true });
+    assert.match(
+      await run(commands.addServer, undefined, { ...login(), typed: ['web1'], picks: ['web1'] }),
+      /Added web1 with 1 cluster/,
+    );
+  });
+
   it('show a lost connection as not known, connect again, and remove only the server’s row', async () => {
     server.link.reset();
     await until('the loss', () => verdict().startsWith('Not known since'));
+    assert.deepEqual(
+      silenceFixes(entry()).map(({ title }) => title),
+      ['Connect'],
+    );
+    const page = new BackupDocument(
+      pageUri(entry(), 'newest', { id: newest().backup.id, isHosted: false }),
+      services,
+      'consul',
+    );
+    await page.start();
+    assert.equal(page.stateMessage.state.kind, 'failed');
     await run(commands.connectServer, WEB1, { inputs: ['of the key'] });
+    await until('the page', () => page.stateMessage.state.kind === 'shown');
+    page.dispose();
     assert.match(verdict(), /^Restorable/);
     const { path } = newest().backup.files[0];
     await run(commands.removeServer, WEB1, { confirm: true });
