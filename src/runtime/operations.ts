@@ -163,11 +163,12 @@ export function createOperations(options: OperationsOptions) {
     surveyFolders: onCluster((deps, _, c) => surveyFolders(deps, c)),
 
     /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
-async backup(params: BackupParams & ActivityParams & CopyHandOver, context: RunContext) {
-const { handOverCopying: _, ...request } = params;
-const made = await makeBackup(request, context);
-if (made.backup !== undefined) await copyIfCallerIsGone(runtime, params, context);
-return made; },
+    async backup(params: BackupParams & ActivityParams & CopyHandOver, context: RunContext) {
+      const { handOverCopying: _, ...request } = params;
+      const made = await makeBackup(request, context);
+      if (made.backup !== undefined) await copyIfCallerIsGone(runtime, params, context);
+      return made;
+    },
 
     /** The answer to `vault.notMounted` before a restore, whose safety backup needs a backup folder. */
     beginBackupFolder: (p: { backupFolder: string }, c: RunContext) =>
@@ -302,7 +303,8 @@ return made; },
       const result = await readSource(source, context, read, reading);
       if (plan.choices?.only === undefined)
         await stopAwaitingRestore(restoreOptions.cluster, context, plan.backupId);
-if (result.safetyBackup !== undefined) await copyIfCallerIsGone(runtime, restoreOptions, context);
+      if (result.safetyBackup !== undefined)
+        await copyIfCallerIsGone(runtime, restoreOptions, context);
       return result;
     },
   };

@@ -158,7 +158,9 @@ function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
 /** The names of the facts on a page's first screen: what a backup is, and whether it is good. */
 export const IDENTITY_FACTS = [
   'Created',
-  'Snapshot', 'Source', 'Size',
+  'Snapshot',
+  'Source',
+  'Size',
   'Unpacked',
   'Raft index',
   'Raft term',
@@ -209,7 +211,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     ['Raft index', snapshot.index],
     ['Raft term', snapshot.term],
     // Only Raft gives a snapshot its own ID. Other formats record the swarm, engine or cluster.
-[snapshot.term === undefined ? 'Source' : 'Snapshot', snapshot.id, { as: 'code' }],
+    [snapshot.term === undefined ? 'Source' : 'Snapshot', snapshot.id, { as: 'code' }],
     ['Unpacked', !manifest.incremental && snapshot.size, { as: 'bytes' }],
     ['Mode', manifest.mode, { row: true }],
     encryptionFact(manifest.encryption),

@@ -39,8 +39,8 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   isBackingUp?: true;
   /** Its machine does not respond. */
   silence?: Silence;
-/** See `ClusterEntry`. */
-clockOffsetMs?: number;
+  /** See `ClusterEntry`. */
+  clockOffsetMs?: number;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */
@@ -84,8 +84,8 @@ export interface Findings {
   isRestoring?: boolean;
   /** On this machine, systemd or cron lacks a secret that the editor has. */
   hasOutdatedSecrets?: boolean;
-/** A mistake in the configuration that systemd or cron reads. */
-mistake?: string | undefined;
+  /** A mistake in the configuration that systemd or cron reads. */
+  mistake?: string | undefined;
 }
 
 export function clusterState(
@@ -121,8 +121,11 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
-mistake !== undefined && problemFromError('warning', 'mistake', 'configuration not valid', {
-message: `The configuration has a mistake, so cron, or an agent that starts now, makes no backups. ${mistake}`, next: 'Correct the configuration.' }),
+    mistake !== undefined &&
+      problemFromError('warning', 'mistake', 'configuration not valid', {
+        message: `The configuration has a mistake, so cron, or an agent that starts now, makes no backups. ${mistake}`,
+        next: 'Correct the configuration.',
+      }),
     !reasons.some(isNotRunning) &&
       !hasOnlyCopies &&
       idle &&

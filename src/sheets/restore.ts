@@ -284,10 +284,10 @@ export function comparisonFacts(plan: RestorePlan): Fact[] {
 }
 
 export function restoreQuestion(plan: AnyPlan, on = THIS_MACHINE): string {
-const cluster = withServer(`cluster "${plan.cluster}"`, on);
-if (isUndoPlan(plan)) return `Undo the changes in ${cluster}?`;
-if (isHostedPlan(plan)) return `Restore ${plan.source} on the platform of ${cluster}?`;
-return `${plan.changes ? 'Restore into' : 'Replace everything in'} ${cluster}?`;
+  const cluster = withServer(`cluster "${plan.cluster}"`, on);
+  if (isUndoPlan(plan)) return `Undo the changes in ${cluster}?`;
+  if (isHostedPlan(plan)) return `Restore ${plan.source} on the platform of ${cluster}?`;
+  return `${plan.changes ? 'Restore into' : 'Replace everything in'} ${cluster}?`;
 }
 
 /** Builds the final confirmation in a terminal. `losses` are repeated even directly below the plan. */

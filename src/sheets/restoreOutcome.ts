@@ -40,7 +40,8 @@ export function restoredMessage(
   backup: string,
   canRevert: boolean,
   results?: readonly ChangeResult[],
-  only: readonly ItemSelector[] = [], on = THIS_MACHINE,
+  only: readonly ItemSelector[] = [],
+  on = THIS_MACHINE,
 ) {
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };

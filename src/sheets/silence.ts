@@ -6,15 +6,16 @@ export const machineTitle = ({ server }: OnMachine): string => server ?? 'This m
 
 /** `not known since 14:02`, or `connecting… · seen 5 minutes ago`. */
 export function silenceLabel({ since, error }: Silence, now = new Date()): string {
-  if (error === undefined) return since === undefined ? 'connecting…' : `connecting… · seen ${ageText(since, now)}`;
-if (since === undefined) return 'not known';
+  if (error === undefined)
+    return since === undefined ? 'connecting…' : `connecting… · seen ${ageText(since, now)}`;
+  if (since === undefined) return 'not known';
 
-    return `not known since ${dayText(since) === dayText(now.getTime()) ? clockText(since) : timeText(since, now)}`;
-  
+  return `not known since ${dayText(since) === dayText(now.getTime()) ? clockText(since) : timeText(since, now)}`;
 }
 
 /** The code of the problem that a machine does not respond. */
 export const MACHINE_SILENT = 'machineSilent';
 
 /** The server responds, but has lost the cluster's configuration. */
-export const isClusterMissing = (silence: Silence | undefined): boolean => silence?.error?.code === 'editor.clusterMissing';
+export const isClusterMissing = (silence: Silence | undefined): boolean =>
+  silence?.error?.code === 'editor.clusterMissing';

@@ -23,8 +23,11 @@ export const editorErrors = errorTable('editor', {
   /** A tab or a button belongs to a server that was removed, or the workspace is not trusted. */
   unknownServer: { category: 'usage', next: 'Add the server again, in a trusted workspace.' },
   /** A server no longer reports a cluster, because its configuration file was lost or is not valid. */
-clusterMissing: { category: 'failed', next: 'Repair the configuration, or recover the cluster from its copies. If you no longer need the cluster, remove it.' },
-/** A backup or a file can be used only with the clusters and backups of its own machine. */
+  clusterMissing: {
+    category: 'failed',
+    next: 'Repair the configuration, or recover the cluster from its copies. If you no longer need the cluster, remove it.',
+  },
+  /** A backup or a file can be used only with the clusters and backups of its own machine. */
   otherMachine: {
     category: 'usage',
     next: 'Export the backup, or copy the file, so that both are on one machine.',

@@ -19,7 +19,9 @@ export async function bench(): Promise<BenchRow[]> {
     await startShop(server);
     await configure(server, { shop: { system: 'docker' } });
     await laptop.run('init', '--server', server.address, '--yes');
-    await server.run('head -c 1000000000 /dev/urandom | docker exec -i shop-web-1 sh -c "cat > /files/data"; sync');
+    await server.run(
+      'head -c 1000000000 /dev/urandom | docker exec -i shop-web-1 sh -c "cat > /files/data"; sync',
+    );
     const rows: BenchRow[] = [];
     for (const [title, args] of Object.entries(COMMANDS)) {
       const timeOf = async (command: () => Promise<unknown>) => {
@@ -33,9 +35,22 @@ export async function bench(): Promise<BenchRow[]> {
       const ours = (await timeOf(() => laptop.run(...args))) - ALLOWED_MS;
       const target = { floor: 'the target', atMost: 1 };
       rows.push(
-        { what: `${title} 1 GB from a laptop, less 3 s`, floor: 'on the server', floorValue, ours, unit: 'ms', atMost: 1.1 },
+        {
+          what: `${title} 1 GB from a laptop, less 3 s`,
+          floor: 'on the server',
+          floorValue,
+          ours,
+          unit: 'ms',
+          atMost: 1.1,
+        },
         { what: 'its logins', ...target, floorValue: 1, ours: link.logins, unit: 'logins' },
-        { what: 'sent to the laptop', ...target, floorValue: 1000, ours: link.bytesToLaptop / 1000, unit: 'kB' },
+        {
+          what: 'sent to the laptop',
+          ...target,
+          floorValue: 1000,
+          ours: link.bytesToLaptop / 1000,
+          unit: 'kB',
+        },
       );
     }
     return rows;

@@ -126,8 +126,8 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
     await next.engine?.importBusybox('shop/web:1');
     await page()
       .getByRole('button', { name: /^Recover on a New Server…/ })
-// It is offered after a minute.
-.click({ timeout: 150_000 });
+      // It is offered after a minute.
+      .click({ timeout: 150_000 });
     await workbench.pick(COPIES);
     await workbench.pick('web2');
     await workbench.answerDialog('Install');

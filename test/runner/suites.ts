@@ -41,7 +41,13 @@ const COVERED: Record<string, readonly string[]> = {
   nomad: ['systems/nomad/', ...RAFT],
   older: ['systems/docker/'],
   operations: ['core/operations/', 'runtime/calls/'],
-  servers: ['runtime/servers/', 'runtime/program/', 'runtime/workers/', 'cli/servers/', 'cli/agent/'],
+  servers: [
+    'runtime/servers/',
+    'runtime/program/',
+    'runtime/workers/',
+    'cli/servers/',
+    'cli/agent/',
+  ],
   swarm: [...DOCKER, ...DATA],
   ucp: ['systems/ucp/', ...PLATFORM],
   upsun: ['systems/upsun/', ...PLATFORM],
@@ -52,11 +58,28 @@ const COVERED: Record<string, readonly string[]> = {
 };
 
 /** The others, such as the editor's, use the engine of this machine's Debian release. */
-const ON_NEWEST_ENGINE = ['cli', 'compose', 'databases', 'incremental', 'package', 'servers', 'swarm', 'ucp'];
+const ON_NEWEST_ENGINE = [
+  'cli',
+  'compose',
+  'databases',
+  'incremental',
+  'package',
+  'servers',
+  'swarm',
+  'ucp',
+];
 /** The others run without the machine's extra certificates, which triple the time that Node.js needs to start. */
 const WITH_NPM = ['e2e', 'host', 'install', 'package', 'sandbox', 'windows', 'wine', 'databases'];
 /** One test of these backs up and restores a whole project several times, or starts a cluster. */
-const WITH_LONG_TESTS = ['compose', 'databases', 'incremental', 'kubernetes', 'nomad', 'servers', 'vault'];
+const WITH_LONG_TESTS = [
+  'compose',
+  'databases',
+  'incremental',
+  'kubernetes',
+  'nomad',
+  'servers',
+  'vault',
+];
 const WITH_EDITOR = ['e2e', 'host', 'package', 'sandbox', 'webview'];
 /** These run while the servers are downloaded. */
 const WITHOUT_SERVERS = ['unit', 'contract', 'modules', 'dcos', 'upsun', 'webview'];

@@ -202,7 +202,8 @@ async function startSandbox(
     (stop) => stops.push(stop),
     startersOf(samples),
   );
-  if (samples.includes(SERVER_SAMPLE)) sandbox = await withSampleServer(sandbox, log, (stop) => stops.push(stop));
+  if (samples.includes(SERVER_SAMPLE))
+    sandbox = await withSampleServer(sandbox, log, (stop) => stops.push(stop));
   const agent = startSampleAgent(sandbox);
   stops.push(() => agent.stop());
   for (const line of sandbox.missing) console.log(line);

@@ -40,9 +40,7 @@ export function scheduleStarter({ terminal, services }: Cli, config: string): St
       loadsSecrets: true,
     };
     progress({
-      phase: usesSystemd
-        ? 'Starting the schedules'
-        : 'Making the backups that are due',
+      phase: usesSystemd ? 'Starting the schedules' : 'Making the backups that are due',
     });
     await shareAgentSecrets((await services.folders()).configFile, scheduler);
     await runScript(

@@ -57,7 +57,7 @@ export interface ActivityWriter {
   readonly id: string;
   /** Aborted when another process cancels the activity. */
   readonly cancelled?: AbortSignal;
-cancelledBy?(): Promise<string | undefined>;
+  cancelledBy?(): Promise<string | undefined>;
   log(level: 'debug' | 'info' | 'warn' | 'error', message: string): void;
   /** Saved at most a few times per second. */
   progress(update: ProgressUpdate): void;
@@ -166,9 +166,9 @@ export async function recordActivity<T>(
     });
     return result;
   } catch (thrown) {
-const by = isCancellation(thrown) ? await writer.cancelledBy?.() : undefined;
-const error = by && by !== activity.by ? cancelledByOther(toErrorInfo(thrown), by) : thrown;
-// The result of each change is already in the log.
+    const by = isCancellation(thrown) ? await writer.cancelledBy?.() : undefined;
+    const error = by && by !== activity.by ? cancelledByOther(toErrorInfo(thrown), by) : thrown;
+    // The result of each change is already in the log.
     const { detail, ...info } = toErrorInfo(error);
     const masked = maskedInfo(info);
     log.error(`${masked.code}: ${masked.message} ${masked.next}`);
@@ -183,6 +183,6 @@ const error = by && by !== activity.by ? cancelledByOther(toErrorInfo(thrown), b
 
 /** Keeps what the error says about the state that was left. */
 function cancelledByOther(info: ErrorInfo, by: string): Error {
-const rest = info.message === 'Cancelled.' ? '' : ` ${info.message}`;
-return fromErrorInfo({ ...info, message: `Cancelled by ${by}.${rest}` });
+  const rest = info.message === 'Cancelled.' ? '' : ` ${info.message}`;
+  return fromErrorInfo({ ...info, message: `Cancelled by ${by}.${rest}` });
 }

@@ -9,7 +9,11 @@ export interface CopyHandOver {
 }
 
 /** Follows a new backup, also a safety backup. Never rejects. */
-export async function copyIfCallerIsGone(runtime: Runtime, { cluster, handOverCopying }: CopyHandOver & { cluster: ResolvedCluster }, context: RunContext): Promise<void> {
+export async function copyIfCallerIsGone(
+  runtime: Runtime,
+  { cluster, handOverCopying }: CopyHandOver & { cluster: ResolvedCluster },
+  context: RunContext,
+): Promise<void> {
   const { backupFolder, config } = cluster;
   const targets = config?.policy?.copies ?? [];
   if (config === undefined || targets.length === 0) return;

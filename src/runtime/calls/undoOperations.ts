@@ -30,7 +30,7 @@ export interface UndoTarget {
 
 /** Operations that revert what changed between two backups, or since a backup. */
 export function createUndoOperations(runtime: Runtime) {
-const { options, onCluster, record, threaded } = runtime;
+  const { options, onCluster, record, threaded } = runtime;
   async function withSources<T>(
     { cluster, from, to }: UndoTarget,
     configured: ClusterDependencies,
@@ -103,8 +103,8 @@ const { options, onCluster, record, threaded } = runtime;
         ({ safetyBackup }) => safetyBackup,
         ({ error }) => error,
       );
-if (result.safetyBackup !== undefined) await copyIfCallerIsGone(runtime, params, context);
-return result;
+      if (result.safetyBackup !== undefined) await copyIfCallerIsGone(runtime, params, context);
+      return result;
     },
   };
 }

@@ -30,8 +30,8 @@ export interface Silence {
   since: number | undefined;
   /** Absent while it is being connected to. */
   error?: ErrorInfo;
-/** The link has only just failed, and most often comes back by itself. */
-isBrief?: boolean;
+  /** The link has only just failed, and most often comes back by itself. */
+  isBrief?: boolean;
 }
 
 /** A cluster as the views show it, with the list of its backups in the backup folder and at its locations. */
@@ -56,10 +56,10 @@ export interface ClusterEntry extends BackupList<StoredBackup>, OnMachine {
   warnings: string[];
   /** If set, all else is what was last known. */
   silence?: Silence | undefined;
-/** A mistake in the configuration file that affects this cluster. */
-mistake?: string | undefined;
-/** How far its machine's clock, which dates the backups, is ahead of this one. */
-clockOffsetMs?: number;
+  /** A mistake in the configuration file that affects this cluster. */
+  mistake?: string | undefined;
+  /** How far its machine's clock, which dates the backups, is ahead of this one. */
+  clockOffsetMs?: number;
 }
 
 /** A backup and its cluster. */

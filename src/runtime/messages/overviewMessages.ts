@@ -21,8 +21,8 @@ export interface ShownCluster {
   steps?: { id: string; title: string; hint: string }[];
   /** Its backups can be compared with each other, and with those of its type. */
   canCompare: boolean;
-/** Its backups are those that were last seen. */
-isRemembered?: true;
+  /** Its backups are those that were last seen. */
+  isRemembered?: true;
 }
 
 export interface OverviewMessage {

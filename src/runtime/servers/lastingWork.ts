@@ -86,7 +86,8 @@ export class LastingWork {
       const activity = await findActivity();
       if (Date.now() - mtimeMs > STALE_MS && activity?.state !== 'running')
         throw serverErrors.interrupted({
-          message: 'The process on the server stopped before it had finished, perhaps in a restart.',
+          message:
+            'The process on the server stopped before it had finished, perhaps in a restart.',
         });
       if (activity?.progress !== undefined) progress(activity.progress);
       await delay(POLL_MS, undefined, { signal });

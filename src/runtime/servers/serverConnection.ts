@@ -35,7 +35,6 @@ const LOGIN_LIMIT = { count: 4, withinMs: 31_000 };
 /** The pause after a failure. */
 const LOGIN_INTERVAL_MS = 8_000;
 
-
 export interface ServerConnectionOptions extends LoginOptions {
   /** Who uses the server, for its activity log. */
   by: string;

@@ -68,8 +68,8 @@ export async function startActivityWriter(
   return {
     id,
     cancelled: cancellation.signal,
-// Read again, because a server may have passed the request on before it was seen here.
-cancelledBy: async () => isResponding ? readCancelRequest(folder, id) : undefined,
+    // Read again, because a server may have passed the request on before it was seen here.
+    cancelledBy: async () => (isResponding ? readCancelRequest(folder, id) : undefined),
     log: (level, message) =>
       writeUpToLimit({ event: 'log', at: now(), level, message: messageText(message) }),
     progress: (update) => {

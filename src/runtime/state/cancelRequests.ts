@@ -20,7 +20,7 @@ export async function requestCancel(folder: string, id: string, by: string): Pro
 
 /** Returns who has asked to cancel an activity that has not ended yet. */
 export function readCancelRequest(folder: string, id: string): Promise<string | undefined> {
-return readSmallText(requestFile(folder, id)).catch(() => undefined);
+  return readSmallText(requestFile(folder, id)).catch(() => undefined);
 }
 
 /** @returns a function that stops watching */

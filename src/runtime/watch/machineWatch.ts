@@ -108,6 +108,10 @@ export class MachineWatch {
       return [];
     });
     this.#hasRunningActivity = activities.some(({ state }) => state === 'running');
-    await this.parts.send({ type: 'activities', now: Date.now(), ...this.#sentActivities.changesTo(activities) });
+    await this.parts.send({
+      type: 'activities',
+      now: Date.now(),
+      ...this.#sentActivities.changesTo(activities),
+    });
   }
 }

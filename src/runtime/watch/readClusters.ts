@@ -17,8 +17,8 @@ export interface MachineConfig {
   usesLastValid: boolean;
   /** The backups of a renamed cluster could not be moved yet. Reading again tries that again. */
   isRenaming?: true;
-/** A file does not exist or is blank. Removing its last cluster leaves neither. */
-isFileMissing?: true;
+  /** A file does not exist or is blank. Removing its last cluster leaves neither. */
+  isFileMissing?: true;
 }
 
 export const NO_CONFIG: MachineConfig = { clusters: [], problems: [], usesLastValid: false };
@@ -48,7 +48,7 @@ export async function readClusters(
     if (parsed !== undefined && (await followRenames({ ...parsed, file }, folders, log)))
       result.isRenaming = true;
     if (clusters.length === 0 && (await isMissingOrBlank(file))) result.isFileMissing = true;
-const known = before.clusters.filter((one) => one.file === file);
+    const known = before.clusters.filter((one) => one.file === file);
     // After a syntax error the parser guesses, and may drop settings such as the encryption.
     const isFileInvalid = problems.some(({ cluster }) => cluster === undefined);
     const merged = isFileInvalid && known.length > 0 ? [] : [...clusters];
@@ -68,5 +68,8 @@ const known = before.clusters.filter((one) => one.file === file);
 }
 
 function isMissingOrBlank(file: string): Promise<boolean> {
-return readConfigText(file).then((read) => !read?.text.trim(), () => false);
+  return readConfigText(file).then(
+    (read) => !read?.text.trim(),
+    () => false,
+  );
 }

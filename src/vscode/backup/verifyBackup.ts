@@ -63,10 +63,13 @@ async function verifyStored(
   const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
   return withDecryption(services, entry, path, configured, (decryption) =>
-    withOwnDamageReport(backup.id, runOperation(services, entry, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
-      source: backupSourceOf(entry, manifest.id),
-      decryption,
-    })),
+    withOwnDamageReport(
+      backup.id,
+      runOperation(services, entry, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
+        source: backupSourceOf(entry, manifest.id),
+        decryption,
+      }),
+    ),
   );
 }
 
@@ -105,6 +108,9 @@ function notifyVerified({ ui, store }: Services, chosen: ListedBackup, result: V
       ? ['Back Up Now', commands.createBackup, { entry }]
       : ['Open', commands.openBackup, chosen];
   const current = store.findBackup(entry, backup.id)?.backup;
-const replace: CommandButton[] = level === 'error' && current && mayReplace(current) ? [[REPLACE.title, REPLACE.command, { entry }]] : [];
-notify(ui[level], message, ...replace, button);
+  const replace: CommandButton[] =
+    level === 'error' && current && mayReplace(current)
+      ? [[REPLACE.title, REPLACE.command, { entry }]]
+      : [];
+  notify(ui[level], message, ...replace, button);
 }

@@ -59,8 +59,11 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   });
   if (!isConfirmed) return;
   const mirror = services.store.mirrorOf(entry);
-if (mirror?.missing.some(({ key }) => key === entry.key)) { mirror.removeMissing(entry); return; }
-let before = '';
+  if (mirror?.missing.some(({ key }) => key === entry.key)) {
+    mirror.removeMissing(entry);
+    return;
+  }
+  let before = '';
   let after = '';
   await changeConfigText(services, configFileOf(entry), (text) => {
     [before, after] = [text, editConfig(text, ['clusters', name], undefined)];

@@ -3,7 +3,12 @@ import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/sheet';
 import { editorErrors } from '../editorErrors';
-import { MAY_BE_RESTORED, errorMessage, nextStepOf, RESULT_UNKNOWN } from '../ui/messages/errorMessage';
+import {
+  MAY_BE_RESTORED,
+  errorMessage,
+  nextStepOf,
+  RESULT_UNKNOWN,
+} from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';

@@ -74,12 +74,14 @@ export function runOperation<M extends LongMethod>(
     });
   };
   const running = withProgress(withServer(title, on), run, abort).catch((error: unknown) => {
-// The page of a restore or an undo shows who has cancelled it.
-const isNews = on.server !== undefined && !abort.signal.aborted && method !== 'restore' && method !== 'undo';
-if (isNews && isCancellation(error)) void services.ui.warn(messageFrom(`${withServer(title, on)}: ${messageOf(error)}`));
-throw error;
-});
-return services.store.refreshAfter(on, running);
+    // The page of a restore or an undo shows who has cancelled it.
+    const isNews =
+      on.server !== undefined && !abort.signal.aborted && method !== 'restore' && method !== 'undo';
+    if (isNews && isCancellation(error))
+      void services.ui.warn(messageFrom(`${withServer(title, on)}: ${messageOf(error)}`));
+    throw error;
+  });
+  return services.store.refreshAfter(on, running);
 }
 
 export function keyPrompt(services: Services, title: string): AskKey {

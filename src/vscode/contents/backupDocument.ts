@@ -82,14 +82,16 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       if (owner) services.changes.open(owner.entry);
     };
     const isSilent = () => services.store.mirrorOf(this)?.silence !== undefined;
-let wasSilent = isSilent();
-const readAfterSilence = () => {
-const { state } = this.#page;
-const isBack = wasSilent && !isSilent();
-wasSilent = isSilent();
-if (isBack && state.kind === 'failed' && state.error.code.startsWith('server.')) void this.start();
-};
-this.#clusterListener = vscode.Disposable.from( services.store.onDidChange(readAfterSilence),
+    let wasSilent = isSilent();
+    const readAfterSilence = () => {
+      const { state } = this.#page;
+      const isBack = wasSilent && !isSilent();
+      wasSilent = isSilent();
+      if (isBack && state.kind === 'failed' && state.error.code.startsWith('server.'))
+        void this.start();
+    };
+    this.#clusterListener = vscode.Disposable.from(
+      services.store.onDidChange(readAfterSilence),
       services.store.onDidChange(summarize),
       services.changes.onDidChange(summarize),
     );
@@ -173,17 +175,15 @@ this.#clusterListener = vscode.Disposable.from( services.store.onDidChange(readA
       throwIfCancelled(reading.signal);
       const owner = findClusterByPath(this.services.store, this, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
-      const { error, ...file } = await this.services.machines
-        .of(this)
-        .call(
-          'inspect',
-          {
-            source: this.#file.source,
-            editorFormat: this.fallbackFormat,
-            decryption: secrets ?? {},
-          },
-          { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
-        );
+      const { error, ...file } = await this.services.machines.of(this).call(
+        'inspect',
+        {
+          source: this.#file.source,
+          editorFormat: this.fallbackFormat,
+          decryption: secrets ?? {},
+        },
+        { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
+      );
       if (this.#reading === reading) this.#decryption = secrets;
       show({ kind: 'shown', shown: { ...file, error: error && toShownError(error) } });
       this.#tellStore(error !== undefined, secrets ?? {});

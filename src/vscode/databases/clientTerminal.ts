@@ -46,21 +46,22 @@ export class ClientTerminal {
   };
 
   /** Leaves the terminal open, so that its output can still be read. */
-endWith(reason: string): void {
-this.#output.fire(`\r\n\r\n${printable(reason)}\r\n`);
-this.#output.dispose();
-}
+  endWith(reason: string): void {
+    this.#output.fire(`\r\n\r\n${printable(reason)}\r\n`);
+    this.#output.dispose();
+  }
 
-dispose(): void {
+  dispose(): void {
     this.#terminal?.dispose();
     this.#output.dispose();
   }
 
   #push(input: Input): void {
     const last = this.#inputs.at(-1);
-// Each read is a round trip to a server, so it takes all keys that were typed meanwhile.
-if (input instanceof Uint8Array && last instanceof Uint8Array) this.#inputs.splice(-1, 1, Buffer.concat([last, input]));
-else this.#inputs.push(input);
+    // Each read is a round trip to a server, so it takes all keys that were typed meanwhile.
+    if (input instanceof Uint8Array && last instanceof Uint8Array)
+      this.#inputs.splice(-1, 1, Buffer.concat([last, input]));
+    else this.#inputs.push(input);
     this.#onInput();
   }
 

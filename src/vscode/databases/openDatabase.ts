@@ -63,10 +63,10 @@ export async function openDatabase(
         return { running: call };
       });
       await running;
-    terminal.dispose();
-} catch (error) {
-terminal.endWith(`${messageOf(error)} To continue, open the database again.`);
-throw error;
+      terminal.dispose();
+    } catch (error) {
+      terminal.endWith(`${messageOf(error)} To continue, open the database again.`);
+      throw error;
     }
   };
   const configured = await configuredDecryption(services, entry);

@@ -113,13 +113,11 @@ async function runSearch(
         onNotSearched: (at, parts) => update(() => results.addNotSearched(at, parts)),
       },
       (on, params) =>
-        services.machines
-          .of(on)
-          .call('searchAllBackups', params, {
-            own: true,
-            signal,
-            progress: (progress) => report(progressText(progress)),
-          }),
+        services.machines.of(on).call('searchAllBackups', params, {
+          own: true,
+          signal,
+          progress: (progress) => report(progressText(progress)),
+        }),
     );
   try {
     await withProgress(

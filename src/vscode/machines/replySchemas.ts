@@ -86,7 +86,8 @@ const updateSchema = z.discriminatedUnion('type', [
         line: z.int().min(1),
       }),
     ),
-    usesLastValid: z.boolean(), isFileMissing: z.literal(true).optional(),
+    usesLastValid: z.boolean(),
+    isFileMissing: z.literal(true).optional(),
   }),
   z.object({
     type: z.literal('backups'),
@@ -104,7 +105,8 @@ const updateSchema = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('observed'), cluster: text, observed: observedSchema }),
   z.object({
-    type: z.literal('activities'), now: time.optional(),
+    type: z.literal('activities'),
+    now: time.optional(),
     changed: z.array(activitySchema),
     order: texts.optional(),
   }),

@@ -35,7 +35,11 @@ export class ServerMemory {
   }
 
   /** Returns the updates that rebuild a mirror. They are not checked yet. `missing`: since when, by cluster name. */
-  async read(): Promise<{ since: number | undefined; missing: Map<unknown, unknown>; updates: unknown[] }> {
+  async read(): Promise<{
+    since: number | undefined;
+    missing: Map<unknown, unknown>;
+    updates: unknown[];
+  }> {
     const [contact, updates] = await Promise.all([
       readLastContact(this.folders, this.server),
       readSmallFile(this.#file, MAX_MESSAGE_BYTES)
@@ -47,17 +51,21 @@ export class ServerMemory {
     return {
       since: typeof since === 'number' ? since : contact && Date.parse(contact.at),
       missing: rest.find((one) => one instanceof Map) ?? new Map(),
-updates: rest.filter((one) => !(one instanceof Map)),
+      updates: rest.filter((one) => !(one instanceof Map)),
     };
   }
 
   /**
- * @param entries those with a `silence` are missing on the server
- * @param isComplete no mistake in the configuration may hide a cluster
- */
+   * @param entries those with a `silence` are missing on the server
+   * @param isComplete no mistake in the configuration may hide a cluster
+   */
   saveSoon(entries: readonly ClusterEntry[], isComplete: boolean): void {
     clearTimeout(this.#timer);
-const missing = new Map(entries.flatMap(({ config, silence }) => silence ? [[config.name, silence.since] as const] : []));
+    const missing = new Map(
+      entries.flatMap(({ config, silence }) =>
+        silence ? [[config.name, silence.since] as const] : [],
+      ),
+    );
     this.#timer = setTimeout(() => {
       this.#save(entries, missing, isComplete).catch((error: unknown) =>
         this.log.warn(
@@ -71,7 +79,11 @@ const missing = new Map(entries.flatMap(({ config, silence }) => silence ? [[con
     clearTimeout(this.#timer);
   }
 
-  async #save(entries: readonly ClusterEntry[], missing: Map<string, unknown>, isComplete: boolean): Promise<void> {
+  async #save(
+    entries: readonly ClusterEntry[],
+    missing: Map<string, unknown>,
+    isComplete: boolean,
+  ): Promise<void> {
     const clusters = entries.map(({ config }) => config);
     const updates: MachineUpdate[] = [
       { type: 'configuration', clusters, problems: [], usesLastValid: false },

@@ -85,7 +85,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     state: state.verdict?.state ?? 'unchecked',
     verdict: verdictDisplay(state, now),
     problems: otherProblemLabels(state),
-...(state.silence && { isRemembered: true }),
+    ...(state.silence && { isRemembered: true }),
     explanation: state.lines
       .slice(0, 3)
       .map(({ text }) => text)

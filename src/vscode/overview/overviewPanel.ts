@@ -117,8 +117,9 @@ class OverviewPanel {
         : drawn;
     }
     const [problem] = store.problems;
-const mistake = problem && `${withServer(problem.file, problem)}, line ${problem.line}: ${problem.message}`;
-const message: OverviewMessage = {
+    const mistake =
+      problem && `${withServer(problem.file, problem)}, line ${problem.line}: ${problem.message}`;
+    const message: OverviewMessage = {
       type: 'overview',
       now: now.getTime(),
       marks,

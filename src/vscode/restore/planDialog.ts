@@ -21,7 +21,12 @@ import type { DialogText } from '../ui/messages/dialog';
 const MAX_NAMES = 2;
 
 /** @param only what the user has selected, if that is not the whole backup */
-export function restoreDialog(plan: AnyPlan, backup: string, only: readonly ItemSelector[] = [], on = THIS_MACHINE) {
+export function restoreDialog(
+  plan: AnyPlan,
+  backup: string,
+  only: readonly ItemSelector[] = [],
+  on = THIS_MACHINE,
+) {
   const databases = 'databases' in plan ? plan.databases : [];
   const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => {
     const database = databases.find(({ place }) => place === id);
@@ -44,7 +49,10 @@ export function restoreDialog(plan: AnyPlan, backup: string, only: readonly Item
   const paths = only.map(({ kind, name }) => `${kind}/${name}`);
   const selected = paths.length > 0 && `Selected: ${truncatedListText(paths, MAX_NAMES)}.`;
   const summary = applicableEntries([selected, effect !== '' && effect]);
-  return { ...dialog(message, summary, losses, plan), accept: withServer(`Restore ${plan.cluster}`, on) };
+  return {
+    ...dialog(message, summary, losses, plan),
+    accept: withServer(`Restore ${plan.cluster}`, on),
+  };
 }
 
 function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {

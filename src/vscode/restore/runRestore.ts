@@ -60,7 +60,14 @@ export async function confirmAndRestore(
   const isRecovery = entry.observed?.awaitsRestore === true;
   const start = performance.now();
   try {
-    const params = { ...target, plan, checkSecrets, payloads, keepsToPlan: !shown.wasOutdated, handOverCopying: () => Promise.resolve() };
+    const params = {
+      ...target,
+      plan,
+      checkSecrets,
+      payloads,
+      keepsToPlan: !shown.wasOutdated,
+      handOverCopying: () => Promise.resolve(),
+    };
     const running = runOperation(
       services,
       entry,
@@ -121,7 +128,10 @@ export async function confirmAndRestore(
     const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
     // A sealed cluster accepts no other restore, so the notification offers to recover it instead.
     if (STILL_SEALED.test(code)) throw error;
-if (RESULT_UNKNOWN.test(code)) { void showCommandError(services, commands.restoreBackup, info); return 'over'; }
+    if (RESULT_UNKNOWN.test(code)) {
+      void showCommandError(services, commands.restoreBackup, info);
+      return 'over';
+    }
     if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
     else if (isWhole) throw error;
     else if (outcome.kind === 'failed')
@@ -183,7 +193,8 @@ async function reportResult(
     backupName,
     typeof revert !== 'string',
     changes,
-    choices.only, shown.entry,
+    choices.only,
+    shown.entry,
   );
   await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
 }
@@ -196,7 +207,13 @@ async function reportIncomplete(
 ): Promise<void> {
   logFailure(services, error);
   const level = error.category === 'cancelled' ? 'warn' : 'error';
-  await notify(services, shown, level, incompleteText(shown.page.shown.plan, error, shown.entry), revert);
+  await notify(
+    services,
+    shown,
+    level,
+    incompleteText(shown.page.shown.plan, error, shown.entry),
+    revert,
+  );
 }
 
 /** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */

@@ -63,7 +63,7 @@ export async function confirmAndUndo(
   try {
     const title = `Undo changes in ${plan.cluster}`;
     const params = { ...target, plan, handOverCopying: () => Promise.resolve() };
-const result = await runOperation(services, entry, title, 'undo', params, abort);
+    const result = await runOperation(services, entry, title, 'undo', params, abort);
     const { error, safetyBackup, dataBackup } = result;
     const revert = revertOfUndo(result);
     const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };

@@ -21,7 +21,11 @@ export async function startServerSchedules(
       if ('secret' in need.reference && (await secrets.storedOrPrompt(need)) === undefined) return;
   }
   const starting = withProgress(`Schedules on ${server}`, ({ signal, report }) =>
-    machine.call('startSchedules', {}, { signal, workId: ulid(), progress: (update) => report(progressText(update)) }),
+    machine.call(
+      'startSchedules',
+      {},
+      { signal, workId: ulid(), progress: (update) => report(progressText(update)) },
+    ),
   );
   const { scheduler } = await store.refreshAfter(machine, starting);
   notify(

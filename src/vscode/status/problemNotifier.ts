@@ -34,12 +34,15 @@ type Action = [title: string, command: string, argument?: object];
 const reportedByCommand = new Set<string>();
 
 /** Leaves the notification about a backup's damage to the verification that the user has started. */
-export async function withOwnDamageReport<T extends { error?: unknown }>(id: string, verifying: Promise<T>): Promise<T> {
-const key = `damaged:${id}`;
-reportedByCommand.add(key);
-const result = await verifying.catch(() => undefined);
-if (result?.error === undefined) reportedByCommand.delete(key);
-return verifying;
+export async function withOwnDamageReport<T extends { error?: unknown }>(
+  id: string,
+  verifying: Promise<T>,
+): Promise<T> {
+  const key = `damaged:${id}`;
+  reportedByCommand.add(key);
+  const result = await verifying.catch(() => undefined);
+  if (result?.error === undefined) reportedByCommand.delete(key);
+  return verifying;
 }
 
 /**
@@ -90,8 +93,8 @@ export class ProblemNotifier extends Observable {
     const kept = [...shown, ...due.map(({ key }) => key)].slice(-MAX_REMEMBERED);
     void this.memory.update(SHOWN_STORAGE_KEY, kept);
     const news = due.filter(({ key }) => !reportedByCommand.has(key));
-if (news.length <= MAX_SEPARATE) for (const notification of news) void this.#show(notification);
-else void this.#show(combineNotifications(news));
+    if (news.length <= MAX_SEPARATE) for (const notification of news) void this.#show(notification);
+    else void this.#show(combineNotifications(news));
   }
 
   #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
@@ -127,7 +130,19 @@ else void this.#show(combineNotifications(news));
           [TRY_AGAIN, commands.createBackup, { entry }],
           ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
         ];
-        return { key, severity, message: { ...message, ...(activity?.state === 'interrupted' && { text: `The scheduled backup of ${name} was interrupted.`, more: text }), code: activity?.error?.code }, actions };
+        return {
+          key,
+          severity,
+          message: {
+            ...message,
+            ...(activity?.state === 'interrupted' && {
+              text: `The scheduled backup of ${name} was interrupted.`,
+              more: text,
+            }),
+            code: activity?.error?.code,
+          },
+          actions,
+        };
       }
       const show: Action = ['Show Overview', commands.showOverview, { entry }];
       const remedy = remedyFor(code, verdict, entry, id);

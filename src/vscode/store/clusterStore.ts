@@ -90,7 +90,8 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /** The machines that do not respond, and have no cluster that could show it. */
   get unknownMachines(): (OnMachine & { silence: Silence })[] {
-    return this.#mirrors.flatMap(({ server, silence, entries, missing }) => silence && entries.length + missing.length === 0 ? { server, silence } : [],
+    return this.#mirrors.flatMap(({ server, silence, entries, missing }) =>
+      silence && entries.length + missing.length === 0 ? { server, silence } : [],
     );
   }
 
@@ -103,14 +104,16 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   /** Without those that a server has lost, so that their names can be used to recover them. */
-entriesOn(on: OnMachine): readonly ClusterEntry[] {
+  entriesOn(on: OnMachine): readonly ClusterEntry[] {
     return this.mirrorOf(on)?.entries ?? [];
   }
 
   /** Newest first. */
   activitiesOf(entry: ClusterEntry): MachineMirror['activities'] {
     const { activities = [], silence } = this.mirrorOf(entry) ?? {};
-return activities.filter(({ cluster, state }) => cluster === entry.config.name && !(silence && state === 'running'));
+    return activities.filter(
+      ({ cluster, state }) => cluster === entry.config.name && !(silence && state === 'running'),
+    );
   }
 
   /** Called when the clusters are first shown. No health is checked before that. */

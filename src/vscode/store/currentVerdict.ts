@@ -58,8 +58,8 @@ function withPlatform(
   ];
   if (error !== undefined) return { backups, vanished, undelivered, unknown: withError(error) };
   // This machine has dated the listing.
-const age = ageOf(platform, new Date(now.getTime() - clockOffsetMs));
-if (hosted === undefined || age > MAX_LISTING_AGE_MS) return undefined;
+  const age = ageOf(platform, new Date(now.getTime() - clockOffsetMs));
+  if (hosted === undefined || age > MAX_LISTING_AGE_MS) return undefined;
   const onPlatform = platformBackupsOf({ ...platform, backups: hosted, warnings });
   return {
     backups: [...backups, ...onPlatform].sort(newerFirst),

@@ -47,8 +47,8 @@ export interface MirrorListener {
 export class MachineMirror implements OnMachine {
   readonly server: string | undefined;
   entries: ClusterEntry[] = [];
-/** What a server last reported of the clusters whose configuration it has lost. */
-missing: ClusterEntry[] = [];
+  /** What a server last reported of the clusters whose configuration it has lost. */
+  missing: ClusterEntry[] = [];
   problems: (FileProblem & OnMachine)[] = [];
   /** Some entries are as they were before a mistake was made in the configuration. */
   usesLastValid = false;
@@ -63,7 +63,7 @@ missing: ClusterEntry[] = [];
   /** Waits for the next update or, without a watch, for the next attempt. */
   #timer: NodeJS.Timeout | undefined;
   #outage: Outage | undefined;
-#clockOffsetMs = 0;
+  #clockOffsetMs = 0;
   #heardAt = 0;
   #rememberedAt = 0;
   #isDisposed = false;
@@ -102,13 +102,13 @@ missing: ClusterEntry[] = [];
   }
 
   /** Accepts the loss of a cluster's configuration. */
-removeMissing({ key }: ClusterEntry): void {
-this.missing = this.missing.filter((entry) => entry.key !== key);
-this.listener.onMachine();
-this.#remember();
-}
+  removeMissing({ key }: ClusterEntry): void {
+    this.missing = this.missing.filter((entry) => entry.key !== key);
+    this.listener.onMachine();
+    this.#remember();
+  }
 
-dispose(): void {
+  dispose(): void {
     this.#isDisposed = true;
     this.#watch?.stop.abort();
     clearTimeout(this.#timer);
@@ -152,10 +152,10 @@ dispose(): void {
     stop.abort();
     this.#watch = undefined;
     const error = toErrorInfo(cause);
-const { pauseMs, isBrief } = (this.#outage ??= new Outage(this)).add(error);
-clearTimeout(this.#timer);
-this.startIn(pauseMs);
-if (error.message === this.silence?.error?.message && isBrief === this.silence.isBrief) return;
+    const { pauseMs, isBrief } = (this.#outage ??= new Outage(this)).add(error);
+    clearTimeout(this.#timer);
+    this.startIn(pauseMs);
+    if (error.message === this.silence?.error?.message && isBrief === this.silence.isBrief) return;
     this.log.warn(`${error.code}: ${error.message} ${error.detail ?? ''}`);
     this.#setSilence({ since: this.silence ? this.silence.since : this.#heardAt, error, isBrief });
   }
@@ -179,12 +179,12 @@ if (error.message === this.silence?.error?.message && isBrief === this.silence.i
         if (update.type === 'configuration') this.#setConfiguration(update);
         if (update.type === 'backups') this.#setBackups(update);
       }
-    this.missing = this.entries.flatMap((entry) => {
-const lostAt = missing.get(entry.config.name);
-return typeof lostAt === 'number' ? asMissing(entry, lostAt) : [];
-});
-this.entries = this.entries.filter(({ config }) => !missing.has(config.name));
-} finally {
+      this.missing = this.entries.flatMap((entry) => {
+        const lostAt = missing.get(entry.config.name);
+        return typeof lostAt === 'number' ? asMissing(entry, lostAt) : [];
+      });
+      this.entries = this.entries.filter(({ config }) => !missing.has(config.name));
+    } finally {
       this.#setSilence({ since });
     }
   }
@@ -200,7 +200,7 @@ this.entries = this.entries.filter(({ config }) => !missing.has(config.name));
     this.#timer?.refresh();
     this.#heardAt = Date.now();
     if (update.type === 'configuration') {
-if (server !== undefined) this.missing = missingClusters(this, update);
+      if (server !== undefined) this.missing = missingClusters(this, update);
       this.#setConfiguration(update);
       this.silence = undefined;
       listener.onMachine();
@@ -216,36 +216,37 @@ if (server !== undefined) this.missing = missingClusters(this, update);
       entry.observed = update.observed;
       listener.onObserved(entry);
     } else if (update.type === 'activities') {
-      if (server !== undefined && update.now !== undefined) this.#setClockOffset(update.now - this.#heardAt);
-const before = this.activities.length;
-this.activities = this.#activities.apply(update).map((activity) => ({ ...activity, server }));
-// Most updates are only a sign of life.
-if (update.changed.length > 0 || this.activities.length !== before) listener.onActivities();
+      if (server !== undefined && update.now !== undefined)
+        this.#setClockOffset(update.now - this.#heardAt);
+      const before = this.activities.length;
+      this.activities = this.#activities.apply(update).map((activity) => ({ ...activity, server }));
+      // Most updates are only a sign of life.
+      if (update.changed.length > 0 || this.activities.length !== before) listener.onActivities();
       if (this.#heardAt - this.#rememberedAt > REMEMBER_MS) this.#remember();
     } else if (update.type === 'warning') listener.onWarning(update.text);
   }
 
   #setClockOffset(ms: number): void {
-if (Math.abs(ms - this.#clockOffsetMs) < CLOCK_TOLERANCE_MS) return;
-this.#clockOffsetMs = ms;
-for (const entry of this.entries) {
-entry.clockOffsetMs = ms;
-this.listener.onObserved(entry);
-}
-}
+    if (Math.abs(ms - this.#clockOffsetMs) < CLOCK_TOLERANCE_MS) return;
+    this.#clockOffsetMs = ms;
+    for (const entry of this.entries) {
+      entry.clockOffsetMs = ms;
+      this.listener.onObserved(entry);
+    }
+  }
 
-#setConfiguration(current: MachineConfig): void {
-const { clusters, problems, usesLastValid } = current;
+  #setConfiguration(current: MachineConfig): void {
+    const { clusters, problems, usesLastValid } = current;
     const types = { systems, judgedCluster, dependsOnPlatform };
     this.entries = clusters.flatMap(
       (config) => createClusterEntry(config, types, this.entries, this) ?? [],
     );
     for (const entry of this.entries) {
-// The machine responds again, but the backups are not listed yet.
-entry.silence &&= { since: entry.silence.since };
-entry.mistake = mistakeOf(entry, current);
-entry.clockOffsetMs = this.#clockOffsetMs;
-}
+      // The machine responds again, but the backups are not listed yet.
+      entry.silence &&= { since: entry.silence.since };
+      entry.mistake = mistakeOf(entry, current);
+      entry.clockOffsetMs = this.#clockOffsetMs;
+    }
     this.problems = problems.map((problem) => ({ ...problem, server: this.server }));
     this.usesLastValid = usesLastValid;
     this.#lists = new Map(

@@ -17,9 +17,13 @@ export class Outage {
   constructor(private readonly on: OnMachine) {}
 
   /** Returns when to try again. */
-  add({ code }: Pick<ErrorInfo, 'code'>, now = performance.now()): { pauseMs: number; isBrief: boolean } {
+  add(
+    { code }: Pick<ErrorInfo, 'code'>,
+    now = performance.now(),
+  ): { pauseMs: number; isBrief: boolean } {
     this.#began ??= now;
-    if (PASSING_ERRORS.test(code) && now - this.#began < BRIEF_MS) return { pauseMs: BRIEF_PAUSE_MS, isBrief: true };
+    if (PASSING_ERRORS.test(code) && now - this.#began < BRIEF_MS)
+      return { pauseMs: BRIEF_PAUSE_MS, isBrief: true };
     const first = FIRST_PAUSE_MS[this.on.server === undefined ? 'local' : 'server'];
     return { pauseMs: Math.min(first * 3 ** this.#longPauses++, MAX_PAUSE_MS), isBrief: false };
   }

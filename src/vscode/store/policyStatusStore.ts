@@ -88,7 +88,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const hasOutdatedSecrets = this.#outdatedSecrets.includes(entry.key);
     return {
       ...clusterState(entry, { ...this.#findingsOf(entry), isRestoring, hasOutdatedSecrets }),
-...(entry.clockOffsetMs ? { clockOffsetMs: entry.clockOffsetMs } : {}),
+      ...(entry.clockOffsetMs ? { clockOffsetMs: entry.clockOffsetMs } : {}),
       ...(this.runs.isBackingUp(entry) && { isBackingUp: true }),
     };
   }
@@ -187,7 +187,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       inputs,
       backups,
       verdict: currentVerdict(entry, listing, now, runsInEditor || running),
-mistake: entry.server && entry.mistake,
+      mistake: entry.server && entry.mistake,
     };
     if (policy !== undefined && backups !== undefined) {
       const last = toLastRun(run, running, backups);
@@ -197,8 +197,8 @@ mistake: entry.server && entry.mistake,
       const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
       findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
       const hasAgent = isRunByAgent({ policy, key }, entry.observed?.runners, now);
-findings.needsEditor = (runsInEditor || runner?.state === 'active') && !hasAgent;
-if (hasAgent) findings.mistake = entry.mistake;
+      findings.needsEditor = (runsInEditor || runner?.state === 'active') && !hasAgent;
+      if (hasAgent) findings.mistake = entry.mistake;
       if (findings.isRunnerUnknown && last.failure === undefined)
         findings.idle = detectIdleSchedules(policy, key, [...backups, ...deleted], now);
     }
@@ -209,7 +209,7 @@ if (hasAgent) findings.mistake = entry.mistake;
 
 /** A machine's own clock has dated its backups and runs, so only that clock gives their age. */
 function timeOn({ clockOffsetMs = 0 }: ClusterEntry): Date {
-return new Date(Date.now() + clockOffsetMs);
+  return new Date(Date.now() + clockOffsetMs);
 }
 
 /**

@@ -31,7 +31,11 @@ export function configProblemNodes(store: ClusterStore, on: OnMachine): SheetNod
   if (!store.mirrorOf(on)?.usesLastValid) return rows;
   return [
     ...rows,
-    noteNode(withServer('configuration', on), 'info', `${on.server === undefined ? 'Using' : 'Showing'} the last valid configuration`),
+    noteNode(
+      withServer('configuration', on),
+      'info',
+      `${on.server === undefined ? 'Using' : 'Showing'} the last valid configuration`,
+    ),
   ];
 }
 

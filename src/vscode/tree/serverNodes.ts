@@ -57,7 +57,7 @@ export function silenceNodes(mirror: MachineMirror): SheetNode[] {
   const error = mirror.silence?.error;
   if (error === undefined) return [];
   const installVerb = error.code === 'server.notInstalled' ? 'install' : 'update';
-return silenceFixes(mirror).map(({ command }) =>
+  return silenceFixes(mirror).map(({ command }) =>
     hintNode(
       mirror,
       command,
@@ -81,10 +81,16 @@ return silenceFixes(mirror).map(({ command }) =>
 }
 
 function missingNodes(mirror: MachineMirror): SheetNode[] {
-const error = mirror.missing[0]?.silence?.error;
-// Other rows then name the cause.
-if (error === undefined || mirror.silence || mirror.problems.length > 0) return [];
-return [hintNode(mirror, commands.recoverServer, { title: 'Configuration lost', words: ['click to recover'], verdict: { tone: 'warning', title: error.message, next: editorAdvice(error) } })];
+  const error = mirror.missing[0]?.silence?.error;
+  // Other rows then name the cause.
+  if (error === undefined || mirror.silence || mirror.problems.length > 0) return [];
+  return [
+    hintNode(mirror, commands.recoverServer, {
+      title: 'Configuration lost',
+      words: ['click to recover'],
+      verdict: { tone: 'warning', title: error.message, next: editorAdvice(error) },
+    }),
+  ];
 }
 
 function hintNode({ server }: OnMachine, command: CommandId, sheet: RowSheet): SheetNode {

@@ -74,10 +74,15 @@ export function silenceFixes({ server, silence }: Pick<ClusterEntry, 'server' | 
   });
   if (server === undefined) return [fix('Refresh', commands.refreshClusters)];
   if (silence?.error === undefined) return [];
-  if (isClusterMissing(silence)) return [fix('Recover from Copies…', commands.recoverServer), fix('Open Configuration', commands.openConfig)];
-if (silence.error.code === 'server.notInstalled') return [fix('Install…', commands.updateServer)];
-if (NEEDS_UPDATE.test(silence.error.code)) return [fix('Update Server…', commands.updateServer)];
+  if (isClusterMissing(silence))
+    return [
+      fix('Recover from Copies…', commands.recoverServer),
+      fix('Open Configuration', commands.openConfig),
+    ];
+  if (silence.error.code === 'server.notInstalled') return [fix('Install…', commands.updateServer)];
+  if (NEEDS_UPDATE.test(silence.error.code)) return [fix('Update Server…', commands.updateServer)];
   const connect = fix('Connect', commands.connectServer);
-  const mayBeLost = silence.since !== undefined && !silence.isBrief && silence.error.code !== 'server.newer';
+  const mayBeLost =
+    silence.since !== undefined && !silence.isBrief && silence.error.code !== 'server.newer';
   return mayBeLost ? [connect, fix('Recover on a New Server…', commands.recoverServer)] : [connect];
 }

@@ -41,7 +41,10 @@ export const UPDATE_SECRETS = {
   ...remedy(commands.setUpSchedules, 'Update Secrets…', 'update'),
   menu: 'problem',
 };
-const OPEN_CONFIGURATION = { ...remedy(commands.openConfig, 'Open Configuration', 'open'), menu: 'problem' };
+const OPEN_CONFIGURATION = {
+  ...remedy(commands.openConfig, 'Open Configuration', 'open'),
+  menu: 'problem',
+};
 const RESTORE = remedy(commands.restoreBackup, 'Restore…', 'restore');
 const REHEARSE = remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse');
 const RESOLVE = remedy(commands.resolveRestore, 'Resolve…', 'resolve');
@@ -81,7 +84,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   keysChanged: BACK_UP,
   dataUnread: VERIFY,
   settingsOff: OPEN_CONFIGURATION,
-mistake: OPEN_CONFIGURATION,
+  mistake: OPEN_CONFIGURATION,
   notOpened: remedy(commands.enterSecrets, 'Enter Secrets…', 'enter'),
   outdatedSecrets: UPDATE_SECRETS,
   overdue: BACK_UP,

@@ -41,7 +41,7 @@ const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable',
   info: 'Only a copy',
   open: 'Not verified',
-minor: 'Safety or partial backup',
+  minor: 'Safety or partial backup',
   warning: 'Has a problem',
   bad: 'Damaged, missing or failed',
 };
@@ -159,9 +159,11 @@ function Clusters(
       );
     }
   };
-  const ringNames = clusters.filter((one) => marksOf(one).some(({ style }) => style === 'open')).map(({ isRemembered }) => isRemembered ? 'not known now' : 'not verified');
-const open = capitalised([...new Set(ringNames)].join(', or '));
-const styles = new Set<string>(all.map(({ style }) => style));
+  const ringNames = clusters
+    .filter((one) => marksOf(one).some(({ style }) => style === 'open'))
+    .map(({ isRemembered }) => (isRemembered ? 'not known now' : 'not verified'));
+  const open = capitalised([...new Set(ringNames)].join(', or '));
+  const styles = new Set<string>(all.map(({ style }) => style));
   return (
     <>
       <div class="toolbar">

@@ -20,7 +20,10 @@ describe('The samples of npm start', () => {
   it('include each cluster type, and a server', () => {
     const types = samplesOf('--with', 'all').map((name) => name.replace('compose', 'docker'));
     // OpenBao has no package here, and is treated like Vault.
-    assert.deepEqual([...types, 'openbao'].sort(), [...systems.map(({ id }) => id), 'server'].sort());
+    assert.deepEqual(
+      [...types, 'openbao'].sort(),
+      [...systems.map(({ id }) => id), 'server'].sort(),
+    );
   });
 
   it('start without those that can’t run here, and say in one line what to do', async () => {

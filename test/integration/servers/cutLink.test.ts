@@ -31,22 +31,43 @@ describe('Work on a server whose link is cut', () => {
   async function start(entry: object, restores?: string) {
     const { name, address, home } = server;
     const task: LaptopTask = { server: { name, address, home }, entry, id: ulid(), restores };
-    const child = startProcess(process.execPath, [join(__dirname, 'laptopChild.js'), JSON.stringify(task)], { env: laptop.env });
+    const child = startProcess(
+      process.execPath,
+      [join(__dirname, 'laptopChild.js'), JSON.stringify(task)],
+      { env: laptop.env },
+    );
     const folder = server.pathOf(`${home}/.local/state/cluster-backup/activities`);
     const activities = openActivityFolder({ folder, clock: { now: () => new Date() } });
     const activity = async () => (await activities.list(3)).find(({ id }) => id === task.id);
-    await waitFor('the work to start', activity, { ...WAIT, everyMs: 100, giveUp: () => (child.ended() ? child.output() : undefined) });
+    await waitFor('the work to start', activity, {
+      ...WAIT,
+      everyMs: 100,
+      giveUp: () => (child.ended() ? child.output() : undefined),
+    });
     return {
       child,
-      onServer: () => waitFor('the work to end', () => activity().then((one) => (one?.finished ? one : undefined)), { ...WAIT, everyMs: 300 }),
+      onServer: () =>
+        waitFor(
+          'the work to end',
+          () => activity().then((one) => (one?.finished ? one : undefined)),
+          { ...WAIT, everyMs: 300 },
+        ),
       onLaptop: () => waitFor('the result', () => /^ended: (.*)/m.exec(child.output())?.[1], WAIT),
     };
   }
 
-  async function play(kind: keyof typeof durationMs, note: string, cut?: (typeof CUTS)[number], share = 0) {
+  async function play(
+    kind: keyof typeof durationMs,
+    note: string,
+    cut?: (typeof CUTS)[number],
+    share = 0,
+  ) {
     const { link } = server;
     await inShop(`printf ${note} | tee /files/note > /public/note`);
-    const { child, onServer, onLaptop } = await start(COMPOSE, kind === 'restore' ? saved.id : undefined);
+    const { child, onServer, onLaptop } = await start(
+      COMPOSE,
+      kind === 'restore' ? saved.id : undefined,
+    );
     if (cut !== undefined) await delay(share * durationMs[kind]);
     if (cut === 'reset') link.reset();
     if (cut === 'silence') link.state = 'silent';
@@ -56,8 +77,14 @@ describe('Work on a server whose link is cut', () => {
     assert.equal(state, 'done', error?.message);
     durationMs[kind] = Math.min(durationMs[kind], Date.parse(finished) - Date.parse(started));
     if (kind === 'backup') saved = { id: backupId, note };
-    assert.equal(await docker('ps', '--all', '--format', '{{.Names}} {{.State}}'), 'shop-web-1 running\n');
-    assert.equal(await docker('inspect', '--format', '{{.HostConfig.RestartPolicy.Name}}', 'shop-web-1'), 'always\n');
+    assert.equal(
+      await docker('ps', '--all', '--format', '{{.Names}} {{.State}}'),
+      'shop-web-1 running\n',
+    );
+    assert.equal(
+      await docker('inspect', '--format', '{{.HostConfig.RestartPolicy.Name}}', 'shop-web-1'),
+      'always\n',
+    );
     assert.equal(await inShop('cat /files/note /public/note'), saved.note.repeat(2));
 
     if (cut === 'silence') link.reset('laptop');
@@ -85,7 +112,8 @@ describe('Work on a server whose link is cut', () => {
   }
 
   describe('while the cluster does not respond', () => {
-    const signalConsul = (signal: string) => void process.kill(server.consul?.pids()[0] ?? assert.fail(), signal);
+    const signalConsul = (signal: string) =>
+      void process.kill(server.consul?.pids()[0] ?? assert.fail(), signal);
     const startBackup = () => start({ system: 'consul', address: 'http://127.0.0.1:8500' });
     beforeEach(() => signalConsul('SIGSTOP'));
     afterEach(() => signalConsul('SIGCONT'));

@@ -7,16 +7,27 @@ import type { ServerConnection } from '../../../src/runtime/servers/serverConnec
 import { type Laptop, startLaptop } from '../../programs/server/laptop';
 import { COPIES, type RunningServer, startServer } from '../../programs/server/server';
 import { expectError } from '../../support/expectError';
-import { DIST, configure, handlesOf, installOn, withConnection } from '../../support/machines/connectedServer';
+import {
+  DIST,
+  configure,
+  handlesOf,
+  installOn,
+  withConnection,
+} from '../../support/machines/connectedServer';
 
-const NIGHTLY = { system: 'consul', copies: [COPIES], policy: { schedules: [{ interval: '1d', count: 7 }] } };
+const NIGHTLY = {
+  system: 'consul',
+  copies: [COPIES],
+  policy: { schedules: [{ interval: '1d', count: 7 }] },
+};
 
 /** Each test continues where the previous one ended. */
 describe('A server without Node.js and restic', function () {
   this.bail(true);
   let laptop: Laptop;
   let server: RunningServer;
-  const connected = <T>(use: (connection: ServerConnection) => Promise<T>) => withConnection(server, laptop, use);
+  const connected = <T>(use: (connection: ServerConnection) => Promise<T>) =>
+    withConnection(server, laptop, use);
   const connect = () => connected((connection) => connection.connect());
   const addStandIn = (name: string, script: string) =>
     writeFile(server.pathOf(`/usr/local/bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -30,14 +41,23 @@ describe('A server without Node.js and restic', function () {
 
   it('reports a missing or released command as such, although its login prints text', async () => {
     await expectError(connect(), 'server.notInstalled');
-    await addStandIn('cluster-backup', 'case $1 in --version) echo 0.4.0 ;; *) echo "Usage: cluster-backup agent [options]" ;; esac');
+    await addStandIn(
+      'cluster-backup',
+      'case $1 in --version) echo 0.4.0 ;; *) echo "Usage: cluster-backup agent [options]" ;; esac',
+    );
     await expectError(connect(), 'server.outdated');
   });
 
   it('is refused if Node.js has no build for it', async () => {
-    for (const [name, output] of [['ldd', 'musl libc'], ['uname', 'riscv64']] as const) {
+    for (const [name, output] of [
+      ['ldd', 'musl libc'],
+      ['uname', 'riscv64'],
+    ] as const) {
       await addStandIn(name, `echo ${output}`);
-      assert.match((await expectError(installOn(server, laptop), 'install.noBuild')).message, /with musl|on riscv64/);
+      assert.match(
+        (await expectError(installOn(server, laptop), 'install.noBuild')).message,
+        /with musl|on riscv64/,
+      );
       await server.runAsRoot(`rm /usr/local/bin/${name}`);
     }
   });
@@ -51,7 +71,10 @@ describe('A server without Node.js and restic', function () {
 
   it('reports a full disk, and keeps no part of the upload', async () => {
     await server.runAsRoot('mkdir .local; mount -t tmpfs -o size=1m none .local');
-    assert.match((await expectError(installOn(server, laptop), 'install.failed')).message, /No space left/);
+    assert.match(
+      (await expectError(installOn(server, laptop), 'install.failed')).message,
+      /No space left/,
+    );
     assert.equal(await server.runAsRoot('find .local -type f; umount .local; rmdir .local'), '');
   });
 
@@ -59,7 +82,10 @@ describe('A server without Node.js and restic', function () {
     laptop.downloadFaults.restic = 'missing';
     server.link.logins = 0;
     const { lines, warnings } = await installOn(server, laptop);
-    assert.match(lines.join('\n'), /^Update Cluster Backup from 0\.4\.0.*\nDownload Node.*\nDownload restic/);
+    assert.match(
+      lines.join('\n'),
+      /^Update Cluster Backup from 0\.4\.0.*\nDownload Node.*\nDownload restic/,
+    );
     assert.match(warnings.join(), /^restic \S+ could not be downloaded/);
     assert.equal(server.link.logins, 1);
     assert.equal(await server.run('cluster-backup --version'), `${VERSION}\n`);
@@ -77,17 +103,27 @@ describe('A server without Node.js and restic', function () {
     await addStandIn('systemctl', 'echo LANG=C');
     await addStandIn('loginctl', 'exit 1');
     await configure(server, { plain: NIGHTLY });
-    assert.deepEqual(await connected((connection) => connection.call('startSchedules', {})), { scheduler: 'cron' });
+    assert.deepEqual(await connected((connection) => connection.call('startSchedules', {})), {
+      scheduler: 'cron',
+    });
     assert.match(await server.run(`ls ${COPIES}/plain`), /\.snap$/m);
   });
 
   it('keeps all secrets that two people store at the same time', async () => {
     const store = (names: string[]) =>
-      connected((connection) => Promise.all(names.map((variable) => connection.call('storeSecret', { variable, value: `it's "$${variable}" \\ here` }))));
+      connected((connection) =>
+        Promise.all(
+          names.map((variable) =>
+            connection.call('storeSecret', { variable, value: `it's "$${variable}" \\ here` }),
+          ),
+        ),
+      );
     await Promise.all([store(['A', 'B', 'C']), store(['D', 'E', 'F'])]);
     const names = ['A', 'B', 'C', 'D', 'E', 'F'];
     assert.equal(
-      await server.run(`cd .config/cluster-backup; stat -c %a secrets; . ./secrets; printenv ${names.join(' ')}`),
+      await server.run(
+        `cd .config/cluster-backup; stat -c %a secrets; . ./secrets; printenv ${names.join(' ')}`,
+      ),
       `600\n${names.map((name) => `it's "$${name}" \\ here\n`).join('')}`,
     );
   });
@@ -99,7 +135,9 @@ describe('A server without Node.js and restic', function () {
     await connected(async (connection) => {
       await connection.connect();
       // As after two other updates.
-      await server.run(`cd ${PROGRAM_FOLDER}; mkdir builds/0.1.0_old; sed -i 's/^build=.*/build=0.2.0_old/' cluster-backup`);
+      await server.run(
+        `cd ${PROGRAM_FOLDER}; mkdir builds/0.1.0_old; sed -i 's/^build=.*/build=0.2.0_old/' cluster-backup`,
+      );
       assert.deepEqual((await installOn(server, laptop, dist)).warnings, []);
       assert.notDeepEqual(await connection.call('listActivities', {}), []);
     });
@@ -107,7 +145,10 @@ describe('A server without Node.js and restic', function () {
   });
 
   it('runs its schedules after the update, with a secret that was stored after they were set up', async () => {
-    await configure(server, { plain: NIGHTLY, secret: { ...NIGHTLY, encryption: { passphrase: { env: 'A' } } } });
+    await configure(server, {
+      plain: NIGHTLY,
+      secret: { ...NIGHTLY, encryption: { passphrase: { env: 'A' } } },
+    });
     await server.runCrontab();
     assert.match(await server.run(`ls ${COPIES}/secret`), /\.gpg$/m);
   });
@@ -119,17 +160,26 @@ describe('A server without Node.js and restic', function () {
     );
     await connected(async (connection) => {
       const { configFile, clusters } = await connection.connect();
-      assert.deepEqual([configFile, clusters?.[0]?.locations], [`${server.home}/own.jsonc`, [COPIES]]);
+      assert.deepEqual(
+        [configFile, clusters?.[0]?.locations],
+        [`${server.home}/own.jsonc`, [COPIES]],
+      );
       assert.ok(await handlesOf(connection)('TOKEN'));
     });
   });
 
   it('says which side to update, and is never downgraded', async () => {
-    const replaceProgram = (script: string) => server.run(`cat > ${PROGRAM_FOLDER}/cluster-backup`, `#!/bin/sh\n${script}\n`);
+    const replaceProgram = (script: string) =>
+      server.run(`cat > ${PROGRAM_FOLDER}/cluster-backup`, `#!/bin/sh\n${script}\n`);
     await replaceProgram('exec missing-node');
     assert.match((await expectError(connect(), 'server.notInstalled')).message, /missing-node/);
-    for (const [version, code] of [['0.1.0', 'outdated'], ['99.0.0', 'newer']] as const) {
-      await replaceProgram(`build=${version}_0\nprintf '${version}\\n\\036{"type":"welcome","version":"${version}"}\\n'`);
+    for (const [version, code] of [
+      ['0.1.0', 'outdated'],
+      ['99.0.0', 'newer'],
+    ] as const) {
+      await replaceProgram(
+        `build=${version}_0\nprintf '${version}\\n\\036{"type":"welcome","version":"${version}"}\\n'`,
+      );
       await expectError(connect(), `server.${code}`);
     }
     assert.deepEqual((await installOn(server, laptop)).lines, []);
@@ -138,7 +188,8 @@ describe('A server without Node.js and restic', function () {
   it('gets few logins if each one fails', async () => {
     Object.assign(server.link, { state: 'down', logins: 0 });
     await connected(async (connection) => {
-      for (let attempt = 0; attempt < 10; attempt++) await expectError(connection.connect(), 'server.unreachable');
+      for (let attempt = 0; attempt < 10; attempt++)
+        await expectError(connection.connect(), 'server.unreachable');
     });
     server.link.state = 'up';
     assert.equal(server.link.logins, 4);
@@ -153,6 +204,9 @@ describe('A server without Node.js and restic', function () {
     await writeFile(laptop.knownHosts, '');
     assert.match((await expectError(connect(), 'server.hostKey')).message, /not trusted yet/);
     const withoutSsh = { home: laptop.home, env: { PATH: laptop.home } };
-    assert.match((await expectError(installOn(server, withoutSsh), 'server.unreachable')).next, /^Install ssh/);
+    assert.match(
+      (await expectError(installOn(server, withoutSsh), 'server.unreachable')).next,
+      /^Install ssh/,
+    );
   });
 });

@@ -1,7 +1,12 @@
 import { toErrorInfo } from '../../../src/core/errors';
 import type { AnyRestorePlan } from '../../../src/core/plan';
 import type { Server } from '../../../src/runtime/servers/serverList';
-import { clusterOf, connectionTo, handlesOf, newWork } from '../../support/machines/connectedServer';
+import {
+  clusterOf,
+  connectionTo,
+  handlesOf,
+  newWork,
+} from '../../support/machines/connectedServer';
 
 // A laptop that can be killed. It prints "calling", each phase, and "ended: done" or the error's code. Ctrl+C cancels.
 
@@ -22,10 +27,19 @@ async function main({ server, entry, id, restores }: LaptopTask): Promise<void> 
   try {
     await connection.connect();
     const cluster = await clusterOf('prod', entry, server.home, handlesOf(connection));
-    const source = { kind: 'backup', backupFolder: cluster.backupFolder, id: restores ?? '' } as const;
+    const source = {
+      kind: 'backup',
+      backupFolder: cluster.backupFolder,
+      id: restores ?? '',
+    } as const;
     let plan: AnyRestorePlan | undefined;
     if (restores !== undefined)
-      plan = await connection.call('planRestore', { source, cluster, choices: { conflict: 'replace' }, safetyBackup: true });
+      plan = await connection.call('planRestore', {
+        source,
+        cluster,
+        choices: { conflict: 'replace' },
+        safetyBackup: true,
+      });
     console.log('calling');
     if (plan) await connection.call('restore', { source, cluster, plan, activityId: id }, options);
     else await connection.call('backup', { cluster, mode: 'consistent', activityId: id }, options);

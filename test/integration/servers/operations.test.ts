@@ -9,9 +9,22 @@ import { type Laptop, startLaptop } from '../../programs/server/laptop';
 import { type RunningServer, startServer } from '../../programs/server/server';
 import { waitFor } from '../../programs/wait';
 import { expectError } from '../../support/expectError';
-import { DIST, clusterOf, connectionTo, handlesOf, installOn, newWork, quietContext, startShop, withConnection } from '../../support/machines/connectedServer';
+import {
+  DIST,
+  clusterOf,
+  connectionTo,
+  handlesOf,
+  installOn,
+  newWork,
+  quietContext,
+  startShop,
+  withConnection,
+} from '../../support/machines/connectedServer';
 
-const SECRETS = { TOKEN: '5b0f6c1e-52d7-4c0b-8a55-0d3c9e7f1a22', PASSPHRASE: 'a passphrase that stays on the server' };
+const SECRETS = {
+  TOKEN: '5b0f6c1e-52d7-4c0b-8a55-0d3c9e7f1a22',
+  PASSPHRASE: 'a passphrase that stays on the server',
+};
 const encryption = { passphrase: { env: 'PASSPHRASE' } };
 
 describe('The table of operations', () => {
@@ -24,15 +37,23 @@ describe('The table of operations', () => {
 
   before(async () => {
     laptop = await startLaptop();
-    server = await startServer(laptop, { docker: true, consul: { acl: { masterToken: SECRETS.TOKEN } } });
+    server = await startServer(laptop, {
+      docker: true,
+      consul: { acl: { masterToken: SECRETS.TOKEN } },
+    });
     await Promise.all([installOn(server, laptop), startShop(server)]);
     await withConnection(server, laptop, async (connection) => {
-      for (const [variable, value] of Object.entries(SECRETS)) await connection.call('storeSecret', { variable, value });
+      for (const [variable, value] of Object.entries(SECRETS))
+        await connection.call('storeSecret', { variable, value });
     });
     const wire = join(laptop.home, 'wire');
     const ssh = findOnPath('ssh', laptop.env['PATH']) ?? '';
     await mkdir(join(laptop.home, 'bin'));
-    await writeFile(join(laptop.home, 'bin/ssh'), `#!/bin/sh\ntee -a ${wire} | ${ssh} "$@" | tee -a ${wire}\n`, { mode: 0o755 });
+    await writeFile(
+      join(laptop.home, 'bin/ssh'),
+      `#!/bin/sh\ntee -a ${wire} | ${ssh} "$@" | tee -a ${wire}\n`,
+      { mode: 0o755 },
+    );
     server.link.logins = 0;
   });
   after(async () => {
@@ -43,15 +64,30 @@ describe('The table of operations', () => {
   const machines = {
     'in a child process'(by: string) {
       const { home } = laptop;
-      const options = { activities: join(home, 'activities'), state: join(home, 'state'), by, env: {} };
+      const options = {
+        activities: join(home, 'activities'),
+        state: join(home, 'state'),
+        by,
+        env: {},
+      };
       const connection = new OperationsClient(join(DIST, 'workers'), options, quietContext.log);
-      const secretOf = (variable: string) => Promise.resolve(SECRETS[variable as keyof typeof SECRETS]);
+      const secretOf = (variable: string) =>
+        Promise.resolve(SECRETS[variable as keyof typeof SECRETS]);
       return { connection, home, secretOf, address: consul().address, host: engine().host };
     },
     'on a server'(by: string) {
-      const env = { ...laptop.env, PATH: `${join(laptop.home, 'bin')}:${laptop.env['PATH'] ?? ''}` };
+      const env = {
+        ...laptop.env,
+        PATH: `${join(laptop.home, 'bin')}:${laptop.env['PATH'] ?? ''}`,
+      };
       const connection = connectionTo(server, { env, home: laptop.home }, by);
-      return { connection, home: server.home, secretOf: handlesOf(connection), address: 'http://127.0.0.1:8500', host: 'unix:///run/docker.sock' };
+      return {
+        connection,
+        home: server.home,
+        secretOf: handlesOf(connection),
+        address: 'http://127.0.0.1:8500',
+        host: 'unix:///run/docker.sock',
+      };
     },
   };
 
@@ -71,7 +107,12 @@ describe('The table of operations', () => {
     opened.push(connection);
     return {
       connection: connection as Connection,
-      consul: await clusterOf('consul', { system: 'consul', address, token: { env: 'TOKEN' }, encryption }, home, secretOf),
+      consul: await clusterOf(
+        'consul',
+        { system: 'consul', address, token: { env: 'TOKEN' }, encryption },
+        home,
+        secretOf,
+      ),
       compose: await clusterOf('compose', { system: 'docker', host, encryption }, home, secretOf),
     };
   }
@@ -80,7 +121,8 @@ describe('The table of operations', () => {
     describe(where, () => {
       let ada: Awaited<ReturnType<typeof open>>;
       let grace: Connection;
-      const activityOf = async (id: string) => (await grace.call('listActivities', {})).find((one) => one.id === id);
+      const activityOf = async (id: string) =>
+        (await grace.call('listActivities', {})).find((one) => one.id === id);
 
       before(async () => {
         ada = await open(where, 'ada');
@@ -93,22 +135,40 @@ describe('The table of operations', () => {
           const { backupFolder, decryption } = cluster;
           await data[name].write('saved');
           const making = newWork();
-          const { backup } = await connection.call('backup', { cluster, activityId: making.activityId }, making.options);
+          const { backup } = await connection.call(
+            'backup',
+            { cluster, activityId: making.activityId },
+            making.options,
+          );
           assert.equal(backup?.manifest.encryption.kind, 'passphrase');
           const source = { kind: 'backup', backupFolder, id: backup.manifest.id } as const;
           assert.equal((await connection.call('verify', { source, decryption })).error, undefined);
           const session = await connection.call('contentsOpen', { source, decryption });
-          assert.match(JSON.stringify(await connection.call('contentsList', { session, path: '', limit: 50 })), name === 'consul' ? /kv/ : /volume/);
-          await expectError(connection.call('contentsRead', { session, path: 'kv/none', secrets: false }), 'contents.notThere');
+          assert.match(
+            JSON.stringify(await connection.call('contentsList', { session, path: '', limit: 50 })),
+            name === 'consul' ? /kv/ : /volume/,
+          );
+          await expectError(
+            connection.call('contentsRead', { session, path: 'kv/none', secrets: false }),
+            'contents.notThere',
+          );
 
           await data[name].write('broken');
           const choices = name === 'compose' ? ({ conflict: 'replace' } as const) : undefined;
-          const plan = await connection.call('planRestore', { source, cluster, choices, safetyBackup: true });
+          const plan = await connection.call('planRestore', {
+            source,
+            cluster,
+            choices,
+            safetyBackup: true,
+          });
           const { activityId, options } = newWork();
           await connection.call('restore', { source, cluster, plan, activityId }, options);
           assert.equal(await data[name].read(), 'saved');
           const activity = await activityOf(activityId);
-          assert.deepEqual([activity?.kind, activity?.state, activity?.by], ['restore', 'done', 'ada']);
+          assert.deepEqual(
+            [activity?.kind, activity?.state, activity?.by],
+            ['restore', 'done', 'ada'],
+          );
         });
       }
 
@@ -119,12 +179,21 @@ describe('The table of operations', () => {
           const [pid = assert.fail()] = consul().pids();
           process.kill(pid, 'SIGSTOP');
           try {
-            const call = ada.connection.call('backup', { cluster: ada.consul, activityId }, { ...options, signal: abort.signal });
+            const call = ada.connection.call(
+              'backup',
+              { cluster: ada.consul, activityId },
+              { ...options, signal: abort.signal },
+            );
             const cancelled = expectError(call, 'core.cancelled');
-            await waitFor('the backup to start', () => activityOf(activityId), { timeoutMs: 60_000 });
+            await waitFor('the backup to start', () => activityOf(activityId), {
+              timeoutMs: 60_000,
+            });
             if (who === 'its caller') abort.abort();
             else await grace.call('cancelActivity', { id: activityId });
-            assert.equal((await cancelled).message.startsWith('Cancelled by '), who === 'another person');
+            assert.equal(
+              (await cancelled).message.startsWith('Cancelled by '),
+              who === 'another person',
+            );
           } finally {
             process.kill(pid, 'SIGCONT');
           }
@@ -137,7 +206,10 @@ describe('The table of operations', () => {
           assert.equal(server.link.logins, 2);
           const wire = await readFile(join(laptop.home, 'wire'), 'utf8');
           assert.match(wire, /"welcome"[^]*"lookUpSecret"/);
-          assert.deepEqual(Object.values(SECRETS).filter((secret) => wire.includes(secret)), []);
+          assert.deepEqual(
+            Object.values(SECRETS).filter((secret) => wire.includes(secret)),
+            [],
+          );
         });
     });
   }

@@ -17,13 +17,28 @@ describe('A server with systemd, behind a stand-in for ssh', () => {
   let client: Client;
 
   before(async () => {
-    const [folder, consul, downloads] = await Promise.all([temporaryFolder('systemd'), startConsul(), startDownloadSite()]);
+    const [folder, consul, downloads] = await Promise.all([
+      temporaryFolder('systemd'),
+      startConsul(),
+      startDownloadSite(),
+    ]);
     stops.push(folder.remove, consul.stop, downloads.stop);
     const home = join(folder.path, 'home');
     await mkdir(join(home, '.config/cluster-backup'), { recursive: true });
-    const prod = { system: 'consul', address: consul.address, policy: { schedules: [{ interval: '1d', count: 7 }] } };
-    await writeFile(join(home, '.config/cluster-backup/cluster-backup.jsonc'), JSON.stringify({ clusters: { prod } }));
-    machine = await startSystemdMachine({ [home]: '/srv/home', [process.execPath]: '/srv/node', [await ensureRestic()]: '/srv/restic' });
+    const prod = {
+      system: 'consul',
+      address: consul.address,
+      policy: { schedules: [{ interval: '1d', count: 7 }] },
+    };
+    await writeFile(
+      join(home, '.config/cluster-backup/cluster-backup.jsonc'),
+      JSON.stringify({ clusters: { prod } }),
+    );
+    machine = await startSystemdMachine({
+      [home]: '/srv/home',
+      [process.execPath]: '/srv/node',
+      [await ensureRestic()]: '/srv/restic',
+    });
     stops.push(() => machine.stop());
     const login = `#!/bin/sh\nexec ${machine.enter.join(' ')} env -i HOME=/srv/home PATH=/srv:/usr/bin:/bin sh\n`;
     await writeFile(join(folder.path, 'ssh'), login, { mode: 0o755 });
@@ -34,15 +49,21 @@ describe('A server with systemd, behind a stand-in for ssh', () => {
   });
 
   it('runs the schedules as a service without a port, which gets a secret that is stored later', async () => {
-    const until = (script: string) => waitFor(script, () => machine.run('sh', '-c', script), { timeoutMs: 60_000, everyMs: 500 });
+    const until = (script: string) =>
+      waitFor(script, () => machine.run('sh', '-c', script), { timeoutMs: 60_000, everyMs: 500 });
     await installOn(SERVER, client);
     await withConnection(SERVER, client, async (connection) => {
       assert.deepEqual(await connection.call('startSchedules', {}), { scheduler: 'systemd' });
       await until('journalctl | grep "prod: made"');
       await connection.call('storeSecret', { variable: 'LATER', value: 'a later secret' });
     });
-    await until('grep -a "LATER=a later secret" /proc/$(systemctl show -P MainPID cluster-backup-agent)/environ');
+    await until(
+      'grep -a "LATER=a later secret" /proc/$(systemctl show -P MainPID cluster-backup-agent)/environ',
+    );
     await withConnection(SERVER, client, (connection) => connection.call('startSchedules', {}));
-    assert.match(await machine.run('systemctl', 'cat', 'cluster-backup-agent'), /^ExecStart=\S+\/program\/cluster-backup agent .* --no-listen$/m);
+    assert.match(
+      await machine.run('systemctl', 'cat', 'cluster-backup-agent'),
+      /^ExecStart=\S+\/program\/cluster-backup agent .* --no-listen$/m,
+    );
   });
 });

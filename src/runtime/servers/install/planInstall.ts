@@ -31,8 +31,8 @@ const PROCESSORS = new Map<string, Machine['arch']>([
 export interface InstallPlan {
   /** What will be done, as sentences. Empty if the server needs nothing. */
   lines: string[];
-/** The version that the server has, if that starts. */
-version?: string | undefined;
+  /** The version that the server has, if that starts. */
+  version?: string | undefined;
   build?: Build | undefined;
   node?: Download | undefined;
   restic?: Download | undefined;
@@ -45,7 +45,11 @@ version?: string | undefined;
  * @param keepsFitting a version that this one can connect to stays as it is
  * @throws `server.*`, `install.noBuild`
  */
-export async function planInstall(login: ServerLogin, distFolder: string, { keepsFitting = false } = {}): Promise<InstallPlan> {
+export async function planInstall(
+  login: ServerLogin,
+  distFolder: string,
+  { keepsFitting = false } = {},
+): Promise<InstallPlan> {
   // The image of a pod decides what it has.
   if (login.address.program === 'kubectl') return { lines: [] };
   const [{ output }, own] = await Promise.all([
@@ -60,7 +64,8 @@ export async function planInstall(login: ServerLogin, distFolder: string, { keep
   if (installed === '' && order >= 0 && fact('connects') === 'yes') return { lines: [] };
 
   const starts = version !== '';
-if (keepsFitting && starts && fact('connects') === 'yes' && compareWithOwnVersion(version) === 0) return { lines: [] };
+  if (keepsFitting && starts && fact('connects') === 'yes' && compareWithOwnVersion(version) === 0)
+    return { lines: [] };
   const build = order > 0 || (starts && installed === own.name) ? undefined : own;
   const needsNode =
     (build !== undefined || !starts) && compareVersions(fact('node'), OLDEST_NODE) < 0;

@@ -87,7 +87,7 @@ const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
   [/^editor\.untrusted$/, ['Manage Workspace Trust', 'workbench.trust.manage']],
   [/^editor\.(noBackups|notAllowed)$/, ACTIONS.backUp],
   [RESULT_UNKNOWN, ['Show Activity', `${views.activity}.focus`]],
-[NEEDS_UPDATE, ['Update Server…', commands.updateServer]],
+  [NEEDS_UPDATE, ['Update Server…', commands.updateServer]],
   [/^core\.needsEncryption$/, ACTIONS.encrypt],
   [
     /^config\.secretMissing$|\.(tokenUnknown|tokenExpired|badToken|badLogin|apiLogin)$/,

@@ -174,20 +174,20 @@ describe('Notifications in a window @repeatable', () => {
   });
 
   it('leave damage to the verification that has found it', async () => {
-await lay(0);
-await configure(services, { clusters: { [name]: cluster } });
-const entry = services.store.entries[0] ?? assert.fail();
-const backup = entry.backups[0] ?? assert.fail();
-const { path, manifest } = backup.files[0];
-await writeFile(path, Buffer.alloc(manifest.bytes));
-const { ui, notices } = open();
-await verifyBackup({ ...services, ui }, { entry, backup });
-await until('the damage', () => codes().includes('damaged'));
-notices.check();
-assert.equal(ui.told.length, 1, ui.told.join());
-});
+    await lay(0);
+    await configure(services, { clusters: { [name]: cluster } });
+    const entry = services.store.entries[0] ?? assert.fail();
+    const backup = entry.backups[0] ?? assert.fail();
+    const { path, manifest } = backup.files[0];
+    await writeFile(path, Buffer.alloc(manifest.bytes));
+    const { ui, notices } = open();
+    await verifyBackup({ ...services, ui }, { entry, backup });
+    await until('the damage', () => codes().includes('damaged'));
+    notices.check();
+    assert.equal(ui.told.length, 1, ui.told.join());
+  });
 
-it('wait until the window has the focus', async () => {
+  it('wait until the window has the focus', async () => {
     const damaged = await lay(0, 'damaged');
     focused = false;
     await configure(services, { clusters: { [name]: cluster } });

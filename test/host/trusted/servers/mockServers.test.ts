@@ -146,56 +146,72 @@ describe('Mocks of servers', () => {
       await readFile(at('busy.invalid.received'), 'utf8'),
       /"cancelActivity".*01ARZ3NDEKTSV4RRFFQ69G5FAV/,
     );
-services.machines.serverNamed('busy').connection.dispose();
-await until('the loss', () => rows().includes('Not known since'));
-const kept = services.activities.getChildren()[0] ?? assert.fail();
-assert.match(String(services.activities.getTreeItem(kept).description), /may still run/);
+    services.machines.serverNamed('busy').connection.dispose();
+    await until('the loss', () => rows().includes('Not known since'));
+    const kept = services.activities.getChildren()[0] ?? assert.fail();
+    assert.match(String(services.activities.getTreeItem(kept).description), /may still run/);
   });
 
   it('keep a cluster whose file is lost, also in later windows, until it is removed', async () => {
-const { folders } = services.machines.local;
-const openAgain = async (update: object) => {
-const { memory } = services.machines.serverNamed('lost');
-const now = Date.now();
-await until('it is stored', async () => ((await memory.read()).since ?? 0) > now);
-await writeFile(serverListFile(folders), '[]');
-await services.store.reload();
-await add('lost', { updates: [update] });
-};
-await add('lost', { updates: [configuration(prod), listing()] });
-for (const update of [{ ...configuration(), isFileMissing: true }, configuration()]) {
-await openAgain(update);
-assert.match(rows(), /Configuration lost.*click to recover.*\nCluster prod on lost, Not known since/);
-assert.equal(services.store.entries[0]?.backups.length, 1);
-assert.deepEqual(services.store.entriesOn({ server: 'lost' }), []);
-}
-services.ui = scriptedUi({ confirm: true });
-await vscode.commands.executeCommand(commands.removeCluster, { entry: services.store.entries[0] });
-await openAgain(configuration());
-assert.match(rows(), /No cluster yet/);
-});
+    const { folders } = services.machines.local;
+    const openAgain = async (update: object) => {
+      const { memory } = services.machines.serverNamed('lost');
+      const now = Date.now();
+      await until('it is stored', async () => ((await memory.read()).since ?? 0) > now);
+      await writeFile(serverListFile(folders), '[]');
+      await services.store.reload();
+      await add('lost', { updates: [update] });
+    };
+    await add('lost', { updates: [configuration(prod), listing()] });
+    for (const update of [{ ...configuration(), isFileMissing: true }, configuration()]) {
+      await openAgain(update);
+      assert.match(
+        rows(),
+        /Configuration lost.*click to recover.*\nCluster prod on lost, Not known since/,
+      );
+      assert.equal(services.store.entries[0]?.backups.length, 1);
+      assert.deepEqual(services.store.entriesOn({ server: 'lost' }), []);
+    }
+    services.ui = scriptedUi({ confirm: true });
+    await vscode.commands.executeCommand(commands.removeCluster, {
+      entry: services.store.entries[0],
+    });
+    await openAgain(configuration());
+    assert.match(rows(), /No cluster yet/);
+  });
 
-it('raise no alarm when the last cluster is taken out of the file', async () => {
-await add('emptied', { updates: [configuration(prod), listing(), configuration()] });
-assert.match(rows(), /No cluster yet/);
-assert.equal(services.statusBar.shown, false);
-});
+  it('raise no alarm when the last cluster is taken out of the file', async () => {
+    await add('emptied', { updates: [configuration(prod), listing(), configuration()] });
+    assert.match(rows(), /No cluster yet/);
+    assert.equal(services.statusBar.shown, false);
+  });
 
-it('are judged by their own clocks', async () => {
-const daily = { ...prod, policy: { schedules: [{ interval: '1d', count: 7 }] } };
-const reasonsOf = async (server: string, made: number, now: number) => {
-const backup = sampleBackup({ created: new Date(made).toISOString(), origin: { kind: 'schedule', schedule: '1d' } });
-await add(server, { updates: [{ type: 'activities', changed: [], now }, configuration(daily), listing(toSentBackup(backup))] });
-const { verdict } = services.policyStatus.of(services.store.entriesOn({ server })[0] ?? assert.fail());
-return verdict?.reasons.map(({ code }) => code).join() ?? assert.fail();
-};
-const [now, week] = [Date.now(), 7 * 86_400_000];
-assert.equal(await reasonsOf('behind', now - week, now - week + 1000), '');
-assert.equal(await reasonsOf('ahead', now + week, now + week + 1000), '');
-assert.match(await reasonsOf('late', now, now + week), /overdue/);
-});
+  it('are judged by their own clocks', async () => {
+    const daily = { ...prod, policy: { schedules: [{ interval: '1d', count: 7 }] } };
+    const reasonsOf = async (server: string, made: number, now: number) => {
+      const backup = sampleBackup({
+        created: new Date(made).toISOString(),
+        origin: { kind: 'schedule', schedule: '1d' },
+      });
+      await add(server, {
+        updates: [
+          { type: 'activities', changed: [], now },
+          configuration(daily),
+          listing(toSentBackup(backup)),
+        ],
+      });
+      const { verdict } = services.policyStatus.of(
+        services.store.entriesOn({ server })[0] ?? assert.fail(),
+      );
+      return verdict?.reasons.map(({ code }) => code).join() ?? assert.fail();
+    };
+    const [now, week] = [Date.now(), 7 * 86_400_000];
+    assert.equal(await reasonsOf('behind', now - week, now - week + 1000), '');
+    assert.equal(await reasonsOf('ahead', now + week, now + week + 1000), '');
+    assert.match(await reasonsOf('late', now, now + week), /overdue/);
+  });
 
-it('show what they last reported while 20 of them are silent', async () => {
+  it('show what they last reported while 20 of them are silent', async () => {
     const { folders } = services.machines.local;
     await add('first', { updates: [configuration(prod), listing()] });
     await until(
@@ -215,6 +231,6 @@ it('show what they last reported while 20 of them are silent', async () => {
     );
     assert.ok(services.store.entries.every(({ backups }) => backups.length === 1));
     assert.doesNotMatch(rows() + services.statusBar.item.text, /Restorable|not known/i);
-assert.equal(tree.getTreeItem(tree.getChildren()[0] ?? assert.fail()).contextValue, 'server');
+    assert.equal(tree.getTreeItem(tree.getChildren()[0] ?? assert.fail()).contextValue, 'server');
   });
 });

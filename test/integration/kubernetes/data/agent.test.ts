@@ -166,16 +166,31 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   async function verifyThroughExec(): Promise<void> {
     const context = (await cluster.kubectl(['config', 'current-context'])).trim();
     const server = { name: 'pod', address: `kubernetes://${context}/cluster-backup` };
-    const env = { PATH: dirname(await ensureKubectl()), HOME: folder, KUBECONFIG: cluster.kubeconfig };
+    const env = {
+      PATH: dirname(await ensureKubectl()),
+      HOME: folder,
+      KUBECONFIG: cluster.kubeconfig,
+    };
     await withConnection(server, { env, home: folder }, async (connection) => {
       const { clusters, defaultBackupFolder: backupFolder } = await connection.connect();
-      assert.deepEqual(clusters?.map(({ name }) => name), ['prod']);
-      const [id = ''] = (await connection.call('listActivities', {})).flatMap(({ backupId }) => backupId ?? []);
+      assert.deepEqual(
+        clusters?.map(({ name }) => name),
+        ['prod'],
+      );
+      const [id = ''] = (await connection.call('listActivities', {})).flatMap(
+        ({ backupId }) => backupId ?? [],
+      );
       const [, variable = ''] = /^(\w*PASSPHRASE)_FILE=/m.exec(await inside('env')) ?? [];
-      const decryption = { passphrase: (await handlesOf(connection)(variable)) ?? assert.fail(variable) };
+      const decryption = {
+        passphrase: (await handlesOf(connection)(variable)) ?? assert.fail(variable),
+      };
       const { activityId, options } = newWork();
       const source = { kind: 'backup', backupFolder, id } as const;
-      const { verification } = await connection.call('verify', { source, decryption, activityId }, options);
+      const { verification } = await connection.call(
+        'verify',
+        { source, decryption, activityId },
+        options,
+      );
       assert.deepEqual([verification.result, verification.of], ['ok', undefined]);
     });
   }
