@@ -141,7 +141,7 @@ async function askServer(
       throw cliErrors.noConfiguration({
         message: `The server ${server.name} reports no cluster.`,
         next: isEmpty
-          ? `To add one, run "cluster-backup init --server ${server.name}".`
+          ? `If it had clusters, put its configuration file back. To add one, run "cluster-backup init --server ${server.name}".`
           : 'Check its configuration.',
       });
     }

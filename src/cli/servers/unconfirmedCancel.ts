@@ -15,7 +15,7 @@ export function warnOfUnconfirmedCancel(
   const warn = () => {
     stop();
     out.alert(
-      `The server ${server} has not confirmed the cancellation yet, so the work may go on, also if you stop this command. To see or cancel the work, run "cluster-backup --server ${server} manage activities".`,
+      `The server ${server} has not confirmed the cancellation yet, so the work may go on, also if you stop this command with another Ctrl+C. To see or cancel the work, run "cluster-backup --server ${server} manage activities".`,
     );
   };
   const wait = () => {

@@ -55,6 +55,7 @@ function activityItem(activity: MachineActivity) {
   return {
     label: activityTitle(activity),
     description: `${activity.state} · ${ageText(new Date(activity.started), new Date())}`,
+    detail: activity.by,
     node: { kind: 'activity', activity } as const,
   };
 }

@@ -140,7 +140,7 @@ export class ActivityTree extends Observable<undefined> {
     const running = state === 'running';
     const isUnknown = running && this.clusters.mirrorOf(activity)?.silence !== undefined;
     const progress = isUnknown
-      ? { phase: 'not connected, may still run' }
+      ? { phase: 'may still run, not connected' }
       : (this.#local.get(id)?.progress ?? activity.progress);
     const ending = ENDINGS[state];
     const stateText = running && progress ? amountText(progress) || progress.phase : state;
@@ -149,7 +149,12 @@ export class ActivityTree extends Observable<undefined> {
       ...ICONS[state],
       ...(isUnknown && { icon: 'question' }),
       // A side bar has room for the user, and the tooltip has the rest.
-      words: [activity.server !== undefined && !activity.scheduled && activity.by.split('@')[0]],
+      words: [
+        activity.server !== undefined &&
+          !activity.scheduled &&
+          !isUnknown &&
+          activity.by.split('@')[0],
+      ],
       // The log does not record whether a restore has left objects out, so it is not green.
       ...(state === 'done' && activity.kind === 'restore' && { tone: 'info' as const }),
       title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,

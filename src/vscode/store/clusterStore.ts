@@ -72,7 +72,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       vscode.workspace.onDidGrantWorkspaceTrust(reload),
       vscode.workspace.onDidChangeWorkspaceFolders(reload),
       machines.local.secrets.onDidChange(() => this.#refreshHealthOn(THIS_MACHINE)),
+      vscode.window.onDidChangeWindowState(({ focused }) => focused && this.#findFirstMachine()),
     );
+    this.everyMinute(() => this.#findFirstMachine());
   }
 
   get state(): StoreState {
@@ -192,6 +194,13 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     const found = this.findBackup(on, id);
     if (found !== undefined) return found;
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
+  }
+
+  /** A watcher can miss a file that is created together with its folder, as by the first `init`. */
+  #findFirstMachine(): void {
+    if (!vscode.workspace.isTrusted || this.machines.servers.length > 0) return;
+    const find = () => this.#findMachines();
+    this.#finding = this.#finding.then(find, find);
   }
 
   /** Gives each machine a mirror, and starts the new ones. */
