@@ -34,6 +34,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/servers/connections.ts': ['kubernetes'],
   'vscode/servers/addServer.ts': ['kubernetes'],
   'runtime/servers/': ['kubernetes'],
+  // A refused login to an engine is not about a stored secret, and an error does not name its cluster.
+  'cli/terminal/laptop.ts': ['docker'],
   // Examples and advice in the help.
   'cli/program.ts': ['consul', 'swarm'],
   'cli/commands/setup/init.ts': ['consul', 'swarm'],
