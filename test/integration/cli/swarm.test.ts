@@ -131,7 +131,15 @@ describe('The command line against a real swarm @repeatable', function () {
     const only = await at.run(['diff', id, '--only', 'service/shop_queue']);
     assert.equal(only.code, 1, only.err);
     assert.match(only.out, /^~ service\/shop_queue\n[^]*^\+.*NEW/m);
-    assert.deepEqual(await at.json(['ls', 'prod', '--live']), await at.json(['contents', 'prod']));
+    // The update replaces a task, which may happen between the two listings.
+    const listBoth = async () => {
+      assert.deepEqual(
+        await at.json(['ls', 'prod', '--live']),
+        await at.json(['contents', 'prod']),
+      );
+      return true;
+    };
+    await waitFor('both commands to list the same', listBoth, { timeoutMs: 60_000 });
     await shop.engine.docker('service', 'update', '-d', '--env-rm', 'NEW', 'shop_queue');
     const gone = await at.run(['compare', id, 'service/shop_queue', '--to', 'next']);
     assert.notEqual(gone.code, 0);
