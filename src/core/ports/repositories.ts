@@ -138,6 +138,7 @@ export interface DataReader {
 /** Runs a command in a container that has restic, a shell, and the data below `DATA_ROOT`. */
 export type HelperShell = (request: {
   command: readonly string[];
+  /** The command never sees its end, so it must know how much to read. */
   input: Readable;
   onErrorOutput?: (chunk: Buffer) => void;
   signal: AbortSignal;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
+import type { Server } from 'node:net';
 import { Readable, type Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,10 +9,17 @@ import { Demultiplexer } from '../../../src/systems/docker/engine/demultiplex';
 import type { DockerEngine } from '../../../src/systems/docker/engine/engine';
 import { parseDockerConnection } from '../../../src/systems/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../src/systems/docker/engine/target';
+import { runInContainer } from '../../../src/systems/docker/engine/exec';
+import {
+  assertInputArrives,
+  withCountedInput,
+} from '../../../src/systems/shared/databases/countedInput';
+import { runCommand, type Shell } from '../../../src/systems/shared/databases/scripts';
 import { isClusterBackupError } from '../../../src/core/errors';
 import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { type RunningSshServer, startSshServer } from '../../programs/storage/sshServer';
 import { waitFor } from '../../programs/wait';
+import { startNamedPipeStandIn } from '../../support/namedPipeStandIn';
 
 const MEGABYTE = 1024 * 1024;
 const MEGABYTES = 100;
@@ -21,6 +29,7 @@ describe('A two-way connection to a container', function () {
   let tls: RunningEngine;
   let plain: RunningEngine;
   let ssh: RunningSshServer;
+  let pipe: Server;
   const opened: DockerEngine[] = [];
 
   const connect = async (
@@ -33,6 +42,7 @@ describe('A two-way connection to a container', function () {
   };
   const ways = {
     'a unix socket': () => connect({ host: tls.host }),
+    'a stand-in for a named pipe': () => connect({ host: `${tls.socket}.p` }),
     TLS: () =>
       connect({
         host: `tcp://127.0.0.1:${tls.port}`,
@@ -68,7 +78,12 @@ describe('A two-way connection to a container', function () {
       signal,
     });
     const query = { stream: true, stdin: true, stdout: true, stderr: true };
-    const connection = await docker.attach(`/containers/${Id}/attach`, { query, purpose, signal });
+    const connection = await docker.attach(`/containers/${Id}/attach`, {
+      query,
+      endsInput: true,
+      purpose,
+      signal,
+    });
     await docker.json(`/containers/${Id}/start`, { method: 'POST', purpose, signal });
     return connection;
   }
@@ -76,19 +91,21 @@ describe('A two-way connection to a container', function () {
   before(async () => {
     [tls, plain] = await Promise.all([startEngine({ tcp: 'tls' }), startEngine({ tcp: 'plain' })]);
     await Promise.all([tls.importBusybox('shell:1'), plain.importBusybox('shell:1')]);
+    pipe = await startNamedPipeStandIn(`${tls.socket}.p`, tls.socket);
     ssh = await startSshServer({ remoteEnv: { DOCKER_HOST: tls.host } });
   });
   afterEach(async () => {
     await Promise.all(opened.splice(0).map((docker) => docker.close()));
   });
   after(async () => {
+    pipe.close();
     await ssh.stop();
     await Promise.all([tls.stop(), plain.stop()]);
   });
 
   for (const [way, open] of Object.entries(ways)) {
     it(`returns all input as output, and ends when the input ends (${way})`, async () => {
-      const connection = await attached(await open(), 'cat; echo over >&2');
+      const connection = await attached(await open(), 'cat; sleep 0.3; echo over >&2');
       const block = randomBytes(MEGABYTE);
       const sent = createHash('sha256');
       const came = createHash('sha256');
@@ -117,6 +134,68 @@ describe('A two-way connection to a container', function () {
       assert.equal(said, 'over\n');
     });
   }
+
+  describe('for a command, through a stand-in for a named pipe', () => {
+    const { signal } = new AbortController();
+    const request = { method: 'POST', purpose: 'try a command', signal } as const;
+    let shell: Shell;
+    const runWith = (command: string[], text = '') =>
+      runCommand(shell, command, signal, Readable.from([text]));
+
+    beforeEach(async () => {
+      const docker = await ways['a stand-in for a named pipe']();
+      const body = {
+        Image: 'shell:1',
+        Cmd: ['sleep', '300'],
+        StopSignal: 'KILL',
+        HostConfig: { NetworkMode: 'none' },
+      };
+      const { Id } = await docker.json<{ Id: string }>('/containers/create', { ...request, body });
+      await docker.json(`/containers/${Id}/start`, request);
+      shell = (command) => runInContainer(docker, Id, { ...command, purpose: request.purpose });
+    });
+
+    it('returns late output and the exit code, also if the command reads to the end', async () => {
+      assert.deepEqual(await runWith(['sh', '-c', 'sleep 0.3; echo late']), {
+        code: 0,
+        output: 'late\n',
+        errors: '',
+      });
+      for (const [bytes, code] of [
+        [3 * MEGABYTE + 1, 0],
+        [0, 7],
+      ] as const) {
+        const command = withCountedInput(bytes, [
+          'sh',
+          '-c',
+          `n=$(wc -c); sleep 0.3; echo $n >&2; exit ${code}`,
+        ]);
+        assert.deepEqual(await runWith(command, 'x'.repeat(bytes)), {
+          code,
+          output: '',
+          errors: String(bytes),
+        });
+      }
+    });
+
+    it('fails the trial and the load if the container lacks the programs that count', async () => {
+      await assertInputArrives(shell, signal);
+      const whole = shell;
+      // BusyBox finds its own programs without the PATH.
+      shell = ({ command: [, , script = '', ...args], ...rest }) =>
+        whole({
+          ...rest,
+          command: [
+            'sh',
+            '-c',
+            `dd() { false; }; head() { sleep 0.3; false; }\n${script}`,
+            ...args,
+          ],
+        });
+      await assert.rejects(assertInputArrives(shell, signal), { code: 'database.failed' });
+      assert.equal((await runWith(withCountedInput(1, ['cat']), 'x')).code, 1);
+    });
+  });
 
   it('applies backpressure in both directions', async () => {
     const docker = await connect({ host: tls.host });

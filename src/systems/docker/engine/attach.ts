@@ -12,24 +12,30 @@ interface AttachHooks {
   cancelled: AbortSignal;
 }
 
-/** Streams the input and output of a container. Ending the writable side closes the container's input. */
+/** Streams the input and output of a container. The input may have its own connection. */
 export class AttachedStream extends Duplex {
   readonly #connection: Duplex;
+  readonly #input: Duplex;
   readonly #hooks: AttachHooks;
   #received = 0;
   #wantsData = false;
   #ended = false;
   readonly #cancel = (): void => this.#fail(new Error('aborted'));
 
-  constructor(connection: Duplex, hooks: AttachHooks) {
+  constructor(connection: Duplex, input: Duplex, hooks: AttachHooks) {
     super({ highWaterMark: HIGH_WATER_MARK, allowHalfOpen: true });
     this.#connection = connection;
+    this.#input = input;
     this.#hooks = hooks;
     hooks.cancelled.addEventListener('abort', this.#cancel, { once: true });
     if (hooks.cancelled.aborted) this.#cancel();
     connection.on('readable', () => this.#readAvailable());
     connection.once('end', () => this.#finish());
     connection.once('error', (error) => this.#fail(error));
+    input.once('error', (error) => {
+      // After the last byte, the exit code tells more than a reset does.
+      if (!this.writableFinished) this.#fail(error);
+    });
     connection.once('close', () => {
       if (!this.#ended) this.#fail(Object.assign(new Error('closed'), { code: 'ECONNRESET' }));
     });
@@ -42,19 +48,19 @@ export class AttachedStream extends Duplex {
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
     // Do not pass the error to `done`: it is reported once, as a broken connection.
-    this.#connection.write(chunk, (error) => {
+    this.#input.write(chunk, (error) => {
       if (error) this.#fail(error);
       done();
     });
   }
 
   override _final(done: () => void): void {
-    if (this.#connection.writable) this.#connection.end(() => done());
+    if (this.#input.writable) this.#input.end(() => done());
     else done();
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.#connection.on('error', () => undefined);
+    this.#input.destroy();
     this.#connection.destroy();
     this.#hooks.cancelled.removeEventListener('abort', this.#cancel);
     done(error);

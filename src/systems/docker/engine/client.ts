@@ -14,7 +14,7 @@ import { parseExact, stringifyExact } from '../../shared/exactJson';
 import { parseEngineMessage, isOlderApiVersion, withQuery } from './apiText';
 import { AttachedStream } from './attach';
 import { createEnginePool } from './connections';
-import type { EngineRequest, ProbedEngine } from './engine';
+import type { AttachRequest, EngineRequest, ProbedEngine } from './engine';
 import { dockerErrors, toEngineError, EngineStatusError, isForbidden, purposeText } from './errors';
 import { readEngineResponse } from './responseText';
 import type { EngineTarget, Environment } from './target';
@@ -116,9 +116,29 @@ class EngineClient implements ProbedEngine {
     }
   }
 
-  async attach(path: string, request: EngineRequest): Promise<Duplex> {
+  async attach(path: string, request: AttachRequest): Promise<Duplex> {
+    const { purpose, signal, query, endsInput = false } = request;
+    const without = (streams: object) => ({ ...request, query: { ...query, ...streams } });
+    const input = endsInput
+      ? await this.#upgrade(path, without({ stdout: false, stderr: false }))
+      : undefined;
+    const connection = await this.#upgrade(path, input ? without({ stdin: false }) : request).catch(
+      (error: unknown) => {
+        input?.destroy();
+        throw error;
+      },
+    );
+    return new AttachedStream(connection, input?.resume() ?? connection, {
+      brokenError: (cause, received) =>
+        toEngineError(cause, { ...this.#contextOf(request), received }, purpose),
+      ended: (received) => this.#assertEngineAlive(request, received),
+      cancelled: signal,
+    });
+  }
+
+  async #upgrade(path: string, request: EngineRequest): Promise<Duplex> {
     const version = await this.#negotiateVersion(request);
-    const { purpose, signal } = request;
+    const { purpose } = request;
     const headers = { ...request.headers, ...UPGRADE_HEADERS };
     const upgrade: EngineRequest = { ...request, method: 'POST', headers };
     const response = await this.#exchange(`/v${version}${path}`, upgrade);
@@ -128,12 +148,8 @@ class EngineClient implements ProbedEngine {
     }
     const connection = response.socket;
     this.#attached.add(connection.once('close', () => this.#attached.delete(connection)));
-    return new AttachedStream(connection, {
-      brokenError: (cause, received) =>
-        toEngineError(cause, { ...this.#contextOf(request), received }, purpose),
-      ended: (received) => this.#assertEngineAlive(request, received),
-      cancelled: signal,
-    });
+    // Its stream reports a failure.
+    return connection.on('error', () => undefined);
   }
 
   close(): Promise<void> {

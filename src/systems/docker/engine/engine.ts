@@ -20,6 +20,14 @@ export interface EngineRequest {
   minBytes?: number;
 }
 
+export interface AttachRequest extends EngineRequest {
+  /**
+   * For a container with `StdinOnce` that must see the end of its input. The input gets its own connection, because a
+   * named pipe of Windows closes both directions together.
+   */
+  endsInput?: boolean;
+}
+
 /**
  * The connection to one engine. Ordinary calls go through `callEngine`; streams, and what dockerode lacks, use these
  * methods. Paths are those of the Engine API without the version: `/services`.
@@ -39,11 +47,11 @@ export interface DockerEngine {
   /** Uploads a buffer or a chunked stream, and resolves with the text of the response. */
   send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string>;
   /**
-   * Opens a bidirectional connection (`/containers/{id}/attach`, `/exec/{id}/start`). Ending the writable side closes
-   * the container's input; its output continues.
+   * Opens a bidirectional connection (`/containers/{id}/attach`, `/exec/{id}/start`). End the writable side only
+   * with `endsInput`.
    * @throws `docker.*`; `EngineStatusError` for an error status
    */
-  attach(path: string, request: EngineRequest): Promise<Duplex>;
+  attach(path: string, request: AttachRequest): Promise<Duplex>;
   /** Closes all connections. */
   close(): Promise<void>;
 }

@@ -25,7 +25,10 @@ export interface ContainerCommand {
   signal: AbortSignal;
   /** Seconds with almost no output after which the command counts as stalled. `Infinity` means no limit. */
   idle?: number;
-  /** Standard input; none when left out. */
+  /**
+   * Standard input; none when left out. The command never sees its end: that would take half-closing the connection,
+   * and a named pipe of Windows then loses the output too (libuv, src/win/pipe.c, `eof_timeout`).
+   */
   input?: Readable;
   /** Gets all of standard error. */
   onErrorOutput?: (chunk: Buffer) => void;
@@ -97,6 +100,6 @@ export async function runInContainer(
 /** A command may end before it has read all of its input. */
 function pipeInput(connection: Duplex, input: Readable): void {
   input.once('error', (error) => connection.destroy(error));
-  input.pipe(connection);
+  input.pipe(connection, { end: false });
   connection.once('close', () => input.destroy());
 }

@@ -2,7 +2,7 @@ import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
 import { RUN_LABEL } from '../helperContainers/helperContainers';
-import type { DockerEngine, EngineRequest, ProbedEngine } from '../engine/engine';
+import type { DockerEngine, AttachRequest, EngineRequest, ProbedEngine } from '../engine/engine';
 import { asDockerContainer } from './containerFields';
 import { HelperArchives } from './helperArchives';
 import { withoutOwnVolumes } from './machineTars';
@@ -54,7 +54,7 @@ export class PodmanAwareEngine implements DockerEngine {
     return this.#archives.write(id, body, request);
   }
 
-  attach(path: string, request: EngineRequest): Promise<Duplex> {
+  attach(path: string, request: AttachRequest): Promise<Duplex> {
     return this.engine.attach(path, request);
   }
 

@@ -1,5 +1,6 @@
 import { hasCode, rewordError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { assertInputArrives } from './countedInput';
 import { dumpInsteadHint } from './dumpInstead';
 import { LENIENT_HINT } from './loadLine';
 import type { Server } from './record';
@@ -38,7 +39,10 @@ export async function restoreDatabase(
   const scratch = { within: SCRATCH_MOUNT, folder: `${SCRATCH_MOUNT}/data` };
   const owned = { ...server, ...real.owner };
   const loaded = only ? await TemporaryServer.in(container, owned, scratch, signal) : real;
-  if (only === undefined) await beforeWriting?.();
+  if (only === undefined) {
+    await assertInputArrives(container.shellOf(real.user), signal);
+    await beforeWriting?.();
+  }
   const ignored = await loaded.load(dump, isLenient).catch((error: unknown) => {
     const isOfDump = !isLenient && hasCode(error, 'database.loadFailed');
     const isOfLog = fallback !== undefined && hasCode(error, 'database.failed');

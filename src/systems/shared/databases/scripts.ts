@@ -6,12 +6,12 @@ import asUser from './scripts/asUser.sh';
 import findWay from './scripts/findWay.sh';
 import functions from './scripts/functions.sh';
 
-/** Runs a command in one container. Its input may never end. */
+/** Runs a command in one container. The command never sees the end of its input. */
 export type Shell = HelperShell;
 
 const MAX_OUTPUT_BYTES = 64 << 20;
 
-const FUNCTIONS = shellScript([findWay, functions]);
+export const FUNCTIONS = shellScript([findWay, functions]);
 const AS_USER = shellScript([findWay, asUser]);
 
 /** Returns the command that runs some of a type's functions. @param calls a script's file, or one line */

@@ -158,7 +158,8 @@ export class TemporaryServer {
   }
 
   async #run(failure: string, calls: string, variables = {}, input?: Readable) {
-    const command = this.#command(calls, variables);
+    // A client that asks for something must not wait for an answer.
+    const command = this.#command(input ? calls : `exec </dev/null; ${calls}`, variables);
     const result = await runCommand(this.shell, command, this.signal, input);
     if (result.code === 0) return result;
     throw this.#failure(failure, result.errors || `Its exit code was ${result.code}.`);

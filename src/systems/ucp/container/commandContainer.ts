@@ -87,8 +87,9 @@ export class UcpCommandContainer {
   /** Attaches to the input and output. Call it before `start`, or the first bytes are lost. */
   attach(signal: AbortSignal): Promise<Duplex> {
     const { stdin, purpose } = this.command;
-    const query = { stream: true, stdin: stdin !== undefined, stdout: true, stderr: true };
-    return this.on.engine.attach(this.#path('/attach'), { query, purpose, signal });
+    const endsInput = stdin !== undefined;
+    const query = { stream: true, stdin: endsInput, stdout: true, stderr: true };
+    return this.on.engine.attach(this.#path('/attach'), { query, endsInput, purpose, signal });
   }
 
   /**

@@ -25,6 +25,8 @@ import { assertContentUnchanged, buildRestoreSource } from '../../changes/source
 import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
 import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
 import { loadedPlace, readLiveTasks, type LiveTask } from './liveTasks';
+import { assertInputArrives, withCountedInput } from '../../../shared/databases/countedInput';
+import type { Shell } from '../../../shared/databases/scripts';
 import { beginOwnLoad } from '../../../shared/databases/ownLoad';
 import { userCommand } from '../../../shared/databases/userCommand';
 
@@ -264,11 +266,15 @@ async function loadDump(
   }
   const input = new PassThrough({ highWaterMark: 1 << 20 });
   input.on('error', () => undefined);
+  const { engine, container } = task;
+  const purpose = `load the dump of ${service}`;
+  const shell: Shell = (request) => runInContainer(engine, container, { ...request, purpose });
   try {
+    if (expected?.bytes === undefined) throw new Error('The backup does not contain this dump.');
+    await assertInputArrives(shell, signal);
     const write = await beginOwnLoad(replacement, dumpId(task.owner.name, dump.name));
-    const running = await runInContainer(task.engine, task.container, {
-      command: userCommand(load),
-      purpose: `load the dump of ${service}`,
+    const running = await shell({
+      command: withCountedInput(expected.bytes, userCommand(load)),
       signal,
       input,
     });
