@@ -349,6 +349,9 @@ describe('The connection with a Docker engine', function () {
   describe('through ssh', () => {
     let server: RunningSshServer;
     const address = (path = ''): string => `ssh://${server.user}@127.0.0.1:${server.port}${path}`;
+    let environments = 0;
+    /** Only clients with the same environment share a login. */
+    const withNewLogin = () => ({ ...server.env, ENVIRONMENT: String(++environments) });
 
     before(async () => {
       server = await startSshServer({ remoteEnv: { DOCKER_HOST: engine.host } });
@@ -369,6 +372,16 @@ describe('The connection with a Docker engine', function () {
       );
     });
 
+    it('logs in twice for more connections than one login may have, and not for the next client', async () => {
+      const env = withNewLogin();
+      const before = server.logins();
+      for (const length of [12, 1]) {
+        const docker = await connect({ host: address() }, env);
+        await Promise.all(Array.from({ length }, () => nameOf(docker)));
+      }
+      assert.equal(server.logins() - before, 2);
+    });
+
     it('ends ssh when it is cancelled in the middle of a stream', async () => {
       const docker = await connect({ host: address() }, server.env);
       const reading = new AbortController();
@@ -382,7 +395,11 @@ describe('The connection with a Docker engine', function () {
           const running = await run('ps', ['-eo', 'args']);
           return running
             .split('\n')
-            .some((line) => /^\S*ssh .*dial-stdio/.test(line) && line.includes(String(server.port)))
+            .some(
+              (line) =>
+                /^\S*ssh .*ControlMaster=no .*dial-stdio/.test(line) &&
+                line.includes(String(server.port)),
+            )
             ? undefined
             : true;
         },
@@ -411,7 +428,7 @@ describe('The connection with a Docker engine', function () {
       const known = await readFile(server.knownHosts, 'utf8');
       await writeFile(server.knownHosts, '');
       const refused = async (): Promise<string> => {
-        const docker = await connect({ host: address() }, server.env);
+        const docker = await connect({ host: address() }, withNewLogin());
         const error: unknown = await nameOf(docker).then(
           () => undefined,
           (e: unknown) => e,

@@ -21,6 +21,8 @@ export interface RunningSshServer {
   readonly knownHosts: string;
   /** Replaces the host key, as if another server responded. */
   readonly changeHostKey: () => Promise<void>;
+  /** How many logins the server has accepted. */
+  readonly logins: () => number;
   readonly stop: () => Promise<void>;
 }
 
@@ -104,6 +106,7 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
     key: at('user'),
     env: { ...env, PATH: `${at('bin')}${delimiter}${env['PATH'] ?? ''}` },
     knownHosts: knownHostsFile,
+    logins: () => server.output().split('Accepted publickey').length - 1,
     changeHostKey: async () => {
       keys += 1;
       await makeKey(`host-${keys}`);

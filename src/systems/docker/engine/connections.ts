@@ -3,9 +3,10 @@ import { ConnectionPool } from '../../shared/http/connectionPool';
 import type { HttpSettings } from '../../shared/http/settings';
 import { portOf } from './host';
 import { SshConnection, sshArguments } from './sshConnection';
+import { loginFor, needsOwnLogin, type SshCommand } from './sshLogin';
 import type { EngineTarget, Environment } from './target';
 
-/** Reading a swarm takes eight parallel requests, and each new ssh connection needs a login. */
+/** Reading a swarm takes eight parallel requests, and each new ssh connection starts a program on both machines. */
 const MAX_UNUSED_SSH_CONNECTIONS = 8;
 
 /** Creates the pool of connections to an engine, over a socket, TCP or ssh. No proxy is used. */
@@ -17,7 +18,7 @@ export function createEnginePool(target: EngineTarget, env: Environment): Connec
     case 'socket':
       return new ConnectionPool({ ...settings, socketPath: host.path });
     case 'ssh':
-      return new SshPool(settings, sshArguments(host, timeouts.connect), env);
+      return new SshPool(settings, { args: sshArguments(host, timeouts.connect), env });
     case 'tcp': {
       const address = `${host.host}:${portOf(host, tls !== undefined)}`;
       return tls === undefined
@@ -29,19 +30,35 @@ export function createEnginePool(target: EngineTarget, env: Environment): Connec
 
 class SshPool extends ConnectionPool {
   override maxFreeSockets = MAX_UNUSED_SSH_CONNECTIONS;
+  readonly #loginTimeout: number;
+  #closed = new AbortController();
+  #needsOwnLogin: Promise<boolean> | undefined;
 
   constructor(
     settings: HttpSettings,
-    private readonly args: readonly string[],
-    private readonly env: Environment,
+    private readonly command: SshCommand,
   ) {
     super(settings);
+    this.#loginTimeout = settings.timeouts.connect + settings.timeouts.headers;
   }
 
   /** ssh enforces the connect timeout itself, and buffers input until it is connected. */
   override async open(): Promise<SshConnection> {
-    const connection = new SshConnection(this.args, this.env);
+    const { command } = this;
+    const { signal } = this.#closed;
+    const isShared = await (this.#needsOwnLogin ??= needsOwnLogin(command));
+    signal.throwIfAborted();
+    const login = isShared ? loginFor(command) : undefined;
+    const connection =
+      (await login?.connect(this.#loginTimeout, signal)) ??
+      new SshConnection(command.args, command.env);
     await once(connection, 'spawn');
     return connection;
+  }
+
+  override destroy(): void {
+    this.#closed.abort(new Error('the client was closed'));
+    this.#closed = new AbortController();
+    super.destroy();
   }
 }

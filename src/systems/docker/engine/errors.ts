@@ -50,7 +50,7 @@ export const dockerErrors = errorTable('docker', {
   /** `ssh` could not connect, or the host key is unknown or has changed. The message contains the output of `ssh`. */
   sshFailed: {
     category: 'failed',
-    next: 'Run `ssh HOST docker version`. It must work without a prompt: add the key to the ssh agent and accept the host key.',
+    next: 'Check the network, and run `ssh HOST docker version`. It must work without a prompt: add the key to the ssh agent and accept the host key.',
   },
   /** The engine accepted the request, but did not respond in time. */
   timeout: {

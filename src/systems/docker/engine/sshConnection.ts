@@ -3,7 +3,7 @@ import { Duplex } from 'node:stream';
 import { SshError } from './errors';
 import type { EngineHost } from './host';
 
-const MAX_STDERR_LENGTH = 4096;
+export const MAX_STDERR_LENGTH = 4096;
 /** How long ssh may take to exit after SIGTERM. */
 const KILL_AFTER_MS = 2000;
 
@@ -19,6 +19,11 @@ export function sshArguments(host: EngineHost & { kind: 'ssh' }, connectTimeout:
     'BatchMode=yes',
     '-o',
     `ConnectTimeout=${Math.ceil(connectTimeout / 1000)}`,
+    // ssh ends after 50 seconds without a response.
+    '-o',
+    'ServerAliveInterval=10',
+    '-o',
+    'ServerAliveCountMax=4',
     '-T',
     ...(host.user === undefined ? [] : ['-l', host.user]),
     ...(host.port === undefined ? [] : ['-p', String(host.port)]),
@@ -41,7 +46,12 @@ export class SshConnection extends Duplex {
   #outEnded = false;
   #exitCode: number | string | undefined;
 
-  constructor(args: readonly string[], env: Readonly<Record<string, string | undefined>>) {
+  /** @param loginErrors the error output of the master, which alone reports a broken link */
+  constructor(
+    args: readonly string[],
+    env: Readonly<Record<string, string | undefined>>,
+    private readonly loginErrors = () => '',
+  ) {
     super({ allowHalfOpen: true, readableHighWaterMark: 256 * 1024 });
     const child = spawn('ssh', args, { env: { ...env }, windowsHide: true });
     this.#child = child;
@@ -89,6 +99,7 @@ export class SshConnection extends Duplex {
     const child = this.#child;
     child.stdin.destroy();
     child.stdout.destroy();
+    child.stderr.destroy();
     if (this.#exitCode === undefined) {
       child.kill('SIGTERM');
       setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS).unref();
@@ -99,7 +110,10 @@ export class SshConnection extends Duplex {
   #finish(): void {
     if (this.#exitCode === undefined || !this.#outEnded || this.destroyed) return;
     if (this.#exitCode === 0) this.push(null);
-    else this.destroy(new SshError(formatSshFailure(this.#stderr, this.#exitCode)));
+    else
+      this.destroy(
+        new SshError(formatSshFailure(this.#stderr || this.loginErrors(), this.#exitCode)),
+      );
   }
 
   // Node's HTTP client calls these socket methods, which do not apply to ssh.
