@@ -84,7 +84,7 @@ const lossSchema = amountSchema.extend({
 /** What a cluster had when it was backed up, by IDs such as `volume/node1/data`. */
 export const inventorySchema = z.object({
   stored: z.record(z.string(), amountSchema),
-  /** What the configuration leaves out. */
+  /** What is left out on purpose. */
   excluded: ids.optional(),
   /** What the backup could not store. `incomplete`, `gaps` and `folders` of the manifest name more. */
   lacking: z.array(lackSchema).optional(),
@@ -131,6 +131,8 @@ export type LackCause =
   | 'mountedOver'
   | 'staleMount'
   | 'noFiles'
+  | 'folderSkipped'
+  | 'projectFilesMissing'
   | 'imageNotSaved'
   | 'unusedExclusion';
 

@@ -133,6 +133,7 @@ function detailsOf(one: Protection, entries: number): string {
   if (cause === 'unread') return `not read since backup ${backupId}, which is kept for it`;
   if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;
   if (one.isAcknowledged) return NORMAL_TEXTS.get(cause) ?? 'acknowledged';
+  if (state === 'leftOut' && id.startsWith('secret/')) return 'its value is not stored';
   if (state === 'leftOut') return id.startsWith('build/') ? 'the sources of an image' : 'excluded';
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';

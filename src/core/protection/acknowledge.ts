@@ -20,6 +20,7 @@ const FAULTS: readonly string[] = [
   'databaseCrashed',
   'dumpOnly',
   'staleMount',
+  'projectFilesMissing',
 ] satisfies LackCause[];
 
 /** A loss is acknowledged once, so that the next one is reported again. A lack lasts, and so does its answer. */

@@ -149,6 +149,16 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     text: 'These are in use, but have no files, so their programs may write elsewhere',
     fix: 'Mount them at the path where the programs write',
   },
+  folderSkipped: {
+    label: 'folder not backed up',
+    text: 'Containers mount these folders, which backups skip',
+    fix: 'Move their data into a volume or another folder',
+  },
+  projectFilesMissing: {
+    label: 'project files missing',
+    text: 'The backup lacks files of these Compose projects',
+    fix: 'Deploy them from files on the engine’s machine',
+  },
   imageNotSaved: {
     label: 'image not backed up',
     text: 'These images are not in the backup, and no registry is known to have them',

@@ -78,6 +78,8 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   mountedOver: REVIEW,
   staleMount: REVIEW,
   noFiles: REVIEW,
+  folderSkipped: REVIEW,
+  projectFilesMissing: REVIEW,
   imageNotSaved: REVIEW,
   unusedExclusion: REVIEW,
   undated: BACK_UP,

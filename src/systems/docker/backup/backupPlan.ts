@@ -46,6 +46,7 @@ import { nodeSchema } from '../engine/apiSchemas';
 import type { DockerConnections } from '../cluster/connections';
 import { checkClusterType } from '../swarm/withoutSwarm';
 import { isLeaderlessError, sharedHostNameNotes } from '../cluster/nodes';
+import type { Omission } from '../objects/omissions';
 import { isPodman } from '../images/engineImages';
 import { isOnThisMachine } from '../data/folders/machine';
 
@@ -66,8 +67,8 @@ export interface BackupPlan extends Pick<
   folders: Manifest['folders'];
   /** The IDs of requested objects that can't be read. */
   incomplete: string[];
-  /** The IDs of the build folders that are left out. */
-  buildFolders: string[];
+  /** The folders and files that are skipped, besides those in the manifest's `left`. */
+  omissions: Omission[];
   /** The places that an unfinished restore has begun to write. */
   marked: string[];
   /** Set if the volumes, folders and dumps go to repositories. */
@@ -218,7 +219,11 @@ export async function planBackup(
     rules,
     sizes,
     incomplete: [...out, files].flatMap((one) => one.incomplete),
-    buildFolders: builds.ids,
+    omissions: [
+      ...folders.omissions,
+      ...files.omissions,
+      ...builds.ids.map((id): Omission => ({ id, cause: 'intended' })),
+    ],
     marked: [...markedPlaces(cluster.records)],
     folders: chosen.only === undefined ? folders.known : undefined,
     incremental: isIncremental ? incremental : undefined,

@@ -10,6 +10,7 @@ import { findOutsideData } from './outsideData';
 import { patternId } from '../../../core/protection/selection';
 import { textAt } from '../../shared/jsonValues';
 import { findOwnContainerIds } from '../cluster/ownContainer';
+import { listOmissions } from '../objects/omissions';
 import { readLocalMounts } from './localMounts';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
@@ -44,12 +45,13 @@ export async function inventoryOf(
     [kind, node, name].filter((part) => part !== undefined).join('/');
   const data = manifest.left.filter(({ kind }) => ['volume', 'folder', 'node'].includes(kind));
   const isExcludedPath = matchesPatterns(connection.folders?.exclude ?? []);
+  const omitted = listOmissions(plan.omissions);
   return {
     stored,
     selection: selectionRulesOf(connection),
     excluded: [
       ...data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),
-      ...plan.buildFolders,
+      ...omitted.excluded,
     ],
     databases,
     lacking: [
@@ -58,6 +60,7 @@ export async function inventoryOf(
         .filter(({ reason }) => reason === 'notReached')
         .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),
       ...outside,
+      ...omitted.lacking,
       ...(local?.stale ?? []),
       ...plan.serviceParts.unsavedImages.map((name) => ({
         id: `image/${name}`,

@@ -57,6 +57,8 @@ const FIXES: Record<VerdictReason['code'], keyof typeof commands> = {
   mountedOver: 'showProtection',
   staleMount: 'showProtection',
   noFiles: 'showProtection',
+  folderSkipped: 'showProtection',
+  projectFilesMissing: 'showProtection',
   imageNotSaved: 'showProtection',
   unusedExclusion: 'showProtection',
 };

@@ -26,7 +26,7 @@ export interface FileUse {
 }
 
 export interface ComposeModel {
-  /** The Compose files and the files that they refer to. `isNeeded`: a note is due if it is not backed up. */
+  /** The Compose files and the files that they refer to. `isNeeded`: the project is not protected without it. */
   files: { path: string; kind: FileKind; isNeeded: boolean }[];
   /** By the name of the service. */
   uses: Map<string, FileUse[]>;

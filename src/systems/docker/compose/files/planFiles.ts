@@ -3,6 +3,7 @@ import { warning } from '../../../../core/planLines';
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
 import { machinePathOf } from '../../objects/folders/folder';
+import type { Omission } from '../../objects/omissions';
 import { requestedParts } from '../../inventory/scope';
 import type { ClusterWithFiles, FileRequest } from './addProjectFiles';
 import { inlineFilesOf } from './inlineFiles';
@@ -18,6 +19,7 @@ export interface FilePlan {
   secrets: Map<string, Buffer>;
   /** The IDs of files that can't be read. */
   incomplete: string[];
+  omissions: Omission[];
   notes: string[];
   /** The notes as lines of the backup's plan. */
   lines: PlanLine[];
@@ -38,7 +40,7 @@ export function planProjectFiles(
     return value === undefined ? [] : { ...secret, value };
   });
   const withValues = includesProjectSecrets(request.connections, request);
-  const notes = [...new Set(relevant.map(({ note }) => note))].sort();
+  const notes = [...new Set(relevant.flatMap(({ note }) => note ?? []))].sort();
   const lines = notes.map((note) => warning('swarm.filesLeft', 'A project is not complete', note));
   if (!withValues && secrets.length > 0) {
     const names = listText(secrets.map(({ name }) => name));
@@ -56,7 +58,11 @@ export function planProjectFiles(
   }
   return {
     secrets: new Map(withValues ? secrets.map(({ id, value }) => [id, value]) : []),
-    incomplete: relevant.flatMap(({ lost }) => lost ?? []),
+    incomplete: relevant.flatMap(({ entry }) => (entry.cause === 'unreadable' ? entry.id : [])),
+    omissions: [
+      ...relevant.flatMap(({ entry }) => (entry.cause === 'unreadable' ? [] : entry)),
+      ...(withValues ? [] : secrets).map(({ id }): Omission => ({ id, cause: 'intended' })),
+    ],
     notes,
     lines,
   };

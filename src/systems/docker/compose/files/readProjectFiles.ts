@@ -14,6 +14,7 @@ import { unknownMountNotes, withIdleMounts } from './idleServices';
 import { INLINE_FILES, readInlineFiles, RECREATE_COMMAND } from './inlineFiles';
 import { unreadText, type FileState, type MachineFiles } from './machineFiles';
 import { mountedFileName, type MountedFile } from '../../objects/mountedFiles';
+import type { Omission } from '../../objects/omissions';
 import { wantedFilesOf, type Deployment, type WantedFile } from './wantedFiles';
 import { DEPLOY_LABELS } from '../../data/dumps/dumpOwners';
 import { composeCallOf } from '../../objects/containers/composeCall';
@@ -38,9 +39,9 @@ export interface FileMachine {
 export interface FileProblem {
   /** The IDs of the definitions that it concerns. */
   about: string[];
-  note: string;
-  /** The ID of the file, if it should have been readable. The backup is then incomplete. */
-  lost?: string;
+  /** How the list of what is protected shows it. A file that is `unreadable` makes the backup incomplete. */
+  entry: Omission | { id: string; cause: 'unreadable' };
+  note?: string;
 }
 
 export interface ProjectFiles {
@@ -76,8 +77,14 @@ export async function readProjectFiles(
   const reader = { engine: machine.engine, paths: machine.files.paths };
   for (const deployment of deployments) {
     const about = deployment.containers.map(({ id }) => id);
-    const notes = [...gapNotes(deployment), ...unknownMountNotes(deployment, users)];
-    found.problems.push(...notes.map((note) => ({ about, note })));
+    const report = (reason: string, note = reason, ids = about) =>
+      found.problems.push({
+        about: ids,
+        note,
+        entry: projectLack(machine, deployment.call.project, reason),
+      });
+    for (const gap of deployment.model.gaps) report(gap, gapNote(deployment));
+    for (const note of unknownMountNotes(deployment, users)) report(note);
     for (const path of deployment.model.buildFolders)
       found.buildFolders.push({ node: machine.node, project: deployment.call.project, path });
     for (const container of deployment.containers) {
@@ -97,7 +104,7 @@ export async function readProjectFiles(
       found.definitions.push({ ...container, value: { ...container.value, ...added } });
       for (const { Path } of files.filter(({ File }) => File === undefined)) {
         const note = `Not in the backup: ${Path} in the container ${container.name}. After a restore, run ${RECREATE_COMMAND}.`;
-        found.problems.push({ about: [container.id], note });
+        report(`${Path} in the container ${container.name} can't be read.`, note, [container.id]);
       }
     }
   }
@@ -152,6 +159,13 @@ async function readFiles(
   for (const file of selected) {
     const { project, containers = [] } = ofProjects.find(({ path }) => path === file.path) ?? {};
     wanted.set(file.path, { ...file, project, containers, isNeeded: true, isMounted: false });
+  }
+  for (const { path, kind, containers, isNeeded } of ofProjects) {
+    if (!isNeeded || wanted.has(path)) continue;
+    found.problems.push({
+      about: containers.map((one) => definitionId('container', one, machine.node)),
+      entry: { id: definitionId(kind, mountedFileName(path), machine.node), cause: 'intended' },
+    });
   }
   await mapLimited([...wanted.values()], CONCURRENCY, (file) => addFile(found, machine, file));
   for (const link of [...found.definitions]) {
@@ -213,13 +227,17 @@ function readDeployments({ files }: FileMachine, containers: readonly Definition
   });
 }
 
-function gapNotes({ call, model }: Deployment): string[] {
-  if (model.gaps.length === 0) return [];
-  const note =
+/** All that a project lacks is one entry, so that one answer accepts it. */
+function projectLack({ node }: FileMachine, project: string, reason: string): Omission {
+  return { id: `compose/${node}/${project}`, cause: 'projectFilesMissing', reason };
+}
+
+function gapNote({ call, model }: Deployment): string {
+  return (
     `Files of the project ${call.project} may be missing from the backup. ${model.gaps.join(' ')} ` +
     'Its read-only files count as secrets, but an env_file in a mounted folder may be stored as data. ' +
-    `Keep a copy of its Compose files, and run ${RECREATE_COMMAND} after a restore.`;
-  return [note];
+    `Keep a copy of its Compose files, and run ${RECREATE_COMMAND} after a restore.`
+  );
 }
 
 async function addFile(found: ProjectFiles, machine: FileMachine, wanted: WantedFile) {
@@ -228,15 +246,17 @@ async function addFile(found: ProjectFiles, machine: FileMachine, wanted: Wanted
   const name = mountedFileName(path);
   const id = definitionId(kind, name, node);
   const about = [id, ...containers.map((one) => definitionId('container', one, node))];
-  const report = (reason: string, lost?: string) =>
-    found.problems.push({ about, note: `Not in the backup: ${reason}`, ...defined({ lost }) });
+  const report = (
+    reason: string,
+    entry: FileProblem['entry'] = projectLack(machine, project ?? name, reason),
+  ) => found.problems.push({ about, entry, note: `Not in the backup: ${reason}` });
   if (isSkippedPath(path, own)) {
     if (isNeeded) report(`${path} is in a folder that backups skip. Keep a copy of it.`);
     return;
   }
   const file = await files.read(path);
   const isKeptOut = file.state !== 'read' && isKeptOutOfFolders(wanted, file, machine);
-  if (file.state === 'unknown') report(unreadText(path, file), id);
+  if (file.state === 'unknown') report(unreadText(path, file), { id, cause: 'unreadable' });
   else if (file.state !== 'read' && (isKeptOut || (isNeeded && !wanted.isMounted))) {
     report(unreadText(path, file));
   }

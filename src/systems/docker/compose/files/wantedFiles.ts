@@ -32,7 +32,7 @@ export interface WantedFile {
   project: string | undefined;
   /** Names of the containers that it belongs to. */
   containers: string[];
-  /** A note is due if it is not backed up. */
+  /** The project is not protected without it. */
   isNeeded: boolean;
   isMounted: boolean;
 }

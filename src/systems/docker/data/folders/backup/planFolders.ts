@@ -18,6 +18,7 @@ import { engineNodeName } from '../../../inventory/readDefinitions';
 import type { BackupSelection } from '../../../inventory/scope';
 import { isWithin, machinePathOf, type MountedFolder } from '../../../objects/folders/folder';
 import { namedPath } from '../../../objects/folders/namedPath';
+import type { Omission } from '../../../objects/omissions';
 import { decideFolders, examine, type DecidedPath } from './decideFolders';
 import { projectOf, userNamesOf, type MountedPath } from './findMounts';
 import { composeFilesOf, exclusionNotes, linkNote } from './folderNotes';
@@ -25,6 +26,7 @@ import { folderSourceOf, type FolderMachine, type FolderSource } from './folderS
 import { examineFormer, formerNote, formerPathsOf } from './formerFolders';
 import { onEachMachine, type FolderCluster, type MachineMounts } from './machines';
 import { storedPathsOf } from './nesting';
+import { skippedFolder } from './skippedFolders';
 import { usedPatterns } from './usedPatterns';
 
 /** The definition of a folder whose content is backed up. */
@@ -48,6 +50,7 @@ export interface FolderPlan extends LeftOut {
   /** For the backup's manifest. */
   known: NonNullable<Manifest['folders']>;
   undecided: (DecidedPath & { node: string })[];
+  omissions: Omission[];
   notes: string[];
   /** The patterns of `folders.exclude` that match something. */
   usedPatterns: string[];
@@ -57,6 +60,7 @@ export const NO_FOLDERS: FolderPlan = {
   folders: [],
   known: [],
   undecided: [],
+  omissions: [],
   notes: [],
   usedPatterns: [],
   left: [],
@@ -119,6 +123,7 @@ export async function planFolders(
     folders: plans.flatMap((one) => one.folders),
     known: plans.flatMap((one) => one.known),
     undecided: plans.flatMap((one) => one.undecided),
+    omissions: plans.flatMap((one) => one.omissions),
     notes: plans.flatMap((one) => one.notes),
     usedPatterns: plans.flatMap((one) => one.usedPatterns),
     left: plans.flatMap((one) => one.left),
@@ -164,7 +169,13 @@ async function planMachine(
   const stored = storedPathsOf(readable);
   const folders: PlannedFolder[] = [];
   const known: FolderPlan['known'] = [];
-  const notes = decided.map((one) => noteOn(one, machine));
+  const omissions = decided
+    .filter(({ state }) => state === 'skipped')
+    .map((one) => skippedFolder(one, machine));
+  const notes = [
+    ...decided.map((one) => missingNote(one, node)),
+    ...omissions.flatMap((one) => (one.cause === 'intended' ? [] : one.reason)),
+  ];
   // No container tells which files of an unmounted folder are secrets.
   const formerSecrets = readable.flatMap(({ former }) => former?.secrets ?? []);
   const secrets = machine.projectFiles.filter(({ kind }) => kind === 'secret').map(machinePathOf);
@@ -198,6 +209,7 @@ async function planMachine(
     known: [...known, ...undecided.map((one) => knownEntry(one, node))],
     undecided: undecided.map((one) => ({ ...one, node })),
     notes: [...new Set(notes)].filter((note) => note !== undefined),
+    omissions,
     left,
     incomplete: left
       .filter(({ reason }) => reason === 'notKept')
@@ -282,19 +294,11 @@ export function undecidedAdvice(reason: string, cluster: string): Advice {
   return advise`${why} To include or exclude it, run ${{ text, action: 'chooseFolders' }}.`;
 }
 
-function noteOn(one: DecidedPath, { node, own }: FolderMachine): string | undefined {
+function missingNote(one: DecidedPath, node: string): string | undefined {
   const states = new Set(one.uses.map(({ state }) => state));
   const users = truncatedListText(userNamesOf(one));
   if (one.state === 'missing' && states.has('stopped') && !states.has('running')) {
     return `${one.path} on ${node} does not exist. Only stopped containers mount it: ${users}.`;
-  }
-  if (!one.path.startsWith('/')) {
-    return `${one.path} on ${node} is not backed up, because it is not a path of Linux.`;
-  }
-  // A project that lies in the backup folder must not go unnoticed.
-  const { backupFolder } = own;
-  if (backupFolder !== undefined && one.isInProject && isWithin(one.realPath, backupFolder)) {
-    return `${one.path} on ${node} is not backed up, because it is in the backup folder.`;
   }
   return undefined;
 }

@@ -1,33 +1,11 @@
 import assert from 'node:assert/strict';
-import type { MachineFiles } from '../../../../../../src/systems/docker/compose/files/machineFiles';
 import {
   findSecretFiles,
   readProjectFiles,
-  type FileMachine,
 } from '../../../../../../src/systems/docker/compose/files/readProjectFiles';
 import { secretFilesOf } from '../../../../../../src/systems/docker/compose/files/secretPaths';
 import { container, engineBackup, engineWith, file } from '../../../../../support/swarm/containers';
-
-function machineWith(texts: Record<string, string>): FileMachine {
-  const read: MachineFiles['read'] = (path) => {
-    const text = texts[path];
-    if (text === undefined) return Promise.resolve({ state: 'missing' });
-    const header = { Mode: 0o600, UID: 0, GID: 0 };
-    return Promise.resolve({
-      state: 'read',
-      header,
-      modified: new Date(0),
-      bytes: Buffer.from(text),
-    });
-  };
-  const paths = {
-    realPath: (path: string) => Promise.resolve(path),
-    parents: () => Promise.resolve([]),
-  };
-  const own = { dockerData: undefined, backupFolder: undefined };
-  const machine = { node: 'node1', files: { read, paths }, own, exclude: ['*.old'] };
-  return { ...machine, withValues: false } as unknown as FileMachine;
-}
+import { machineWith } from '../../../../../support/swarm/fileMachine';
 
 describe('the secrets that a safety backup leaves out', () => {
   it('lists those of the restored backup on the target’s node', () => {
