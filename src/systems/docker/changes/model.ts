@@ -60,8 +60,8 @@ export interface RestoreTarget {
   swarmId: string | undefined;
   /** The main engine's swarm state: `inactive` if it is in no swarm. */
   state: string;
-  /** Host name and version of the main engine. */
-  engine: { name: string; version: string };
+  /** The main engine. `name` is its host name. */
+  engine: { name: string; version: string; architecture?: string | undefined };
   definitions: readonly Definition[];
   names: NameMap;
   nodes: readonly TargetNode[];

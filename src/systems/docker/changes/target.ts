@@ -47,7 +47,11 @@ export async function readTarget(
     swarm,
     swarmId: textAt(definitions.find(({ kind }) => kind === 'swarm')?.value, 'ID'),
     state: main.state,
-    engine: { name: main.node, version: main.info.ServerVersion ?? '' },
+    engine: {
+      name: main.node,
+      version: main.info.ServerVersion ?? '',
+      architecture: main.info.Architecture,
+    },
     definitions,
     names: nameMapOf(definitions),
     nodes: swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached),

@@ -31,6 +31,11 @@ const ARCHITECTURES: Readonly<Record<string, string>> = {
   armv7l: 'arm',
 };
 
+/** Returns the name that images have for a machine's architecture. */
+export function imageArchitecture(machine: string): string {
+  return ARCHITECTURES[machine] ?? machine;
+}
+
 const recordSchema = z.object({
   Digests: z.array(z.string().refine(isImageName)).max(100),
   Fingerprint: z.string().optional(),
@@ -112,7 +117,7 @@ function buildRecord(container: JsonObject, image: EngineImage | undefined, on: 
   const machine = on.info.Architecture ?? '';
   const architecture =
     textAt(container, 'ImageManifestDescriptor', 'platform', 'architecture') ?? image?.architecture;
-  const isForeign = !!architecture && architecture !== (ARCHITECTURES[machine] ?? machine);
+  const isForeign = !!architecture && architecture !== imageArchitecture(machine);
   const labels = Object.entries(objectAt(container, 'Config', 'Labels'));
   return {
     Digests: digests,

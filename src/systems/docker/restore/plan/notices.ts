@@ -22,6 +22,7 @@ import {
 import { projectFileNotices } from '../../compose/files/decideFile';
 import { isMountedFileId } from '../../objects/mountedFiles';
 import { targetNodeFor, backupNodeNames } from '../../changes/targetNode';
+import { processorNotices } from './processorNotices';
 
 /** Reports which nodes replace which, and which are missing. */
 function* nodeNotices(
@@ -158,6 +159,7 @@ export function restorePlanNotices(
     ...swarmNotices(input, changes, addresses),
     ...unsafeContentNotices(input),
     ...versionNotices(input),
+    ...processorNotices(input, active),
     ...nodeNotices(input, changes),
     ...leftOutNotices(input),
     ...suggestDumps(input.source, changes),
