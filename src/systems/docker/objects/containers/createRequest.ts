@@ -3,6 +3,9 @@ import type { Definition } from '../../archive/layout';
 import { endpointBody } from './portable';
 import { mainNetwork, withTargetNames, type ContainerNames, type NameMapping } from './references';
 
+/** The field of a container's definition for its service's `mac_address`, which API 1.52 does not report. */
+export const DECLARED_MAC = 'DeclaredMacAddress';
+
 export interface ContainerRequest {
   /** Body of `POST /containers/create`. */
   body: JsonObject;
@@ -33,7 +36,15 @@ export function buildContainerRequest(
     ([name, endpoint]) =>
       [name, { ...endpointBody(endpoint, id), ...fixedMacAddress(endpoint) }] as const,
   );
-  const first = endpoints.filter(([name]) => name === main);
+  const first = Object.fromEntries(endpoints.filter(([name]) => name === main));
+  const network = main ?? 'bridge';
+  const MacAddress = mainMacAddress(value, network);
+  if (MacAddress) {
+    // Before API 1.44 only the container's field counts, and since 1.52 only the endpoint's (moby, `handleMACAddressBC`).
+    config.MacAddress = MacAddress;
+    first[network] = { ...first[network], MacAddress };
+    host.NetworkMode = network;
+  }
   const isExtra = ([name]: readonly [string, JsonObject]) =>
     name !== main &&
     name !== textAt(host, 'NetworkMode') &&
@@ -44,7 +55,7 @@ export function buildContainerRequest(
       // If omitted, the image's entrypoint is used, even if the container was created without one.
       Entrypoint: config.Entrypoint ?? [],
       HostConfig: host,
-      NetworkingConfig: { EndpointsConfig: Object.fromEntries(first) },
+      NetworkingConfig: { EndpointsConfig: first },
     },
     extraNetworks: new Map(
       endpoints.filter(isExtra).map(([name, endpoint]) => [name, { EndpointConfig: endpoint }]),
@@ -52,10 +63,16 @@ export function buildContainerRequest(
   };
 }
 
-/**
- * The engine generates only locally administered addresses, so any other was set by hand. So was `Config.MacAddress`,
- * which is that of the main network.
- */
+function mainMacAddress(container: JsonObject, network: string): string | undefined {
+  const endpoint = objectAt(container, 'NetworkSettings', 'Networks')[network];
+  if (endpoint === undefined) return undefined;
+  const actual = textAt(endpoint, 'MacAddress');
+  // The Compose file may have changed since the container was created.
+  const declared = textAt(container, DECLARED_MAC)?.toLowerCase() === actual ? actual : undefined;
+  return textAt(container, 'Config', 'MacAddress') ?? declared;
+}
+
+/** The engine generates only locally administered addresses, so any other was set by hand. */
 function fixedMacAddress(endpoint: unknown): JsonObject {
   const MacAddress = textAt(endpoint, 'MacAddress') ?? '';
   return /^[\da-f][048c]:/i.test(MacAddress) ? { MacAddress } : {};

@@ -140,6 +140,31 @@ describe('a container that is recreated', () => {
     assert.equal('Hostname' in body, false);
   });
 
+  it('has a fixed MAC address where old and new engines read it, and no generated one', () => {
+    const MacAddress = '02:42:c0:a8:01:32';
+    for (const networks of [['app'], []]) {
+      const Networks = { [networks[0] ?? 'bridge']: { MacAddress } };
+      const bodyWith = (more: object) => {
+        const value = {
+          ...container('web', { networks }).value,
+          NetworkSettings: { Networks },
+          ...more,
+        };
+        return buildContainerRequest({ value }, new Map(), naming).body;
+      };
+      for (const body of [{ Config: { MacAddress } }, { DeclaredMacAddress: MacAddress }].map(
+        bodyWith,
+      )) {
+        assert.equal(body['MacAddress'], MacAddress);
+        assert.deepEqual(body['NetworkingConfig'], { EndpointsConfig: Networks });
+      }
+      assert.doesNotMatch(
+        JSON.stringify(bodyWith({ DeclaredMacAddress: '02:00:00:00:00:01' })),
+        /MacAddress/,
+      );
+    }
+  });
+
   it('refers by name to the container whose network it shares, and converts its links', () => {
     const host = { NetworkMode: `container:${db.value['Id'] as string}`, Links: ['/a:/web/b'] };
     const { value } = container('web', { host });
