@@ -5,7 +5,7 @@ export const ucpErrors = errorTable('ucp', {
   /** The engine has no container `ucp-controller`. */
   notInstalled: {
     category: 'refused',
-    next: 'Configure the engine of a manager on which UCP or MKE is installed.',
+    next: 'Configure the engine of a manager on which UCP or MKE 3 is installed. For MKE 4, use the cluster type "kubernetes" for workloads, and "mkectl backup" for MKE itself.',
   },
   /** The label of `ucp-controller` contains no version. */
   unknownVersion: {
@@ -15,7 +15,7 @@ export const ucpErrors = errorTable('ucp', {
   /** MKE 4 is installed, a different product without this kind of backup. */
   otherProduct: {
     category: 'refused',
-    next: 'Back MKE 4 up with its own tool: mkectl backup.',
+    next: 'For MKE 4, use the cluster type "kubernetes" for workloads, and "mkectl backup" for MKE itself.',
   },
   /** The installed UCP is older than 2.0. */
   tooOld: { category: 'refused', next: 'First update it to 2.0 or later.' },

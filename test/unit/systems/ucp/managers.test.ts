@@ -92,6 +92,13 @@ describe('The manager that makes the backup', () => {
     );
   });
 
+  it('is missing with advice for MKE 4, which has no controller', () => {
+    const bare = cluster(manager('bare', { controller: undefined }));
+    assert.throws(() => chooseBackupManager(bare, undefined), {
+      next: /"kubernetes".*mkectl backup/,
+    });
+  });
+
   it('has its problem described if it is unhealthy, stopped or unreachable', () => {
     assert.equal(findManagerProblem(manager('two')), undefined);
     assert.match(
