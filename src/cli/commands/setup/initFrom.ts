@@ -1,5 +1,6 @@
 import type { ClusterAtLocation } from '../../../runtime/newMachine/findClusters';
 import { proposeCluster, withRecoveredCluster } from '../../../runtime/newMachine/recoveredCluster';
+import { resticWarning } from '../../../runtime/newMachine/resticWarning';
 import type { ProposedCluster } from '../../../runtime/newMachine/recoveredCluster';
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
@@ -141,6 +142,8 @@ async function addFoundCluster(
   show(cli, proposed, encryption === undefined);
   const rivals = rivalsWarning(found.rivals);
   if (rivals !== undefined) cli.out.alert(rivals);
+  const restic = await resticWarning(proposed.found, cli.context.signal);
+  if (restic !== undefined) cli.out.alert(restic);
   const connection = await chooseConnection(cli, proposed, options);
   const backupFolder = await chooseBackupFolder(cli, proposed, options);
   const every = rehearsals && formatIntervalText(rehearsals.every).toLowerCase();
