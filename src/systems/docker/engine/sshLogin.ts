@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -84,7 +84,8 @@ class SshLogin {
     });
     // The engine closes a connection that never sends a request.
     child.stdin.on('error', () => undefined).write('GET /_ping HTTP/1.1\r\nHost: docker\r\n\r\n');
-    for (const handle of [child, child.stdin as Socket, child.stderr as Socket]) handle.unref();
+    child.unref();
+    for (const pipe of [child.stdin, child.stderr]) if (pipe instanceof Socket) pipe.unref();
     this.#unused = setTimeout(() => {
       if (this.#connections === 0) this.close();
     }, UNUSED_TIMEOUT_MS).unref();
