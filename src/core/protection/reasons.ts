@@ -156,7 +156,7 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   },
   projectFilesMissing: {
     label: 'project files missing',
-    text: 'The backup lacks files of these Compose projects',
+    text: 'The backup lacks files of these projects',
     fix: 'Deploy them from files on the engine’s machine',
   },
   imageNotSaved: {
