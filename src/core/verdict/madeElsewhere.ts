@@ -10,6 +10,8 @@ export function madeElsewhereReason(backup: PolicyBackup) {
     madeElsewhere: true,
     label: 'backed up by another machine',
     text: `Another machine still makes the backups, most recently ${backupName(backup)}. This one sees only their copies.`,
-    ...nextStep(advise`To see the verdict of that machine, ${ADD_SERVER}. Then remove this cluster here.`),
+    ...nextStep(
+      advise`To see the verdict of that machine, ${ADD_SERVER}. Then remove this cluster here.`,
+    ),
   } as const;
 }

@@ -300,8 +300,11 @@ function onlyCopyReason(
     return { code: 'onlyCopy', label: 'not restored yet', text, awaitsRestore, ...nextStep(step) };
   }
   const hasOwn = backups.some((one) => one.copyOnly === undefined && isProtection(one));
-  let next = hasOwn ? backUp : advise`${backUp} If another machine makes the backups, ${ADD_SERVER} instead.`;
-  if (refillHelps(backup)) next = advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`;
+  let next = hasOwn
+    ? backUp
+    : advise`${backUp} If another machine makes the backups, ${ADD_SERVER} instead.`;
+  if (refillHelps(backup))
+    next = advise`To get it back, run ${commandPart('repair', `repair ${name} --refill`)}.`;
   const label = hasOwn ? 'restorable only from a copy' : 'no backup on this machine';
   return { code: 'onlyCopy', label, text, ...nextStep(next) };
 }

@@ -41,9 +41,17 @@ export async function readObservations(
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
   const keys = backup && ((await rekeyOf(backup, folder)) ?? keysOf(backup, status));
   const awaitsRestore = takeover?.awaitsRestore === true || undefined;
-  const isLaterCopy = backup?.copyOnly !== undefined && backup.created > Date.parse(takeover?.at ?? '');
+  const isLaterCopy =
+    backup?.copyOnly !== undefined && backup.created > Date.parse(takeover?.at ?? '');
   const madeElsewhere = (awaitsRestore && isLaterCopy) || undefined;
-  return defined({ runners, keys, otherCluster, awaitsRestore, madeElsewhere, existing: status?.existing });
+  return defined({
+    runners,
+    keys,
+    otherCluster,
+    awaitsRestore,
+    madeElsewhere,
+    existing: status?.existing,
+  });
 }
 
 /** Finds new keys whose numbers are those of the backup's keys. */

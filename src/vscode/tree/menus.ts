@@ -14,7 +14,8 @@ export function clusterMenu(entry: ClusterEntry): string {
     retention: CAN.retention(entry),
     restores: canRestore(entry),
     inside: CAN.inside(entry),
-    unrestored: entry.observed?.awaitsRestore === true && !entry.observed.madeElsewhere && canRestore(entry),
+    unrestored:
+      entry.observed?.awaitsRestore === true && !entry.observed.madeElsewhere && canRestore(entry),
   });
 }
 

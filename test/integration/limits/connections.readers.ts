@@ -22,7 +22,9 @@ export const readers: Reader[] = [
     },
     async prepare(trial) {
       const valid = Buffer.from(encodeMessage(objects(trial, 1000)));
-      const port = await listen(createServer((socket) => send(socket, faulty(valid, trial, MAX_MESSAGE_BYTES))));
+      const port = await listen(
+        createServer((socket) => send(socket, faulty(valid, trial, MAX_MESSAGE_BYTES))),
+      );
       await writeFile(join(trial.folder, 'ssh'), '#!/bin/sh\nexec bash\n', { mode: 0o755 });
       const env = { PATH: `${trial.folder}:/usr/bin:/bin` };
       const login = new ServerLogin({ name: 'mock', address: 'ssh://mock' }, { env });
@@ -46,9 +48,19 @@ export const readers: Reader[] = [
     },
     async prepare(trial) {
       const valid = Buffer.alloc(trial.fault === 'slow' ? 100 : MIB * trial.scale);
-      const list = Buffer.from(`${createHash('sha256').update(valid).digest('hex')}  program.bz2\n`);
-      const site = await mockServer(({ url }, response) => send(response, url === '/sums' ? [list] : faulty(valid, trial, 256 * MIB)));
-      return () => downloadVerified({ title: 'restic', checksums: `${site}/sums`, ending: '.bz2' }, trial.folder, {}, quietContext);
+      const list = Buffer.from(
+        `${createHash('sha256').update(valid).digest('hex')}  program.bz2\n`,
+      );
+      const site = await mockServer(({ url }, response) =>
+        send(response, url === '/sums' ? [list] : faulty(valid, trial, 256 * MIB)),
+      );
+      return () =>
+        downloadVerified(
+          { title: 'restic', checksums: `${site}/sums`, ending: '.bz2' },
+          trial.folder,
+          {},
+          quietContext,
+        );
     },
   },
 ];

@@ -24,12 +24,20 @@ export const quietContext = {
   log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
 };
 
-export function connectionTo({ name, address }: Server, { env, home }: Client, by = 'ada@laptop'): ServerConnection {
+export function connectionTo(
+  { name, address }: Server,
+  { env, home }: Client,
+  by = 'ada@laptop',
+): ServerConnection {
   const folders = { configFile: join(home, 'cluster-backup.jsonc'), state: join(home, 'state') };
   return new ServerConnection({ name, address }, { env, by, folders, log: quietContext.log });
 }
 
-export async function withConnection<T>(server: Server, client: Client, use: (connection: ServerConnection) => Promise<T>): Promise<T> {
+export async function withConnection<T>(
+  server: Server,
+  client: Client,
+  use: (connection: ServerConnection) => Promise<T>,
+): Promise<T> {
   const connection = connectionTo(server, client);
   return use(connection).finally(() => connection.dispose());
 }
@@ -46,7 +54,8 @@ export async function installOn(server: Server, { env }: Client, dist = DIST) {
 }
 
 export async function configure(server: RunningServer, clusters: object): Promise<void> {
-  const script = 'mkdir -p .config/cluster-backup; cat > .config/cluster-backup/cluster-backup.jsonc';
+  const script =
+    'mkdir -p .config/cluster-backup; cat > .config/cluster-backup/cluster-backup.jsonc';
   await server.run(script, JSON.stringify({ clusters }, undefined, 2));
 }
 
@@ -69,12 +78,22 @@ volumes:
 }
 
 /** @param secretOf returns a variable's secret, or its handle */
-export function clusterOf(name: string, entry: object, folder: string, secretOf: (variable: string) => Promise<string | undefined>) {
+export function clusterOf(
+  name: string,
+  entry: object,
+  folder: string,
+  secretOf: (variable: string) => Promise<string | undefined>,
+) {
   const text = JSON.stringify({ clusters: { [name]: entry } });
-  const { clusters, problems } = parseConfig(text, join(folder, 'cluster-backup.jsonc'), { systems, defaultBackupFolder: join(folder, 'backups') });
+  const { clusters, problems } = parseConfig(text, join(folder, 'cluster-backup.jsonc'), {
+    systems,
+    defaultBackupFolder: join(folder, 'backups'),
+  });
   const [config = assert.fail(JSON.stringify(problems))] = clusters;
   const system = systems.find(({ id }) => id === config.system) ?? assert.fail();
-  return resolveCluster(config, system, ({ reference }) => secretOf('env' in reference ? reference.env : ''));
+  return resolveCluster(config, system, ({ reference }) =>
+    secretOf('env' in reference ? reference.env : ''),
+  );
 }
 
 export const handlesOf = (connection: ServerConnection) => async (variable: string) =>

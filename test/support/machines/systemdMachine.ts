@@ -109,7 +109,7 @@ export async function startSystemdMachine(
     run('nsenter', [...enter, program, ...args]);
   const machine: SystemdMachine = {
     run: inside,
-enter: ['nsenter', ...enter],
+    enter: ['nsenter', ...enter],
     journal: () => inside('journalctl', '--no-pager', '--output=cat'),
     async stop() {
       await holder.stop('SIGKILL');

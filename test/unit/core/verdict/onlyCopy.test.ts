@@ -79,7 +79,12 @@ describe('A backup that is only intact as a copy', () => {
 
   it('leads to no restore, backup or agent while another machine makes the backups', () => {
     const backups = backupsOf([{ ...backup({ created }), location: '/copies' }]);
-    const list = { backups, vanished: [], unknown: [], observed: { awaitsRestore: true, madeElsewhere: true, runners: [] } };
+    const list = {
+      backups,
+      vanished: [],
+      unknown: [],
+      observed: { awaitsRestore: true, madeElsewhere: true, runners: [] },
+    };
     const verdictAt = (time: Date) => verdictOf(list, { name: 'prod', key: '', policy }, time);
     const verdict = verdictAt(now);
     const [reason = assert.fail(), ...others] = verdict.reasons;

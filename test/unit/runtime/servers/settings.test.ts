@@ -20,7 +20,11 @@ EnvironmentFile=-%h/own.env`;
         program: '/opt/cb/dist/cli.js',
         config: resolve('/etc/my backups.jsonc'),
         listen: '127.0.0.1:9745',
-        variables: { CLUSTER_BACKUP_HOME: '/home/ada/state', NOTE: '100% sure', TOKEN_FILE: '/etc/token' },
+        variables: {
+          CLUSTER_BACKUP_HOME: '/home/ada/state',
+          NOTE: '100% sure',
+          TOKEN_FILE: '/etc/token',
+        },
         files: ['/home/ada/own.env'],
       },
     ]);
@@ -32,8 +36,18 @@ EnvironmentFile=-%h/own.env`;
 0 2 * * * OTHER=1 consul agent
 @daily . ~/secrets; A=$(cat a) B=2 cluster-backup agent --once`;
     assert.deepEqual(
-      agentsInCrontab(crontab, '/home/ada').map(({ config, variables, files }) => [config, variables, files]),
-      [[resolve('/etc/c.jsonc'), { CLUSTER_BACKUP_CONFIG: '/etc/c.jsonc', B: '2' }, ['/home/ada/secrets']]],
+      agentsInCrontab(crontab, '/home/ada').map(({ config, variables, files }) => [
+        config,
+        variables,
+        files,
+      ]),
+      [
+        [
+          resolve('/etc/c.jsonc'),
+          { CLUSTER_BACKUP_CONFIG: '/etc/c.jsonc', B: '2' },
+          ['/home/ada/secrets'],
+        ],
+      ],
     );
   });
 });
@@ -42,7 +56,10 @@ describe('The hosts of ssh', () => {
   it('include those of included files, and no patterns', async () => {
     const { path, remove } = await temporaryFolder('ssh');
     await mkdir(join(path, '.ssh/more'), { recursive: true });
-    await writeFile(join(path, '.ssh/config'), 'Include more/*.conf config\nHost web1 "web2" *.lan !old # note\n  HostName other\n');
+    await writeFile(
+      join(path, '.ssh/config'),
+      'Include more/*.conf config\nHost web1 "web2" *.lan !old # note\n  HostName other\n',
+    );
     await writeFile(join(path, '.ssh/more/work.conf'), 'host=db1 web1\r\n');
     assert.deepEqual(await sshHosts({ HOME: path }).finally(remove), ['web1', 'web2', 'db1']);
   });
