@@ -1,10 +1,9 @@
-import { hostname, userInfo } from 'node:os';
 import { isClusterBackupError, rewordError } from '../../core/errors';
-import { tryParse } from '../../core/util/catchErrors';
 import type { UserFolders } from '../../runtime/environment/userFolders';
 import type { LoginOptions } from '../../runtime/servers/login';
 import { ServerConnection } from '../../runtime/servers/serverConnection';
 import type { Server } from '../../runtime/servers/serverList';
+import { userAtHost } from '../../runtime/state/activityOwnerLabel';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
@@ -36,7 +35,7 @@ export class Connections {
       new ServerConnection<CommandOperations>(server, {
         ...loginOptions(cli),
         ...(!isAlone && { mayPrompt: false }),
-        by: `${tryParse(() => userInfo().username) ?? 'unknown'}@${hostname()} (command line)`,
+        by: `${userAtHost()} (command line)`,
         log: cli.context.log,
         folders,
         reconnectMs: RECONNECT_MS,

@@ -28,7 +28,7 @@ export interface Activity {
   cluster: string;
   /** For people: which backup, which label. */
   subject?: string;
-  /** `host:pid`, and the kind of process: editor, command line or agent. */
+  /** `user@host`, with `:pid` unless that is a laptop, and the kind of process: editor, command line or agent. */
   by: string;
   /** The folder of the configuration, if known. Other configurations may have a cluster with the same name. */
   from?: string;

@@ -1,10 +1,9 @@
-import { hostname, userInfo } from 'node:os';
 import * as vscode from 'vscode';
 import type { Log } from '../../core/ports';
-import { tryParse } from '../../core/util/catchErrors';
 import type { UserFolders } from '../../runtime/environment/userFolders';
 import { ServerConnection } from '../../runtime/servers/serverConnection';
 import type { ServerOperations } from '../../runtime/servers/serverOperations';
+import { userAtHost } from '../../runtime/state/activityOwnerLabel';
 import type { CallOptions, Connection } from '../../runtime/workers/caller';
 import type { Server } from '../../runtime/servers/serverList';
 import { withLogPrefix } from '../logPrefix';
@@ -30,10 +29,10 @@ export class ServerMachine implements Machine {
     ui: () => Ui,
   ) {
     this.server = listed.name;
-    const user = tryParse(() => userInfo().username) ?? 'unknown';
+
     this.connection = new ServerConnection(listed, {
       env: process.env,
-      by: `${user}@${hostname()} (editor)`,
+      by: `${userAtHost()} (editor)`,
       log: withLogPrefix(log, listed.name),
       folders,
     });
