@@ -55,9 +55,20 @@ describe('A person who opens the overview @repeatable', function () {
       .getByRole('option', { name: /restorable · 2 added/ })
       .waitFor();
     await workbench.screenshotsInThemes('overview');
-    await lane('lab').getByRole('button', { name: 'Back Up Now' }).click();
+    await lane('lab').getByRole('button', { name: 'Back Up' }).click();
     await lane('lab').getByText('Restorable · just now').waitFor();
     await page().getByRole('heading', { name: '2 of 2 clusters can be restored' }).waitFor();
+  });
+
+  it('starts a restore from a row, which has two verbs and one next step', async () => {
+    assert.deepEqual(await lane('lab').getByRole('button').allInnerTexts(), [
+      'Schedule Backups…',
+      'Back Up',
+      'Restore…',
+    ]);
+    await lane('lab').getByRole('button', { name: 'Restore…' }).click();
+    await workbench.quickPickItem('Choose File…').waitFor();
+    await workbench.page.keyboard.press('Escape');
   });
 
   it('opens a backup with a click, and compares two by keyboard', async () => {
@@ -109,7 +120,7 @@ describe('A person who opens the overview @repeatable', function () {
 
   it('sees that a copy was deleted, makes it again, and finds what is left to set up', async () => {
     await workbench.runCommand('View: Close Editor');
-    await lane('lab').getByRole('button', { name: 'Add Location for Copies…' }).waitFor();
+    await lane('lab').getByRole('button', { name: 'Schedule Backups…' }).waitFor();
     await rm(join(folder.path, 'prod', backups.at(-1)?.file ?? ''));
     await workbench.runCommand('Cluster Backup: Manage', 'Refresh');
     await lane('prod').getByText('At risk · copy missing').waitFor();

@@ -2,6 +2,13 @@ import type { Verdict } from '../../core/verdict/verdict';
 import type { Tone } from '../../core/sheet';
 import type { Mark } from './timelineMark';
 
+export interface RowButton {
+  title: string;
+  hint?: string | undefined;
+  /** It solves a problem. */
+  isFix?: boolean | undefined;
+}
+
 /** A cluster in the overview, without its backups. */
 export interface ShownCluster {
   key: string;
@@ -13,12 +20,11 @@ export interface ShownCluster {
   problems: string[];
   /** All problems in sentences. */
   explanation: string;
-  /** What solves the problems, the most important first. */
-  buttons: { id: string; title: string }[];
-  /** A click on a fact with an `id` runs the command that changes it. */
-  facts: { icon: string; text: string; hint?: string; id?: string }[];
-  /** What is left to set up. */
-  steps?: { id: string; title: string; hint: string }[];
+  /** *Back Up* and *Restore…*. */
+  verbs: RowButton[];
+  /** What solves the most important problem, or else the first step that is left to set up. */
+  nextStep?: RowButton | undefined;
+  facts: { icon: string; text: string }[];
   /** Its backups can be compared with each other, and with those of its type. */
   canCompare: boolean;
   /** Its backups are those that were last seen. */
@@ -46,7 +52,7 @@ export interface BackupKey {
 
 export type OverviewRequest =
   | { type: 'ready' | 'addCluster' | 'addServer' | 'openConfiguration' }
-  /** Runs the command of a button or a fact. */
+  /** Runs the command of a button. `id` is its title. */
   | { type: 'run'; cluster: string; id: string }
   | { type: 'open'; backup: BackupKey }
   | { type: 'compare'; backups: [BackupKey, BackupKey] };

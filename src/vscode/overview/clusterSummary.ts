@@ -6,27 +6,26 @@ import {
   entryTitle,
 } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import type { ShownCluster } from '../../runtime/messages/overviewMessages';
+import type { RowButton, ShownCluster } from '../../runtime/messages/overviewMessages';
 import { filesInFolder, isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import type { ErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
-import type { CommandId } from '../../ids';
 import {
   SCHEDULES_NOT_RUNNING,
   otherProblemLabels,
   verdictDisplay,
   silentState,
 } from '../../sheets/clusterState';
-import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import type { ClusterState } from '../../sheets/clusterState';
 import { machineTitle } from '../../sheets/silence';
 import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
-import { ageText, counted, listText, spanText } from '../../text/figures';
+import { ageText, counted, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
-import { fixesOf, silenceFixes } from '../ui/fixes';
+import { type Fix, fixesOf, silenceFixes } from '../ui/fixes';
 import { setupSteps } from '../ui/setupSteps';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
@@ -43,35 +42,29 @@ export interface ClusterFindings {
   isAutomated?: boolean;
 }
 
-/** What a button or a fact runs. The page gets only its ID. */
-export interface Action {
-  command: CommandId;
-  argument: object;
-}
+type Action = Fix & RowButton;
+type Fact = ShownCluster['facts'][number];
 
-type Fact = Omit<ShownCluster['facts'][number], 'id'> & { action?: Action };
+/** The page gets no command, and sends back only the title. */
+const buttonOf = ({ title, hint, isFix }: Action): RowButton => ({ title, hint, isFix });
 
-const MAX_BUTTONS = 2;
-
-/** Returns a cluster as the overview shows it, and its actions by ID. */
+/** Returns a cluster as the overview shows it, and its actions by title. */
 export function clusterSummary(findings: ClusterFindings, now: Date) {
   const { entry, state } = findings;
   const { definition, key } = entry;
-  const actions = new Map<string, Action>();
-  const register = (id: string, action: Action) => {
-    actions.set(id, action);
-    return id;
-  };
-  // An unfinished restore comes first, because programs are stopped.
-  const isUnfinished = ({ code }: ClusterProblem) => Number(code === RESTORE_UNFINISHED);
-  const fixes = state.lines
-    .toSorted((a, b) => isUnfinished(b) - isUnfinished(a))
-    .flatMap((problem) => fixesOf(findings, problem))
-    .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
+  const step = nextStepOf(findings);
+  const needsBackup = step?.command === commands.createBackup;
+  const nextStep = needsBackup ? undefined : step;
+  const argument = { entry };
+  const verbs: Action[] = state.silence
+    ? []
+    : [
+        { title: 'Back Up', command: commands.createBackup, argument, isFix: needsBackup },
+        { title: 'Restore…', command: commands.restoreBackup, argument },
+      ];
   const facts = state.silence
     ? lastSeenFacts(entry, now)
     : applicableEntries([
-        restoreFact(findings, now),
         protectionFact(findings),
         scheduleFact(findings, now),
         copiesFact(findings),
@@ -92,26 +85,33 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
       .slice(0, 3)
       .map(({ text }) => text)
       .join(' '),
-    buttons: fixes
-      .slice(0, MAX_BUTTONS)
-      .map(({ title, ...action }) => ({ id: register(title, action), title })),
-    facts: facts.map(({ action, ...fact }) => ({
-      ...fact,
-      ...(action && { id: register(fact.icon, action) }),
-    })),
-    steps: (state.silence ? [] : setupSteps(entry, state, findings.isAutomated === true)).map(
-      ({ title, why, command }) => ({
-        id: register(title, { command, argument: { entry } }),
-        title,
-        hint: why,
-      }),
-    ),
+    verbs: verbs.map(buttonOf),
+    nextStep: nextStep && buttonOf(nextStep),
+    facts,
     canCompare: definition.capabilities.inside !== undefined,
   };
-  return { shown, actions };
+  const actions = applicableEntries([...verbs, nextStep]);
+  return { shown, actions: new Map(actions.map((action) => [action.title, action])) };
 }
 
-/** Returns the lane of a machine whose clusters are not known, and its actions by ID. */
+function nextStepOf(findings: ClusterFindings): Action | undefined {
+  const { entry, state, isAutomated = false } = findings;
+  const argument = { entry };
+  // An unfinished restore comes first, because programs are stopped.
+  if (state.lines.some(({ code }) => code === RESTORE_UNFINISHED))
+    return {
+      title: 'Show Unfinished Restore',
+      command: commands.resolveRestore,
+      argument,
+      isFix: true,
+    };
+  const [fix] = state.lines.flatMap((problem) => fixesOf(findings, problem));
+  if (fix !== undefined) return { ...fix, isFix: true };
+  const [step] = state.silence ? [] : setupSteps(entry, state, isAutomated);
+  return step && { title: step.title, hint: step.why, command: step.command, argument };
+}
+
+/** Returns the lane of a machine whose clusters are not known, and its actions by title. */
 export function machineSummary(
   machine: OnMachine & { silence: Silence },
   now: Date,
@@ -128,7 +128,8 @@ export function machineSummary(
       verdict: verdictDisplay(state, now),
       problems: silenceTexts(machine.silence),
       explanation: machine.silence.error?.message ?? '',
-      buttons: fixes.map(({ title }) => ({ id: title, title })),
+      verbs: [],
+      nextStep: fixes[0] && { title: fixes[0].title, isFix: true },
       facts: [],
       canCompare: false,
     },
@@ -152,49 +153,22 @@ function lastSeenFacts(entry: ClusterEntry, now: Date): Fact[] {
   ]);
 }
 
-/** Returns the backup that the verdict rests on, and the argument with which commands get it. */
-function restorableOf({ entry, state, backups }: ClusterFindings) {
-  const backup = backups.find(({ id }) => id === state.verdict?.backup?.id);
-  return backup && { backup, argument: backupArgument(entry, backup) };
-}
-
 export function backupArgument(entry: ClusterEntry, backup: Backup): object {
   return isStored(backup) ? { entry, backup } : { entry, hosted: backup.onPlatform };
-}
-
-function restoreFact(findings: ClusterFindings, now: Date): Fact | undefined {
-  const found = restorableOf(findings);
-  if (found === undefined) return undefined;
-  const { created, undated } = found.backup;
-  return {
-    icon: 'history',
-    text: `Restore to ${undated ? 'an unknown time' : timeText(created, now)}`,
-    hint: `Show the restore plan of the newest restorable backup${undated ? '' : `, made ${ageText(created, now)}`}`,
-    action: { command: commands.restoreBackup, argument: found.argument },
-  };
 }
 
 function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
   const { protection = [] } = state.verdict ?? {};
   // A single snapshot of everything needs no list.
   if (protection.length < 2) return undefined;
-  return {
-    icon: 'shield',
-    text: protectionSummary(protection, entry.definition),
-    hint: 'Show which volumes, folders and other objects are protected',
-    action: { command: commands.showProtection, argument: { entry } },
-  };
+  return { icon: 'shield', text: protectionSummary(protection, entry.definition) };
 }
 
 function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const { entry, state } = findings;
-  const fact = (text: string) => ({
-    icon: 'calendar',
-    text,
-    hint: 'Edit the schedule and the retention',
-    action: { command: commands.editPolicy, argument: { entry } },
-  });
-  if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Edit schedule');
+  const fact = (text: string) => ({ icon: 'calendar', text });
+  if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING))
+    return fact('Schedules are not running');
   if (state.next !== undefined) {
     const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
     if (state.needsEditor) return fact(`Next backup due ${time}, if VS Code is open`);
@@ -208,16 +182,11 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
 }
 
 /** Counts the copies of the backup that the verdict rests on. */
-function copiesFact(findings: ClusterFindings): Fact {
-  const { entry } = findings;
+function copiesFact({ entry, state, backups }: ClusterFindings): Fact {
   if (entry.dependsOnPlatform) return { icon: 'cloud', text: 'On the platform' };
   const locations = copyTargets(entry).map(({ to }) => to);
-  const argument = { entry };
-  if (locations.length === 0) {
-    const action = { command: commands.addLocation, argument };
-    return { icon: 'cloud', text: 'No copy', hint: 'Add a location for copies', action };
-  }
-  const backup = restorableOf(findings)?.backup;
+  if (locations.length === 0) return { icon: 'cloud', text: 'No copy' };
+  const backup = backups.find(({ id }) => id === state.verdict?.backup?.id);
   const { length } = locations
     .filter((to) => backup?.copies?.includes(to) || backup?.intactCopy === to)
     .filter((to) => !entry.goneCopies?.get(to)?.includes(backup?.id ?? ''));
@@ -225,8 +194,6 @@ function copiesFact(findings: ClusterFindings): Fact {
   return {
     icon: 'cloud',
     text: length === locations.length ? all : `${length} of ${all}`,
-    hint: `Copy the backups to ${listText(locations.map(locationText))} now`,
-    action: { command: commands.copyBackups, argument },
   };
 }
 
@@ -241,14 +208,10 @@ function encryptionFact({ entry }: ClusterFindings): Fact | undefined {
   return {
     icon: 'unlock',
     text: isOff ? 'Not encrypted' : `${counted(length, 'backup')} not encrypted`,
-    hint: 'Encrypt the backups',
-    action: { command: commands.encryptBackups, argument: { entry } },
   };
 }
 
-function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
-  const { entry } = findings;
-  const found = restorableOf(findings);
+function rehearsalFact({ entry }: ClusterFindings, now: Date): Fact | undefined {
   if (entry.definition.loadRehearsal === undefined || entry.backups.length === 0) return undefined;
   const [last] = entry.backups
     .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
@@ -263,8 +226,6 @@ function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   return {
     icon: 'beaker',
     text: last === undefined ? 'Not rehearsed' : result,
-    hint: 'Restore the newest restorable backup into a temporary system',
-    action: { command: commands.rehearseRestore, argument: found?.argument ?? { entry } },
   };
 }
 

@@ -67,9 +67,9 @@ export function setupSteps(
   // Until its backups are listed, it is not known whether a platform makes them by itself.
   if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
   return [
+    ...(needsEditor ? [AGENT_STEP] : []),
     ...lackingSteps(entry, isAutomated),
     ...(verdict?.onlyOnPlatform ? outsideSteps(entry) : []),
-    ...(needsEditor ? [AGENT_STEP] : []),
   ];
 }
 

@@ -1,6 +1,10 @@
-import type { OverviewRequest, ShownCluster } from '../../runtime/messages/overviewMessages';
+import type {
+  OverviewRequest,
+  RowButton,
+  ShownCluster,
+} from '../../runtime/messages/overviewMessages';
 import { capitalised } from '../../text/figures';
-import { Button, Icon } from '../components/controls';
+import { Button, Icon, Link } from '../components/controls';
 import { post } from '../components/page';
 import type { Mark } from '../timeline/shapes';
 import type { Lane } from '../timeline/timeline';
@@ -20,13 +24,14 @@ export function clusterLane(
     hasChart: marks.some(({ size, amount }) => size || amount),
     class: `${verdict.tone} ${state} ${isRevealed ? 'revealed' : ''}`,
     header: <Header {...cluster} cluster={key} />,
-    footer: <Facts {...cluster} cluster={key} />,
+    footer: <Footer {...cluster} cluster={key} />,
   };
 }
 
 type Props = Omit<ShownCluster, 'key'> & { cluster: string };
 
-function Header({ cluster, name, type, verdict, problems, explanation, buttons }: Props) {
+function Header(row: Props) {
+  const { name, type, verdict, problems, explanation, nextStep } = row;
   const isSentence = problems.includes(explanation);
   return (
     <>
@@ -48,60 +53,50 @@ function Header({ cluster, name, type, verdict, problems, explanation, buttons }
         )}
         {!isSentence && <span class="hidden">{explanation}</span>}
       </div>
-      {buttons.length > 0 && (
-        <div class="actions">
-          {buttons.map(({ id, title }, index) => (
-            <Button
-              key={id}
-              title={title}
-              label={`${title} (${name})`}
-              primary={index === 0}
-              onClick={() => send({ type: 'run', cluster, id })}
-            />
-          ))}
-        </div>
-      )}
+      {nextStep?.isFix && <Buttons {...row} buttons={[nextStep]} />}
     </>
   );
 }
 
-function Facts({ cluster, name, facts, steps = [] }: Props) {
+function Footer(row: Props) {
+  const { cluster, name, facts, verbs, nextStep } = row;
   return (
-    <ul class="lane-facts" aria-label={`Facts of ${name}`}>
-      {facts.map(({ id, icon, text, hint }, at) => {
-        const content = (
-          <>
+    <div class="lane-footer">
+      <ul class="lane-facts" aria-label={`Facts of ${name}`}>
+        {facts.map(({ icon, text }) => (
+          <li>
             <Icon name={icon} /> {text}
-          </>
-        );
-        return (
-          <li key={id ?? at}>
-            {id === undefined ? (
-              <span>{content}</span>
-            ) : (
-              <button type="button" title={hint} onClick={() => send({ type: 'run', cluster, id })}>
-                {content}
-              </button>
-            )}
           </li>
-        );
-      })}
-      {steps.length > 0 && (
-        <li class="steps">
-          <span>Next:</span>
-          {steps.map(({ id, title, hint }) => (
-            <button
-              key={id}
-              type="button"
-              title={hint}
-              aria-label={`${title} (${name})`}
-              onClick={() => send({ type: 'run', cluster, id })}
+        ))}
+        {nextStep && !nextStep.isFix && (
+          <li>
+            Next:{' '}
+            <Link
+              hint={nextStep.hint ?? ''}
+              onClick={() => send({ type: 'run', cluster, id: nextStep.title })}
             >
-              {title}
-            </button>
-          ))}
-        </li>
-      )}
-    </ul>
+              {nextStep.title}
+            </Link>
+          </li>
+        )}
+      </ul>
+      <Buttons {...row} buttons={verbs} />
+    </div>
+  );
+}
+
+function Buttons({ cluster, name, buttons }: Props & { buttons: RowButton[] }) {
+  return (
+    <div class="actions">
+      {buttons.map(({ title, isFix = false }) => (
+        <Button
+          key={title}
+          title={title}
+          label={`${title} (${name})`}
+          primary={isFix}
+          onClick={() => send({ type: 'run', cluster, id: title })}
+        />
+      ))}
+    </div>
   );
 }

@@ -23,7 +23,7 @@ describe('The overview in a browser @repeatable', function () {
   const overdue = sampleCluster('a-cluster-with-a-very-long-name-in-another-region', {
     state: 'atRisk',
     verdict: { label: 'At risk · backup overdue', tone: 'warning', icon: 'warning' },
-    buttons: [{ id: 'fix', title: 'Back Up Now' }],
+    nextStep: { title: 'Run Schedules', isFix: true },
   });
 
   it('opens one backup and compares two by keyboard, and gives a screen reader each one', async () => {
@@ -84,8 +84,8 @@ describe('The overview in a browser @repeatable', function () {
       .waitFor();
     await press('Enter');
     assert.deepEqual(await last(), { type: 'open', backup: backup('prod', 0) });
-    await screen.page.getByRole('button', { name: `Back Up Now (${key})` }).click();
-    assert.deepEqual(await last(), { type: 'run', cluster: key, id: 'fix' });
+    await screen.page.getByRole('button', { name: `Run Schedules (${key})` }).click();
+    assert.deepEqual(await last(), { type: 'run', cluster: key, id: 'Run Schedules' });
   });
 
   it('fits 300 pixels, and offers the next step without clusters', async () => {

@@ -55,9 +55,12 @@ function summaryOf(
   return {
     label: shown.verdict.label,
     tone: shown.verdict.tone,
-    steps: shown.steps?.map(({ id }) => actions.get(id)?.command),
+    verbs: shown.verbs.map(({ title }) => [title, actions.get(title)?.command]),
+    nextStep: actions.get(shown.nextStep?.title ?? '')?.command,
     facts: shown.facts.map(({ text }) => text),
-    buttons: shown.buttons.map(({ id, title }) => [title, actions.get(id)?.command]),
+    buttons: [...actions.values()]
+      .filter(({ isFix }) => isFix)
+      .map(({ title, command }) => [title, command]),
   };
 }
 
@@ -96,7 +99,14 @@ describe('the marks of the overview', () => {
 });
 
 describe('a cluster in the overview', () => {
-  it('names its restorable backup, its next one, its copies and its last rehearsal', () => {
+  it('can be backed up and restored', () => {
+    assert.deepEqual(summaryOf([backup()]).verbs, [
+      ['Back Up', commands.createBackup],
+      ['Restore…', commands.restoreBackup],
+    ]);
+  });
+
+  it('names its next backup, its copies and its last rehearsal', () => {
     const drill = { at: made, by: '', result: 'ok', seconds: 14 } as const;
     const policy = { copies: [{ to: '/a' }, { to: '/b' }] };
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
@@ -107,7 +117,6 @@ describe('a cluster in the overview', () => {
       { policyStatus },
     );
     assert.deepEqual(facts, [
-      'Restore to 3 May 10:00',
       'Next backup due 4 May 02:00',
       '1 of 2 copies',
       'Not encrypted',
@@ -132,15 +141,11 @@ describe('a cluster in the overview', () => {
     }
   });
 
-  it('offers what is left to set up, and stays green', () => {
-    const { tone, steps } = summaryOf([backup()]);
-    assert.equal(tone, 'good');
-    assert.deepEqual(steps, [commands.editPolicy, commands.addLocation, commands.encryptBackups]);
-    assert.deepEqual(summaryOf([backup()], { copies: [{ to: '/a' }] }).steps, [
-      commands.editPolicy,
-      commands.encryptBackups,
-    ]);
-    assert.deepEqual(summaryOf([], {}, { dependsOnPlatform: true }).steps, [commands.editPolicy]);
+  it('offers the first step that is left to set up, and stays green', () => {
+    const { tone, nextStep } = summaryOf([backup()]);
+    assert.deepEqual([tone, nextStep], ['good', commands.editPolicy]);
+    const schedules = [{ interval: '1y', count: 1 }];
+    assert.equal(summaryOf([backup()], { schedules }).nextStep, commands.addLocation);
   });
 
   it('is only called encrypted if its older backups are too', () => {
@@ -170,11 +175,15 @@ describe('a cluster in the overview', () => {
     const runners = [{ kind: 'agent', host: 'a', at: now.getTime(), isRunning: false } as const];
     const stopped = summaryOf([backup()], policy, { observed: { runners } }, { policyStatus });
     assert.deepEqual(
-      [stopped.label, stopped.facts[1], stopped.buttons],
-      ['At risk · schedules off', 'Edit schedule', [['Run Schedules', commands.startSchedules]]],
+      [stopped.label, stopped.facts[0], stopped.buttons],
+      [
+        'At risk · schedules off',
+        'Schedules are not running',
+        [['Run Schedules', commands.startSchedules]],
+      ],
     );
     const unknown = summaryOf([backup()], policy, {}, { policyStatus, isRunnerUnknown: true });
-    assert.equal(unknown.facts[1], 'Next backup due 4 May 02:00, if VS Code or an agent starts it');
+    assert.equal(unknown.facts[0], 'Next backup due 4 May 02:00, if VS Code or an agent starts it');
   });
 
   it('stays green, but says so and offers an agent, while only an editor runs the schedules', () => {
@@ -182,8 +191,8 @@ describe('a cluster in the overview', () => {
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
     const summary = summaryOf([backup()], policy, {}, { policyStatus, needsEditor: true });
     assert.equal(summary.tone, 'good');
-    assert.equal(summary.facts[1], 'Next backup due 4 May 02:00, if VS Code is open');
-    assert.equal(summary.steps?.at(-1), 'clusterBackup.schedules.setUp');
+    assert.equal(summary.facts[0], 'Next backup due 4 May 02:00, if VS Code is open');
+    assert.equal(summary.nextStep, commands.setUpSchedules);
   });
 
   it('does not offer to run the schedules while all backups are only copies', () => {
@@ -193,18 +202,15 @@ describe('a cluster in the overview', () => {
     assert.deepEqual([offers([copy]), offers([backup({ id: 'b2' }), copy])], [false, true]);
   });
 
-  it('promises no next backup while nothing runs the schedules, and offers to run them', () => {
+  it('promises no next backup while nothing runs the schedules, and highlights only Back Up', () => {
     const { facts, buttons } = summaryOf(
       [],
       {},
       {},
       { idle: {}, policyStatus: { lines: [], next: 1 } },
     );
-    assert.equal(facts[0], 'Edit schedule');
-    assert.deepEqual(buttons, [
-      ['Back Up Now', commands.createBackup],
-      ['Run Schedules', commands.startSchedules],
-    ]);
+    assert.equal(facts[0], 'Schedules are not running');
+    assert.deepEqual(buttons, [['Back Up', commands.createBackup]]);
   });
 
   it('offers to get a lost file back if it has a copy, and else to accept the loss', () => {

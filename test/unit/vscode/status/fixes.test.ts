@@ -122,8 +122,8 @@ describe('Each reason of a verdict', () => {
       const reason = { code, label: code, text: 'It is so.', next: 'Do it.' } as VerdictReason;
       const verdict = { ...sampleVerdict('atRisk', now.getTime()), reasons: [reason] };
       const state = clusterState(entry, { verdict });
-      const { shown, actions } = clusterSummary({ entry, state, backups: [] }, now);
-      assert.equal(actions.get(shown.buttons[0]?.id ?? '')?.command, commands[command]);
+      const { actions } = clusterSummary({ entry, state, backups: [] }, now);
+      assert.equal([...actions.values()].find(({ isFix }) => isFix)?.command, commands[command]);
 
       const { sheet, buttons } = clusterPage({ entry, state }, now);
       const notice = applicableEntries(sheet.notices).find(({ title }) => title === reason.text);
