@@ -49,6 +49,8 @@ export interface PlanLine {
   offeredAfter?: string;
   /** Existing data is deleted. The last confirmation before the restore lists this line. */
   destructive?: boolean;
+  /** A step of the vendor's procedure, before the backup is sent. The page names it in its button. */
+  step?: { verb: string; subject: string };
   /** It comes first in the plan, and in the dialog that confirms the restore. */
   prominent?: boolean;
   /** The objects that need a second restore of the same backup. `action` is the title of the button that plans it. */

@@ -1,6 +1,7 @@
 import { isUndoPlan } from '../core/plan';
 import type { AnyPlan } from '../core/plan';
 import type { ShownPlan } from '../runtime/messages/planMessages';
+import { listText } from '../text/figures';
 
 const RESTORE_WORDS = {
   name: 'restore',
@@ -33,6 +34,12 @@ const UNDO_WORDS = {
 /** The words in which the texts of a restore and of an undo differ. */
 export function wordsOf(plan: AnyPlan) {
   return isUndoPlan(plan) ? UNDO_WORDS : RESTORE_WORDS;
+}
+
+/** What the button of a plan does: "Uninstall and Restore". */
+export function planActionTitle(plan: AnyPlan): string {
+  const verbs = plan.items.flatMap(({ step }) => step?.verb ?? []);
+  return listText([...verbs, wordsOf(plan).title]);
 }
 
 /** The title of a plan's page and of its tab. */

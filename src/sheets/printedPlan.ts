@@ -12,6 +12,7 @@ import { wordsOf } from './planWords';
 import { planNotices } from './planLines';
 import {
   checksTable,
+  reportedSection,
   comparisonFacts,
   contentsTable,
   followUpNotices,
@@ -191,6 +192,7 @@ export function resultForms(
     changes,
     checks = [],
     replaced,
+    reported,
     databases,
   }: Partial<Omit<RestoreResult, 'changes'>> & { changes?: ChangeResult[] | undefined },
   verdict?: Notice,
@@ -203,7 +205,13 @@ export function resultForms(
     sections: [
       section,
       databasesSection(databases, true),
-      replaced && { id: 'replaced', title: 'What changed', facts: replacedFacts(replaced, String) },
+      reported
+        ? reportedSection(reported)
+        : replaced && {
+            id: 'replaced',
+            title: 'What changed',
+            facts: replacedFacts(replaced, String),
+          },
     ],
     notices: followUpNotices(plan),
     verdict,

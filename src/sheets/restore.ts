@@ -11,7 +11,7 @@ import type {
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
-import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
+import type { Fact, Notice, Section, Sheet, Table, Tone } from '../core/sheet';
 import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { shellWord } from '../text/escape';
 import {
@@ -147,10 +147,15 @@ function verdictSentences(plan: AnyPlan): Notice {
       : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
   }
   const unresolvedCount = conflict + cannot;
-  const [danger] = dangersOf(items);
-  if (danger !== undefined) return notice('warning', `Possible, but note: ${danger}`);
+  const dangers = dangersOf(items);
+  if (dangers[0] !== undefined)
+    return notice(
+      'warning',
+      `Ready to ${name}, with ${counted(dangers.length, 'warning')}`,
+      `${dangers[0]}.`,
+    );
   if (unresolvedCount > 0)
-    return notice('warning', `Possible, except for ${counted(unresolvedCount, 'object')}`);
+    return notice('warning', `Ready to ${name}, except for ${counted(unresolvedCount, 'object')}`);
   if (isUndoPlan(plan)) return notice('good', 'Ready to undo', 'There are no blockers.');
   const ready = isHostedPlan(plan)
     ? 'The platform can restore this backup.'
@@ -346,6 +351,10 @@ export function checksTable(
     cells: [titles[one.name] ?? one.name, one.expected, one.found ?? 'not counted'],
   }));
   return countsTable('', ['Checked', 'Expected', 'Found'], rows);
+}
+
+export function reportedSection(facts: Fact[]): Section {
+  return { id: 'reported', title: 'What came back', facts };
 }
 
 /** The restores that should follow this one. */

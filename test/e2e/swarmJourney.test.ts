@@ -159,7 +159,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByLabel('Address at which other nodes').fill(empty.address);
     await page().getByRole('button', { name: 'Create a swarm on this engine' }).click();
     await page()
-      .getByRole('heading', { name: /Possible, but/ })
+      .getByRole('heading', { name: /Ready to restore, with/ })
       .waitFor();
     assert.ok(await page().getByRole('button', { name: 'Restore…' }).isEnabled());
   });
@@ -181,7 +181,7 @@ describe('A person with a Docker swarm @repeatable', function () {
     await page().getByRole('button', { name: 'Enter…' }).first().click();
     await workbench.answer('hush', { expect: 'memory' });
     await page()
-      .getByRole('heading', { name: /Possible, but/ })
+      .getByRole('heading', { name: /Ready to restore, with/ })
       .waitFor();
     await page()
       .getByText(/: given/)

@@ -76,19 +76,28 @@ describe('A person with Docker UCP @repeatable', function () {
     await certificates.getByText('ucp.example.com').first().waitFor({ state: 'attached' });
   });
 
-  it('plans a restore over an installed MKE, and is asked for the uninstall and the unlock key', async () => {
+  it('plans a restore over an installed MKE, and sees its steps and one button', async () => {
+    const button = page().getByRole('button', { name: 'Uninstall and Restore…' });
+    await workbench.contextMenu(VIEW, 'before-upgrade', 'Restore…', button);
+    assert.ok(await button.isEnabled());
+    assert.match(
+      await page().getByRole('region', { name: 'Steps' }).innerText(),
+      /safety backup.*Uninstall MKE 3\.8\.1.*deletes users.*Restore.*Check/s,
+    );
+    await workbench.screenshotsInThemes('ucp-plan');
+    await page().getByRole('button', { name: 'Close' }).click();
+  });
+
+  it('is asked for the unlock key of a swarm with autolock', async () => {
     await engine.docker('swarm', 'update', '--autolock=true');
     const key = (await engine.docker('swarm', 'unlock-key', '-q')).trim();
     const heading = page().getByRole('heading', { name: 'Restore plan: prod' });
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Restore…', heading);
-    await page().getByRole('heading', { level: 3, name: 'MKE 3.8.1 is still installed' }).waitFor();
     await page().getByText('Autolock is on: enter the unlock key of the swarm').waitFor();
-    await page().getByRole('button', { name: 'Uninstall MKE 3.8.1 first' }).click();
-    await page().getByText('MKE 3.8.1 is uninstalled before the restore').first().waitFor();
     await page().getByRole('button', { name: 'Enter…' }).click();
     await workbench.answer(key, { expect: 'memory' });
     await page()
-      .getByRole('heading', { name: /Possible, but/ })
+      .getByRole('heading', { name: /Ready to restore, with/ })
       .waitFor();
     await page()
       .getByText(/Unlock key.*: given/)
@@ -97,14 +106,18 @@ describe('A person with Docker UCP @repeatable', function () {
   });
 
   it('confirms, and follows the restore until the cluster is healthy again', async () => {
-    await page().getByRole('button', { name: 'Restore…' }).click();
+    await page().getByRole('button', { name: 'Uninstall and Restore…' }).click();
     const question = await workbench.dialogText();
     assert.match(question, /MKE 3\.8\.1 is uninstalled before the restore\./);
-    await workbench.answerDialog('Restore prod');
+    await workbench.answerDialog('Uninstall and Restore prod');
     const told = await workbench.notification('Restored "prod"', 150_000);
     assert.match(await told.innerText(), /Revert Restore/);
     await page().getByRole('main').getByText('Healthy managers: ok').waitFor();
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
+    const result = await page().getByRole('main').innerText();
+    assert.match(result, /What came back.*MKE 3\.8\.1 on node1.*Users and teams.*no login/s);
+    assert.doesNotMatch(result, /ucp-backup\//);
+    await workbench.screenshotsInThemes('ucp-result');
     await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.row('Activity', /Restore prod.*done/);
   });

@@ -206,10 +206,8 @@ async function ucp(shoot: TakeScreenshot): Promise<void> {
     await page.getByRole('heading', { name: 'Verified' }).waitFor();
     await shoot(window, 'ucp');
 
-    const first = page.getByRole('button', { name: 'Uninstall MKE 3.8.1 first' });
-    await window.contextMenu(VIEW, 'pre-upgrade', 'Restore…', first);
-    await first.click();
-    await page.getByRole('heading', { name: /Possible, but/ }).waitFor();
+    const restore = page.getByRole('button', { name: 'Uninstall and Restore…' });
+    await window.contextMenu(VIEW, 'pre-upgrade', 'Restore…', restore);
     await shoot(window, 'ucp-restore-plan');
   } finally {
     await window.close();

@@ -124,6 +124,8 @@ export interface WholeAdapter extends Adapter {
     secrets: Readonly<Record<string, string>>,
     context: RunContext,
   ): Promise<RestoreCheck[]>;
+  /** Asks the cluster what it has now, if a backup's objects don't show that. A failure is one of the facts. */
+  describeRestored?(context: RunContext): Promise<[name: string, value: string][]>;
 }
 
 /** The input for restoring single objects. */

@@ -131,6 +131,8 @@ export interface Capabilities {
    * `PlanQuestion.answer`, or its beginning up to a colon.
    */
   answers?: Readonly<Record<string, string>>;
+  /** The answers with which a plan's page starts. A script has to give them itself. */
+  usualAnswers?: Readonly<Record<string, string>>;
   /** Identifies the keys that a new backup would need, as `keyId` in its `source`. That can cost as much as a backup. */
   keyId?(connections: unknown, context: RunContext): Promise<string | undefined>;
   /** A guided recovery from a lost quorum. */

@@ -27,6 +27,7 @@ export interface PlanOutcome {
   unfinished?: UnfinishedRestore[];
   /** As in `RestoreResult`. */
   replaced?: Replaced | undefined;
+  reported?: [name: string, value: string][] | undefined;
   databases?: DatabaseChange[] | undefined;
   /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
@@ -60,6 +61,7 @@ export interface ShownPlan<Plan = AnyPlan> extends PlanInputs {
   covers?: string | undefined;
   /** As `Capabilities.answers`. */
   answers?: Readonly<Record<string, string>> | undefined;
+  usualAnswers?: Readonly<Record<string, string>> | undefined;
   /** A file with patches can be selected. */
   canPatch?: boolean;
   /** The user asked only for the plan. The page says so, and still offers the restore. */

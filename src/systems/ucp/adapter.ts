@@ -8,6 +8,7 @@ import type { Environment } from '../docker/cluster/engines';
 import { swarmHealth } from '../docker/cluster/nodes';
 import { startUcpBackup } from './startBackup';
 import { checkRestored } from './restore/checkRestored';
+import { describeRestored } from './restore/describeRestored';
 import { UcpConnections } from './api/connections';
 import { ucp } from './definition';
 import { listOnManagers } from './hosted/hostedBackups';
@@ -38,6 +39,7 @@ export function createUcpAdapter(
     planRestore: (request, context) => planUcpRestore(ucp, request, context),
     restore: (request, context) => restoreUcp(ucp, request, context),
     checkRestored: (request, _, context) => checkRestored(ucp, request, context),
+    describeRestored: (context) => describeRestored(ucp, context),
     close: () => ucp.close(),
   };
 }

@@ -1,6 +1,9 @@
 import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 
+/** An answer to `uninstall` that applies to any version. */
+export const IF_INSTALLED = 'ifInstalled';
+
 export const ucpCapabilities: Capabilities = {
   answers: {
     hostAddress: 'Address of the new swarm',
@@ -9,6 +12,7 @@ export const ucpCapabilities: Capabilities = {
     image: 'Restored with',
     version: 'Made by version',
   },
+  usualAnswers: { uninstall: IF_INSTALLED },
   inside: {},
   modes: [
     {

@@ -6,7 +6,7 @@ import { countActions, destructiveChanges, destructiveLines } from '../../core/r
 import { applicableEntries } from '../../core/sheet';
 import { THIS_MACHINE, withServer } from '../../runtime/cluster/clusterEntry';
 import { serverNameOf } from '../../sheets/databases';
-import { wordsOf } from '../../sheets/planWords';
+import { planActionTitle, wordsOf } from '../../sheets/planWords';
 import {
   restoreEffectParts,
   restoreEffectText,
@@ -51,7 +51,7 @@ export function restoreDialog(
   const summary = applicableEntries([selected, effect !== '' && effect]);
   return {
     ...dialog(message, summary, losses, plan),
-    accept: withServer(`Restore ${plan.cluster}`, on),
+    accept: withServer(`${planActionTitle(plan)} ${plan.cluster}`, on),
   };
 }
 

@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
-import type { StoredBackup } from '../../core/backups/backup';
 import type { DecryptionSecrets } from '../../core/ports';
 import { commands } from '../../ids';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
@@ -8,7 +7,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { withStatusBarProgress } from '../ui/progress';
 import { readChange } from '../documents/objectDocuments';
-import { openBackupContents, openLiveContents, openSource } from '../documents/openContents';
+import { openLiveContents, openSource } from '../documents/openContents';
 import type { BrowsableContents } from '../documents/openContents';
 
 /** What a restore or an undo writes from, and into. */
@@ -19,8 +18,6 @@ export interface PlanSides {
   file: string;
   name: string;
   decryption: DecryptionSecrets;
-  /** The backup that represents a cluster whose contents can't be read. */
-  newest?: StoredBackup | undefined;
 }
 
 /** Opens the history of an object of a plan, or its diff: the cluster on the left, and what would be written on the right. */
@@ -30,7 +27,7 @@ export async function openPlanObject(
   view: 'diff' | 'history',
   path: string,
 ): Promise<void> {
-  const { entry, source, file, name, decryption, newest } = sides;
+  const { entry, source, file, name, decryption } = sides;
   if (view === 'history') {
     await vscode.commands.executeCommand(commands.showHistory, { entry, path });
     return;
@@ -44,9 +41,7 @@ export async function openPlanObject(
     );
     return;
   }
-  const now = await (newest
-    ? openBackupContents(services, entry, newest)
-    : openLiveContents(services, entry, scope));
+  const now = await openLiveContents(services, entry, scope);
   if (now === undefined) return;
   try {
     const planned = await openSource(services, source, {

@@ -186,6 +186,7 @@ async function firstPlan(
   options: RestoreOptions,
 ) {
   const { name } = entry.config;
+  const answers = entry.definition.capabilities.usualAnswers;
   try {
     const cluster = await services.store.resolve(entry, 'storedOrPrompt');
     return await withDecryption(
@@ -197,7 +198,7 @@ async function firstPlan(
         const target = { source: source.ref, cluster, decryption };
         const params = {
           ...target,
-          choices: options.choices,
+          choices: answers ? { answers, ...options.choices } : options.choices,
           safetyBackup: isSafetyBackupEnabled(),
         };
         const title = `Plan the restore of ${name}`;
@@ -320,14 +321,12 @@ function objectOpener(
   source: ChosenSource,
 ) {
   if (isHostedPlan(plan) || entry.definition.capabilities.inside === undefined) return undefined;
-  const comparedAt = Date.parse(plan.comparedWith ?? '');
   const sides = {
     entry,
     file: source.name,
     source: source.ref,
     name: shortNameOf(services, entry, source),
     decryption: source.configured,
-    newest: entry.backups.find(({ created }) => created === comparedAt),
   };
   return (view: 'diff' | 'history', path: string) =>
     runInBackground(services, async () =>

@@ -81,6 +81,7 @@ export function showRestorePlan<Plan extends AnyPlan>(
       system,
       covers,
       answers: capabilities?.answers,
+      usualAnswers: capabilities?.usualAnswers,
       // A way out repeats a restore, so it has patches only if that had some.
       canPatch:
         capabilities?.patches === true &&
@@ -100,7 +101,15 @@ export function showRestorePlan<Plan extends AnyPlan>(
   pages.set(key, { ...options, panel, session });
   postPlan(key);
   panel.reveal();
+  for (const other of pages.values()) if (isSettled(other.session.shown)) other.panel.dispose();
   return session;
+}
+
+/** A restore that left nothing to do. Its result gives way to the next plan, so that tabs don't pile up. */
+function isSettled({ plan, outcome }: ShownPlan): boolean {
+  if (isUndoPlan(plan) || outcome?.kind !== 'done') return false;
+  const needsAttention = outcome.changes?.some(({ warning, problem }) => warning ?? problem);
+  return !needsAttention && !plan.items.some(({ afterwards }) => afterwards);
 }
 
 function openPanel(extension: vscode.Uri, key: string, title: string): vscode.WebviewPanel {

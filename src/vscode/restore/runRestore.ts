@@ -175,7 +175,7 @@ async function reportResult(
   duration: string,
 ): Promise<void> {
   const { plan, backupName, choices } = shown.page.shown;
-  const { changes, safetyBackup, replaced, databases } = result;
+  const { changes, safetyBackup, replaced, reported, databases } = result;
   const revert = revertFor(shown, result);
   const message = restoreChecksText(plan, result, shown.entry.definition.countTitles);
   shown.page.setOutcome({
@@ -186,6 +186,7 @@ async function reportResult(
     safetyBackup,
     revert,
     replaced,
+    reported,
     databases,
   });
   const { text, isPartial } = restoredMessage(

@@ -1,10 +1,10 @@
 import type { Replaced } from '../../core/operations/restore/replaced';
 import type { RestorePlan } from '../../core/plan';
-import { comparisonFacts } from '../../sheets/restore';
+import { comparisonFacts, reportedSection } from '../../sheets/restore';
 import { countText } from '../../text/figures';
 import { Icon, Region } from '../components/controls';
 import { withUnbrokenCounts } from '../components/counts';
-import { Facts } from '../components/sheet';
+import { Facts, SectionView } from '../components/sheet';
 import { ObjectName } from './objectName';
 import { effectsTitle } from './planSheet';
 import type { PlanState } from './planState';
@@ -14,10 +14,13 @@ const FIRST_PATHS = 5;
 
 /** What the restore of a whole cluster deletes, changes and creates. */
 export function Differences({ state, plan }: { state: PlanState; plan: RestorePlan }) {
-  const kind = state.shown.outcome?.kind;
+  const { kind, replaced = {}, reported } = state.shown.outcome ?? {};
+  if (reported) return <SectionView {...reportedSection(reported)} />;
   const isDone = kind === 'done';
   const hasStopped = kind === 'failed' || kind === 'cancelled';
-  const shown: Partial<Replaced> = isDone ? (state.shown.outcome?.replaced ?? {}) : plan;
+  // A comparison with another backup does not show what happens to the cluster.
+  const planned = plan.comparedWith ? {} : plan;
+  const shown: Partial<Replaced> = isDone ? replaced : planned;
   const list = (paths: string[]) => (
     <ul class="paths">
       {paths.map((path) => (
@@ -59,7 +62,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       title={effectsTitle(state.shown)}
       subtitle={hasStopped ? 'To replace the whole cluster.' : lead}
     >
-      {!isDone && <Facts facts={comparisonFacts(plan)} />}
+      {shown === plan && <Facts facts={comparisonFacts(plan)} />}
       <ul class="items">{effects}</ul>
     </Region>
   );

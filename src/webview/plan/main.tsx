@@ -3,7 +3,7 @@ import type { ShownPlan } from '../../runtime/messages/planMessages';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
 import { databasesSection } from '../../sheets/databaseChanges';
-import { planPageTitle, wordsOf } from '../../sheets/planWords';
+import { planActionTitle, planPageTitle, wordsOf } from '../../sheets/planWords';
 import { contentsTable } from '../../sheets/restore';
 import { statusCountsText, withResults } from '../../sheets/restoreChanges';
 import { Expander } from '../components/controls';
@@ -15,6 +15,7 @@ import { conflictsSection } from './conflicts';
 import { Differences } from './differences';
 import { planSections, planVerdict, canReplaceAll } from './planSheet';
 import { PlanState } from './planState';
+import { Steps } from './steps';
 import './plan.css';
 
 function PlanPage() {
@@ -64,7 +65,7 @@ function Plan({ state }: { state: PlanState }) {
     isEditable &&
       (plan.possible || !canReplaceAll(plan)) && {
         id: 'restore',
-        title: `${words.title}…`,
+        title: `${planActionTitle(plan)}…`,
         icon: words.icon,
         primary: !disabledReason,
         disabled: !!disabledReason,
@@ -100,6 +101,7 @@ function Plan({ state }: { state: PlanState }) {
   return (
     <SheetView sheet={sheet} onAction={state.handleAction} onAnswer={state.handleAnswer}>
       {wasBlocked.current && attention}
+      {!isOver && <Steps plan={plan} />}
       {databases && <SectionView {...databases} />}
       {isHostedPlan(plan) ? (
         <SectionView {...sections.replaced} />

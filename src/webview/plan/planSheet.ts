@@ -36,7 +36,7 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   if (outcome) return outcomeVerdict(plan, outcome);
   if (error)
     return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
-  const items = applicableEntries([...plan.items, reverts?.stays]);
+  const items = applicableEntries([...plan.items, reverts?.stays]).filter(({ step }) => !step);
   const answer = restore.restoreVerdict({ ...plan, items }, pageText);
   // A complete restore has a section for what it replaces.
   const verdict = plan.changes ? answer : { ...answer, facts: [] };
@@ -53,11 +53,8 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   const isConflictOnly = verdict.tone === 'info' && canReplaceAll(plan);
   if (!plan.possible) return { ...verdict, ...(isConflictOnly && { facts: [] }), actions };
   const sentences = [...restore.restoreEffects(plan), restore.safetyBackupText(plan)];
-  const otherDangers = restore
-    .dangersOf(items)
-    .slice(1)
-    .map((title) => `${title}.`);
-  return { ...verdict, text: [...otherDangers, sentences.join(' ')].join('\n'), actions };
+  const dangers = restore.dangersOf(items).map((title) => `${title}.`);
+  return { ...verdict, text: [...dangers, sentences.join(' ')].join('\n'), actions };
 }
 
 /** The conflicts of an undo are decided one by one. */
@@ -142,7 +139,7 @@ export function planSections(state: PlanState, isOver: boolean) {
   // Only these lines say what a platform replaces.
   const losses = isHostedPlan(plan) ? destructiveLines(plan.items) : [];
   const lines = applicableEntries([...plan.items, reverts?.stays]).filter(
-    (line) => !losses.includes(line),
+    (line) => !losses.includes(line) && !line.step,
   );
   const needsAttention = (line: PlanLine) =>
     line.afterwards !== undefined ||
@@ -214,7 +211,9 @@ function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: Plan
   });
   const isListed = (answer: string) =>
     asked.some(({ key, options, submit }) => key === `answer:${answer}` && options && !submit);
-  const answers = Object.entries(choices.answers ?? {}).filter(([answer]) => !isListed(answer));
+  const answers = Object.entries(choices.answers ?? {}).filter(
+    ([answer, value]) => !isListed(answer) && value !== shown.usualAnswers?.[answer],
+  );
   const file = choices.patch?.file;
   const policy = conflictPolicyChoice(plan, choices);
   const chosen = policy.options.find(({ value }) => value === policy.value);

@@ -5,6 +5,8 @@ import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedClust
 import { createOperations } from '../../../src/runtime/operations';
 import type { HostedBackup } from '../../../src/core/model';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
+import { UcpConnections } from '../../../src/systems/ucp/api/connections';
+import { describeRestored } from '../../../src/systems/ucp/restore/describeRestored';
 import { waitFor } from '../../programs/wait';
 import { startUcpApi } from '../../mocks/ucp/apiServer';
 import type { UcpApiServer } from '../../mocks/ucp/apiServer';
@@ -54,6 +56,28 @@ describe('UCP: the backup client for the HTTP API', function () {
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const list = async (of?: ResolvedCluster): Promise<HostedBackup[]> =>
     (await site.operations.listHosted({ cluster: of ?? (await cluster()) }, context())).backups;
+
+  it('lists the users and teams after a restore, or says why they are not known', async () => {
+    const reported = async (password?: string) => {
+      const { connected } = await cluster({}, password);
+      const ucp = new UcpConnections(connected, {}, site.folder);
+      return Object.fromEntries(await describeRestored(ucp, context()).finally(() => ucp.close()));
+    };
+    const { Running, ...accounts } = await reported();
+    assert.match(Running ?? '', /^Not known\. .*no-engine\.sock/);
+    assert.deepEqual(accounts, {
+      Users: 'admin, viewer',
+      Organizations: 'shop',
+      Teams: 'shop/operations',
+    });
+    assert.match(
+      (await reported('a newer password'))['Users and teams'] ?? '',
+      /^Not known\. .*"admin"/,
+    );
+    const body = JSON.stringify({ accounts: [{ name: 'a' }], nextPageStart: 'b' });
+    server.injectFault({ kind: 'answer', status: 200, body }, { line: /filter=users/ });
+    assert.equal((await reported())['Users'], 'At least 1');
+  });
 
   it('uses the proxy of the environment, and names it if it refuses', async () => {
     const proxy = await startProxy();

@@ -179,6 +179,13 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
         Components: [{ Name: 'Universal Control Plane', Version: version }],
       });
     }
+    const named = (...names: string[]) => names.map((name) => ({ name }));
+    if (line.startsWith('GET /accounts/?filter=users'))
+      return { accounts: named(admin.user, user.user), nextPageStart: '' };
+    if (line.startsWith('GET /accounts/?filter=orgs'))
+      return { accounts: named('shop'), nextPageStart: '' };
+    if (line.startsWith('GET /accounts/shop/teams'))
+      return { teams: named('operations'), nextPageStart: '' };
     if (!keepsBackups || !/^\w+ \/api\/ucp\/backups?(\/|$)/.test(line)) {
       throw new Refusal(404, 'page not found');
     }

@@ -57,7 +57,7 @@ describe('A restore plan', () => {
   it('says in one sentence whether the restore is possible', () => {
     assert.equal(verdict(plan([item('info', 'a')])).tone, 'good');
     const warned = verdict(plan([item('warning', 'a'), item('warning', 'b')]));
-    assert.deepEqual([warned.tone, warned.title], ['warning', 'Possible, but note: a']);
+    assert.deepEqual([warned.tone, warned.title], ['warning', 'Ready to restore, with 2 warnings']);
     const blocked = verdict(plan([item('warning', 'a'), item('blocker', 'b')]));
     assert.deepEqual([blocked.tone, blocked.title], ['bad', 'This restore is not possible']);
   });
@@ -73,7 +73,10 @@ describe('A restore plan', () => {
   it('is never called ready if it leaves out selected objects', () => {
     for (const action of ['conflict', 'cannot'] as const) {
       const told = verdict(itemisedPlan([change('config/a'), change('config/b', { action })]));
-      assert.deepEqual([told.tone, told.title], ['warning', 'Possible, except for 1 object']);
+      assert.deepEqual(
+        [told.tone, told.title],
+        ['warning', 'Ready to restore, except for 1 object'],
+      );
       assert.doesNotMatch(told.text ?? '', /no blockers/);
     }
     assert.equal(verdict(itemisedPlan([change('config/a')])).title, 'Ready to restore');

@@ -261,6 +261,8 @@ export interface RestoreResult {
   changes?: ChangeResult[];
   /** What the restore of a whole cluster has deleted, changed and created. Absent if that is not known. */
   replaced?: Replaced;
+  /** From `describeRestored`. It is shown instead of `replaced`. */
+  reported?: [name: string, value: string][];
   /** The databases that were written. `before` was counted when the restore began. */
   databases?: DatabaseChange[];
   /** The backup as the platform reports it after a hosted restore. */

@@ -162,7 +162,8 @@ async function prepareWholeRestore(
     const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
     if (wrong.length === 0) {
       const replaced = (safetyBackup ? await compare?.(safetyBackup) : undefined) ?? current;
-      return { checks, ...(replaced && { replaced: summarize(replaced) }) };
+      const reported = await adapter.describeRestored?.(context);
+      return { checks, ...defined({ replaced: replaced && summarize(replaced), reported }) };
     }
     const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
     throw coreErrors.checkAfterRestore({

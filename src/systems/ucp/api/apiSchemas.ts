@@ -102,6 +102,24 @@ export const versionSchema = z.looseObject({
     .nullish(),
 });
 
+const namedSchema = z.array(z.looseObject({ name: z.string() })).nullable();
+const pageSchema = z.looseObject({ nextPageStart: z.string().nullish() });
+
+/** The first page of `GET /accounts/`, or of an organization's teams. */
+export const namesSchema = z
+  .union([
+    pageSchema
+      .extend({ accounts: namedSchema })
+      .transform((page) => ({ page, listed: page.accounts })),
+    pageSchema.extend({ teams: namedSchema }).transform((page) => ({ page, listed: page.teams })),
+  ])
+  .transform(({ page, listed }) => ({
+    names: (listed ?? []).map(({ name }) => name),
+    hasMore: Boolean(page.nextPageStart),
+  }));
+
+export type ListedNames = z.infer<typeof namesSchema>;
+
 /** The request body that creates a backup. */
 export interface ApiBackupRequest {
   fileName: string;

@@ -11,7 +11,9 @@ import {
   createdSchema,
   ucpErrorText,
   loginSchema,
+  namesSchema,
   versionSchema,
+  type ListedNames,
   type ApiBackup,
   type ApiBackupRequest,
 } from './apiSchemas';
@@ -105,11 +107,7 @@ interface ApiTarget {
  *
  * @throws `ucp.apiConnection`, `docker.badBundle`, `docker.badConnection`, `http.badProxy`
  */
-export async function resolveApiTarget({
-  cluster,
-  connection,
-  env,
-}: UcpConnections): Promise<ApiTarget> {
+async function resolveApiTarget({ cluster, connection, env }: UcpConnections): Promise<ApiTarget> {
   const { apiAddress, apiUser, apiCaFile, clientBundle, timeouts } = connection;
   const bundle = clientBundle === undefined ? {} : await findTlsFiles(clientBundle);
   const address = apiAddress ?? (clientBundle && toHttpsUrl(await readBundleHost(clientBundle)));
@@ -150,6 +148,8 @@ function toHttpsUrl(host: string): string | undefined {
   const address = `https://${rest ?? ''}`;
   return rest !== undefined && URL.canParse(address) ? address : undefined;
 }
+
+const MAX_NAMES = 1000;
 
 /** Maps failed responses to our errors. */
 const API_ERRORS = {
@@ -232,9 +232,30 @@ export class UcpApi {
     return version;
   }
 
+  /** @throws as `list` */
+  accounts(filter: 'users' | 'orgs', signal: AbortSignal): Promise<ListedNames> {
+    const path = `/accounts/?filter=${filter}&limit=${MAX_NAMES}`;
+    return this.#api.get({ path, purpose: 'list its accounts', signal }, namesSchema);
+  }
+
+  /** @throws as `list` */
+  teams(organization: string, signal: AbortSignal): Promise<ListedNames> {
+    const path = `/accounts/${encodeURIComponent(organization)}/teams?limit=${MAX_NAMES}`;
+    return this.#api.get({ path, purpose: 'list its teams', signal }, namesSchema);
+  }
+
   close(): Promise<void> {
     return this.#api.close();
   }
+}
+
+/** Opens the HTTP API for one action. */
+export async function withApi<T>(
+  ucp: UcpConnections,
+  run: (api: UcpApi) => Promise<T>,
+): Promise<T> {
+  const api = new UcpApi(await resolveApiTarget(ucp));
+  return run(api).finally(() => api.close());
 }
 
 /** @throws `ucp.apiLogin`, `ucp.api*`, `ucp.notUcp`, `http.*` */

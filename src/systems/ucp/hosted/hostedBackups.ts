@@ -6,7 +6,7 @@ import type { NodeEngine } from '../../docker/cluster/engines';
 import { RunHelpers } from '../../docker/helperContainers/runHelpers';
 import { isStatus } from '../../docker/engine/errors';
 import { extractSingleFile } from '../../shared/tar/singleFile';
-import { resolveApiTarget, UcpApi, ucpApiErrors } from '../api/ucpApi';
+import { withApi, type UcpApi, ucpApiErrors } from '../api/ucpApi';
 import type { ApiBackup } from '../api/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 import {
@@ -157,12 +157,6 @@ function originOf(
   };
   const known = Object.entries(facts).filter((fact): fact is [string, string] => !!fact[1]);
   return Object.fromEntries(known);
-}
-
-/** Opens the HTTP API for one action. */
-async function withApi<T>(ucp: UcpConnections, run: (api: UcpApi) => Promise<T>): Promise<T> {
-  const api = new UcpApi(await resolveApiTarget(ucp));
-  return run(api).finally(() => api.close());
 }
 
 export function listOnManagers(ucp: UcpConnections, context: RunContext): Promise<HostedListing> {

@@ -2,6 +2,7 @@ import { defined } from '../../../core/util/defined';
 import type { PlanLine, PlanQuestion } from '../../../core/plan';
 import { blocker, warning } from '../../../core/planLines';
 import { productName } from '../archive/layout';
+import { IF_INSTALLED } from '../capabilities';
 import { isInstalled } from '../installed';
 import { compareVersions, isAtLeast, parseVersion } from '../images';
 import type { UcpImage } from '../images';
@@ -39,7 +40,7 @@ export function canRestore(image: string, backup: string): boolean {
 
 /** Whether something is uninstalled before the restore. */
 function uninstallsFirst({ installed, answers }: Facts): boolean {
-  return isInstalled(installed) || answers['uninstall'] !== undefined;
+  return isInstalled(installed) || (answers['uninstall'] ?? IF_INSTALLED) !== IF_INSTALLED;
 }
 
 /** Chooses the image for a restore. */

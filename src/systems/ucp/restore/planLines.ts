@@ -113,7 +113,7 @@ function certificateNameLines(facts: RestoreFacts): PlanLine[] {
       answer: 'san',
       title: 'Additional names and addresses, separated by commas',
       value,
-      action: 'Add these names',
+      action: 'Add These Names',
     },
   ];
   const invalid = requested.find((name) => !isCertificateName(name));

@@ -5,6 +5,7 @@ import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import { productName } from '../archive/layout';
 import type { UcpConnections } from '../api/connections';
+import { IF_INSTALLED } from '../capabilities';
 import { ucpErrors } from '../errors';
 import { isAbsent, isInstalled, mergeInstallations, readInstallation } from '../installed';
 import { isAtLeast } from '../images';
@@ -30,7 +31,8 @@ export function isUninstallChosen(facts: Facts): boolean {
   const { installed, swarm, answers } = facts;
   const version = uninstallVersion(facts);
   const canUninstall = version !== undefined && swarm.state === 'manager' && !isAbsent(installed);
-  return canUninstall && answers['uninstall'] === version;
+  const answer = answers['uninstall'];
+  return canUninstall && (answer === IF_INSTALLED ? isInstalled(installed) : answer === version);
 }
 
 /** Whether the files of a custom network plug-in are kept (`--unmanaged-cni`). */
@@ -62,11 +64,12 @@ export function installedLine(facts: Facts): PlanLine {
   }
   const version = uninstallVersion(facts);
   const name = `${productName(installed.version ?? version)}${installed.version === undefined ? '' : ` ${installed.version}`}`;
-  const action = `Uninstall ${name} first`;
+  const title = `Uninstall ${name} first`;
+  const action = 'Add Uninstalling to the Plan';
   // `uninstall-ucp` works on managers only.
   const canUninstall = version !== undefined && swarm.state === 'manager';
   const questions = canUninstall
-    ? [{ answer: 'uninstall', title: action, options: [{ value: version, label: action }], action }]
+    ? [{ answer: 'uninstall', title, options: [{ value: version, label: title }], action }]
     : [];
   if (canUninstall && isUninstallChosen(facts)) {
     const reference = `${repositoryOf(version) ?? 'docker/ucp'}:${version}`;
@@ -75,14 +78,17 @@ export function installedLine(facts: Facts): PlanLine {
         'ucp.imageMissing',
         `The image ${reference}, needed to uninstall, is not on the engine`,
         `On that machine: docker pull ${reference}`,
-        { questions },
       );
     }
     return warning(
       'ucp.uninstall',
       `${name} is uninstalled before the restore`,
       `${UNINSTALL_EFFECTS} If this takes over ${uninstallLimit} seconds, nothing is restored.`,
-      { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
+      {
+        destructive: true,
+        step: { verb: 'Uninstall', subject: name },
+        questions: networkPluginQuestion(version, facts),
+      },
     );
   }
   if (!isInstalled(installed)) {

@@ -95,6 +95,16 @@ describe('The panel of a restore plan @repeatable', () => {
     await eventually(() => tabs('titled').length === 1);
   });
 
+  it('closes the results that left nothing to do when the next plan opens', async () => {
+    showRestorePlan(services, plan('failed'), only).setOutcome({ kind: 'failed' });
+    showRestorePlan(services, plan('running'), only).setOutcome({ kind: 'running' });
+    showRestorePlan(services, plan('done'), only).setOutcome({ kind: 'done' });
+    await eventually(() => tabs('done', 'result').length === 1);
+    showRestorePlan(services, plan('next'), only);
+    await eventually(() => tabs('done', 'result').length === 0);
+    assert.deepEqual([tabs('failed', 'result').length, tabs('running').length], [1, 1]);
+  });
+
   it('returns exactly the plan that the page showed, with the entered secret values', async () => {
     const planned = { ...itemised('three'), fingerprint: 'as chosen' };
     const page = showRestorePlan(services, itemised('three'), {

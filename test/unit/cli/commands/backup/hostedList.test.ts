@@ -243,7 +243,8 @@ Created  2026-11-20 12:00:00Z (1 day ago)
 Size     1.50 MB (1500000 bytes)
 Origin   manual
 
-Possible, but note: It is old
+Ready to restore, with 1 warning
+  It is old.
 
 The platform makes a safety backup first.
 WARNING: It is old [p.old]

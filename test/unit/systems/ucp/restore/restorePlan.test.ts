@@ -189,13 +189,24 @@ describe('The plan of a restore of UCP', () => {
     it('blocks until the uninstall of exactly that version is confirmed', () => {
       const [question] = line(both, 'ucp.installed').questions ?? [];
       assert.deepEqual(blockers(both), ['ucp.installed']);
-      assert.equal(question?.action, 'Uninstall UCP 3.2.5 first');
+      assert.equal(question?.title, 'Uninstall UCP 3.2.5 first');
       assert.deepEqual(
         question.options?.map(({ value }) => value),
         ['3.2.5'],
       );
       assert.deepEqual(blockers({ ...both, answers: { uninstall: '3.2.4' } }), ['ucp.installed']);
       assert.equal(noSafetyBackupReason(facts(both)), undefined);
+    });
+
+    it('has the uninstall as a step with the page’s answer, but only if UCP is installed', () => {
+      const answers = { uninstall: 'ifInstalled' };
+      assert.deepEqual(blockers({ ...both, answers }), []);
+      assert.deepEqual(line({ ...both, answers }, 'ucp.uninstall').step, {
+        verb: 'Uninstall',
+        subject: 'UCP 3.2.5',
+      });
+      assert.equal(isUninstallChosen(facts({ answers })), false);
+      assert.equal(isUninstallChosen(facts(both)), false);
     });
 
     it('marks a confirmed uninstall as destructive, and names its timeout', () => {
@@ -216,13 +227,13 @@ describe('The plan of a restore of UCP', () => {
         answers: { uninstall: '3.8.1' },
       };
       const asked = line(given, 'ucp.uninstall').questions?.map(({ answer }) => answer);
-      assert.deepEqual(asked, ['uninstall', 'networkPlugin']);
+      assert.deepEqual(asked, ['networkPlugin']);
       assert.equal(keepsNetworkPlugin(facts(given)), false);
       assert.equal(keepsNetworkPlugin({ answers: { networkPlugin: 'own' } }), true);
       assert.ok(uninstallArguments('id', true).includes('--unmanaged-cni'));
       assert.deepEqual(uninstallArguments('id'), ['--jsonlog', '--id', 'id']);
       const older = { ...both, answers: { uninstall: '3.2.5' } };
-      assert.equal(line(older, 'ucp.uninstall').questions?.length, 1);
+      assert.equal(line(older, 'ucp.uninstall').questions?.length, 0);
     });
 
     it('needs the image of the installed version', () => {
