@@ -29,7 +29,7 @@ import { BackupFolderIdentity, type KnownBackupFolders } from './backupFolderIde
 import { STALE_MS } from './locks/heartbeat';
 import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
-import { readScheduledOnPlatform, writeScheduledOnPlatform } from './scheduledOnPlatform';
+import { readPlatformRecord, writePlatformRecord } from './platformRecord';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readIndexFile, removeIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
 import { KnownIds } from './knownIds';
@@ -284,9 +284,9 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
     writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
-    scheduledOnPlatform: {
-      read: async (cluster) => readScheduledOnPlatform(clusterFolder(cluster)),
-      write: async (cluster, backups) => writeScheduledOnPlatform(clusterFolder(cluster), backups),
+    platformRecord: {
+      read: async (cluster) => readPlatformRecord(clusterFolder(cluster)),
+      write: async (cluster, backups) => writePlatformRecord(clusterFolder(cluster), backups),
     },
     index: {
       read: async (cluster) => readIndexFile(clusterFolder(cluster)),

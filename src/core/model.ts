@@ -119,6 +119,8 @@ export interface BackupChoices {
   scope?: BackupScope | undefined;
   /** The server or environment, where that can be chosen (`Capabilities.takenOn`). Default: the adapter picks. */
   on?: string | undefined;
+  /** For a safety backup on a platform: the ID of the backup to restore, which must not make room for it. */
+  restoring?: string | undefined;
   /** Answers to the questions of the backup's plan (`PlanLine.questions`). */
   answers?: Readonly<Record<string, string>> | undefined;
 }
@@ -196,7 +198,16 @@ export interface HostedBackup {
   restores?: HostedRestore[];
   /** Made by the platform's own schedule, not by a person. */
   automated?: boolean;
-  /** When one of our schedules started it, in milliseconds since 1970. Only set if its name can't say so. */
+  /** Why Cluster Backup made it. Absent if somebody else did. */
+  origin?: 'manual' | 'schedule' | 'safety';
+  pinned?: true;
+  /** It has the state from before a restore that is not finished. */
+  isNeeded?: true;
+  /** The platform's limit deletes it once so many more manual backups are made. */
+  pushedOutAfter?: number;
+  /** A limit applies to it, but the platform does not report the number. */
+  isLimitUnknown?: true;
+  /** When one of our schedules started it, in milliseconds since 1970. */
   scheduledAt?: number;
   /** The platform did not say which backup it has just made, so this may be somebody else's. */
   isGuessed?: true;

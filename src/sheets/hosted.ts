@@ -1,5 +1,5 @@
 import { halfRestoredText } from '../core/backups/halfRestored';
-import { SAFETY_LABEL } from '../core/backups/platformBackups';
+import { SAFETY_LABEL } from '../core/backups/hostedPolicy';
 import { SAFETY_BACKUP } from '../core/backups/safetyName';
 import type { ErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedPart, HostedState } from '../core/model';

@@ -1,5 +1,6 @@
 import type { HostedBackup } from '../model';
 import type { BackupModeInfo, SystemDefinition } from '../ports';
+import { defined } from '../util/defined';
 import type { PolicyBackup } from './policyBackup';
 
 /** Whether backups of a mode are stored on the platform. Default: the first mode. */
@@ -22,7 +23,7 @@ export function fileModeOf({ capabilities }: SystemDefinition): BackupModeInfo |
   return capabilities.modes.find(({ hosted }) => hosted !== true);
 }
 
-/** Whether the platform stores no label, so that the backup folder records which backups our schedules made. */
+/** Whether the platform stores no label. */
 export function lacksLabels({ capabilities }: SystemDefinition): boolean {
   return capabilities.modes.some(({ hosted, unlabelled }) => hosted && unlabelled);
 }
@@ -59,13 +60,33 @@ export function parseScheduledLabel({
   return Number.isNaN(at) ? undefined : { schedule, at };
 }
 
+/** A label tells other machines too that a backup was made before a restore. */
+export const SAFETY_LABEL = 'before-restore';
+
+/** Returns why Cluster Backup made a backup: by our record, or else by the label that it has given. */
+export function originOf(backup: HostedBackup): HostedBackup['origin'] {
+  if (backup.origin !== undefined) return backup.origin;
+  if (backup.name === SAFETY_LABEL) return 'safety';
+  return (backup.scheduledAt ?? parseScheduledLabel(backup)) ? 'schedule' : undefined;
+}
+
 /**
  * Converts a backup on a platform for policies. The end of the label's second is used, so that no backup looks older
  * than its scheduled time.
  */
 export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
-  const { id, state, bytes = 0, group, mode, halfRestored } = backup;
-  const scheduledAt = backup.scheduledAt ?? parseScheduledLabel(backup)?.at;
+  const {
+    id,
+    state,
+    bytes = 0,
+    group,
+    mode,
+    halfRestored,
+    pushedOutAfter,
+    isLimitUnknown,
+  } = backup;
+  const origin = originOf(backup);
+  const scheduledAt = parseScheduledLabel(backup)?.at ?? backup.scheduledAt;
   const created = scheduledAt ?? Date.parse(backup.created ?? backup.finished ?? '');
   return {
     id,
@@ -73,7 +94,12 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
     ...(backup.expires !== undefined && { expires: Date.parse(backup.expires) }),
     // The platform's own schedule does not replace a run of ours.
     scheduled: scheduledAt !== undefined,
-    pinned: false,
+    ...(origin === 'safety' && { safety: true }),
+    ...(origin === undefined && { foreign: true }),
+    pinned: backup.pinned === true,
+    ...(backup.isNeeded && { neededBy: [group ?? id] }),
+    ...defined({ pushedOutAfter, isLimitUnknown }),
+    ...(state !== 'ready' && state !== 'failed' && { busy: true }),
     // The platform's state is the only information available.
     check: state === 'ready' ? 'ok' : state === 'failed' ? 'damaged' : 'none',
     ...(state === 'failed' && { failed: true }),

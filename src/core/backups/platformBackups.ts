@@ -1,25 +1,43 @@
 import type { HostedBackup, HostedListing } from '../model';
-import { hostedPolicyBackup } from './hostedPolicy';
+import type { RecordedBackup } from '../ports/backupFolder';
+import { defined } from '../util/defined';
+import { hostedPolicyBackup, originOf } from './hostedPolicy';
 import type { PlatformBackup } from './backup';
 
-/** Platforms store only a name for us, so it says that a backup was made before a restore. */
-export const SAFETY_LABEL = 'before-restore';
+/** Adds what the backup folder has recorded about a backup. */
+export function withRecord(backup: HostedBackup, record: readonly RecordedBackup[]): HostedBackup {
+  const { origin, at, pinned } = record.find(({ id }) => id === backup.id) ?? {};
+  const scheduledAt = origin === 'schedule' ? at : undefined;
+  return { ...backup, ...defined({ origin, scheduledAt }), ...(pinned && { pinned }) };
+}
 
 /** Returns the backups on a platform, with what the platform's states mean for a restore. */
-export function platformBackupsOf({ backups, mainGroup }: HostedListing): PlatformBackup[] {
+export function platformBackupsOf({
+  backups = [],
+  mainGroup,
+}: Partial<HostedListing>): PlatformBackup[] {
   return backups.map((onPlatform): PlatformBackup => {
-    const { name, group, state } = onPlatform;
+    const { group, state } = onPlatform;
     return {
       ...hostedPolicyBackup(onPlatform),
       ...(isBeingRestored(onPlatform)
         ? { check: 'ok' }
         : isRefused(onPlatform) && { check: 'damaged' }),
       ...(state === 'deleting' && { failed: true }),
-      ...(name === SAFETY_LABEL && { safety: true }),
       ...(mainGroup && group !== mainGroup.id && { part: true, singleObjects: true }),
       onPlatform,
     };
   });
+}
+
+/** Whether a backup has a state to restore its group to. */
+export function isGoodOnPlatform(backup: HostedBackup): boolean {
+  return backup.restore === true && !backup.halfRestored && originOf(backup) !== 'safety';
+}
+
+/** Whether a backup may be deleted, so that a platform's limit spares another one. */
+export function canMakeRoom({ state, pinned, isNeeded }: HostedBackup): boolean {
+  return state === 'ready' && !pinned && !isNeeded;
 }
 
 /** Whether a backup is finished, but the platform would not restore it. */

@@ -77,6 +77,13 @@ export interface PolicyBackup {
   copyOnly?: 'deleted' | 'vanished';
   /** Stored on the platform, so it can't be copied. */
   hosted?: true;
+  /** On a platform: Cluster Backup did not make it, so no policy deletes it. */
+  foreign?: true;
+  /** On a platform: it is being made, restored or deleted, or its state is not known. */
+  busy?: true;
+  /** These two are as in `HostedBackup`. */
+  pushedOutAfter?: number;
+  isLimitUnknown?: true;
   /** Sizes are compared only between backups with the same key: format, scope, encryption and missing objects. */
   alike: string;
 }

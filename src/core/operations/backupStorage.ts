@@ -1,7 +1,8 @@
 import type { BackupFolder, HostedBackups, RunContext, ClusterDependencies } from '../ports';
 import { coreErrors, fromErrorInfo, toErrorInfo } from '../errors';
 import type { HostedBackup, HostedListing } from '../model';
-import { isHostedMode, lacksLabels } from '../backups/hostedPolicy';
+import { isHostedMode } from '../backups/hostedPolicy';
+import { withRecord } from '../backups/platformBackups';
 
 /** Where the backups of a cluster are stored. Backups in a backup folder need no connection and no secret. */
 export interface BackupStorage {
@@ -47,22 +48,18 @@ export async function listHosted(
   context: RunContext,
 ): Promise<HostedListing> {
   const listing = await hostedBackupsOf(deps).list(deps.adapter.connections, context);
-  if (!lacksLabels(deps.definition)) return listing;
-  // A restore from the platform must work without the backup folder.
-  const recorded = await deps.backupFolder.scheduledOnPlatform
-    ?.read(deps.name)
-    .catch((error: unknown) => {
-      context.log.debug(toErrorInfo(error).message);
-      return [];
-    });
-  const times = new Map(recorded?.map(({ id, at }) => [id, at]));
-  const backups = listing.backups.map((backup) => {
-    const scheduledAt = times.get(backup.id);
-    return scheduledAt !== undefined && isOfMainGroup(backup, listing)
-      ? { ...backup, scheduledAt }
-      : backup;
-  });
-  return { ...listing, backups };
+  const record = await readRecord(deps, context);
+  return { ...listing, backups: listing.backups.map((backup) => withRecord(backup, record)) };
+}
+
+/** Never fails, because a restore from the platform must work without the backup folder. */
+export async function readRecord({ backupFolder, name }: ClusterDependencies, { log }: RunContext) {
+  try {
+    return (await backupFolder.platformRecord?.read(name)) ?? [];
+  } catch (error) {
+    log.warn(`${toErrorInfo(error).message} Pins and safety backups may not be marked.`);
+    return [];
+  }
 }
 
 /**

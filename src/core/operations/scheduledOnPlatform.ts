@@ -1,12 +1,9 @@
 import { truncatedListText } from '../../text/figures';
+import { canMakeRoom, isGoodOnPlatform } from '../backups/platformBackups';
 import { coreErrors } from '../errors';
-import type { HostedBackup } from '../model';
 import type { BackupPlan, ClusterDependencies, RunContext } from '../ports';
 import { listMainGroup } from './backupStorage';
 import { removeOnPlatform } from './prune/deleteBackup';
-
-/** So many IDs stay recorded although they are not listed, because a listing may lack a backup for a while. */
-const RECENT_IDS = 100;
 
 const RAISE_LIMIT = 'Set a higher number of manual backups in the retention on the platform';
 
@@ -34,9 +31,9 @@ export async function makeRoomOnPlatform(
       `Make sure that the backups can be listed, and that the retention on the platform keeps manual backups.`,
     );
   const backups = await listMainGroup(deps, context);
-  const good = backups.filter(({ restore, halfRestored }) => restore === true && !halfRestored);
+  const good = backups.filter(isGoodOnPlatform);
   const losesAllGood = good.length > 0 && good.every(({ id }) => ids.includes(id));
-  const ours = backups.filter(({ scheduledAt }) => scheduledAt !== undefined);
+  const ours = backups.filter(({ origin }) => origin === 'schedule' || origin === 'safety');
   const others = ids.filter((id) => !ours.some((one) => one.id === id));
   if (!losesAllGood && (others.length === 0 || mayReplaceOthers)) {
     context.log.info(
@@ -45,7 +42,7 @@ export async function makeRoomOnPlatform(
     return false;
   }
   const lastGood = ours.find((one) => good.includes(one));
-  const spare = ours.filter((one) => one !== lastGood && one.state === 'ready');
+  const spare = ours.filter((backup) => backup !== lastGood && canMakeRoom(backup));
   if (!mayDelete || !isLimitKnown || spare.length < ids.length) {
     if (losesAllGood) throw blocked('the last backup that can be restored', `${RAISE_LIMIT}.`);
     throw blocked(
@@ -58,22 +55,4 @@ export async function makeRoomOnPlatform(
     context.log.info(`${deps.name}: deleted ${backup.id} to stay within the platform's limit.`);
   }
   return true;
-}
-
-/**
- * Records that a schedule has made a backup. After a crash before that, the backup counts as a person's, and is kept.
- *
- * @param existing the backups that were listed before
- */
-export async function recordScheduledOnPlatform(
-  { backupFolder: { scheduledOnPlatform }, name }: ClusterDependencies,
-  { id, isGuessed }: HostedBackup,
-  started: Date,
-  existing: readonly { id: string }[],
-): Promise<void> {
-  const listed = new Set(existing.map((one) => one.id));
-  if (scheduledOnPlatform === undefined || isGuessed || listed.has(id)) return;
-  const before = await scheduledOnPlatform.read(name);
-  const kept = before.filter((one, at) => listed.has(one.id) || at >= before.length - RECENT_IDS);
-  await scheduledOnPlatform.write(name, [...kept, { id, at: started.getTime() }]);
 }

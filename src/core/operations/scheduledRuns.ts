@@ -21,7 +21,7 @@ import { flawsText } from '../backups/halfRestored';
 import { SCHEDULED_BACKUP } from './afterScheduled';
 import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
 import type { BackupStorage } from './backupStorage';
-import { makeRoomOnPlatform, recordScheduledOnPlatform } from './scheduledOnPlatform';
+import { makeRoomOnPlatform } from './scheduledOnPlatform';
 import { listMainGroup, backupStorageOf } from './backupStorage';
 import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
@@ -147,15 +147,16 @@ async function makeScheduledBackup(
   context: RunContext,
 ): Promise<string> {
   const started = context.clock.now();
-  // A platform stores no origin: there, the label names the schedule.
+  // The label tells other machines too that a schedule has made the backup.
   const label =
     isHostedMode(deps, mode) && !lacksLabels(deps.definition)
       ? scheduledLabel(schedule, started)
       : undefined;
   const origin = { kind: 'schedule' as const, schedule };
-  const { backup, hosted } = await backUpLocked(deps, { mode, scope, label, origin }, context);
+  const listedBefore = existing.map(({ id }) => id);
+  const options = { mode, scope, label, origin, listedBefore };
+  const { backup, hosted } = await backUpLocked(deps, options, context);
   if (hosted !== undefined) {
-    if (label === undefined) await recordScheduledOnPlatform(deps, hosted, started, existing);
     context.log.info(
       `${deps.name}: made ${label ?? hosted.name} on the platform (id ${hosted.id})`,
     );

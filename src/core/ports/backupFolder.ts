@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
-import type { BackupFile, Manifest } from '../model';
+import type { BackupFile, HostedBackup, Manifest } from '../model';
 
 /** The manifest that a writer is given. The backup folder adds the file name, size and stored checksum. */
 export type NewManifest = Omit<Manifest, 'bytes' | 'file' | 'sha256'> & {
@@ -179,12 +179,12 @@ export interface BackupFolder {
   readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
   /** Replaces that record atomically. The caller has the cluster's lock. */
   writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
-  /** Which backups on a platform without labels were made by schedules. Absent at a location for copies. */
-  readonly scheduledOnPlatform?: {
+  /** Which backups on a platform we have made or pinned. Absent at a location for copies. */
+  readonly platformRecord?: {
     /** Oldest first. A missing or damaged record is empty, so that every backup is kept. */
-    read(cluster: string): Promise<ScheduledOnPlatform[]>;
+    read(cluster: string): Promise<RecordedBackup[]>;
     /** Replaces the record atomically. The caller has the cluster's lock. */
-    write(cluster: string, backups: readonly ScheduledOnPlatform[]): Promise<void>;
+    write(cluster: string, backups: readonly RecordedBackup[]): Promise<void>;
   };
   /** The file with each cluster's index. Absent at a location for copies. */
   readonly index?: {
@@ -228,10 +228,14 @@ export interface LastScheduled {
   at: number;
 }
 
-export interface ScheduledOnPlatform {
+/** What a manifest would say about a backup on a platform. */
+export interface RecordedBackup {
   id: string;
-  /** See `HostedBackup.scheduledAt`. */
-  at: number;
+  /** Absent if we did not make it. */
+  origin?: HostedBackup['origin'] | undefined;
+  /** When we started it, in milliseconds since 1970. */
+  at?: number | undefined;
+  pinned?: boolean | undefined;
 }
 
 /** Notifications about a cluster that wait in one user's state folder. */

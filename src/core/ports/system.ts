@@ -3,6 +3,7 @@ import type * as z from 'zod';
 import type { StartedDatabase } from '../manifest';
 import type { Manifest, RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
+import type { RecordedBackup } from './backupFolder';
 import type { Capabilities } from './capabilities';
 import type { Contents, EncryptedTempFile } from './contents';
 import type { TemporaryDatabases } from './databases';
@@ -323,6 +324,8 @@ export interface AdapterFolders {
   state: string;
   /** Absolute path of the cluster's backup folder. */
   backupFolder?: string;
+  /** See `BackupFolder.platformRecord`. It is empty if it can't be read. */
+  readPlatformRecord?: () => Promise<RecordedBackup[]>;
   /**
    * Opens a temporary file for plain bytes.
    * @throws `contents.noScratch`

@@ -7,6 +7,7 @@ import {
 } from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
+import { pinOnPlatform } from '../../core/operations/platformRecord';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
@@ -94,6 +95,10 @@ export function createClusterOperations({ options, onCluster, asActivity }: Runt
 
     /** Backups on the platform, newest first. */
     listHosted: onCluster((deps, _, c) => listHosted(deps, c)),
+
+    pinOnPlatform: onCluster((deps, p: { id: string; pin: boolean }, c) =>
+      pinOnPlatform(deps, p, c),
+    ),
 
     /** How long the platform keeps its backups. */
     retention: onCluster(async (deps, _, c) => (await hostedRetentionOf(deps)).read(c)),

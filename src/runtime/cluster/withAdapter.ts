@@ -53,6 +53,10 @@ export async function withAdapter<T>(
       state,
       backupFolder: cluster.backupFolder,
       openTempFile,
+      readPlatformRecord: async () => {
+        const { readPlatformRecord } = await import('../../backupFolder/platformRecord');
+        return readPlatformRecord(join(cluster.backupFolder, connected.name)).catch(() => []);
+      },
     });
   delete kept?.idle;
   if (kept) adapter.expectRestore?.();

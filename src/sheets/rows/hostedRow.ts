@@ -1,5 +1,5 @@
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
-import { SAFETY_LABEL } from '../../core/backups/platformBackups';
+import { SAFETY_LABEL } from '../../core/backups/hostedPolicy';
 import type { HostedPart, HostedRestore } from '../../core/model';
 import { factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';

@@ -28,9 +28,9 @@ import type { Project } from './api/apiSchemas';
 export const createUpsunAdapter = (
   cluster: ConnectedCluster,
   env: Readonly<Record<string, string | undefined>>,
-  { state }: AdapterFolders,
+  { state, readPlatformRecord }: AdapterFolders,
 ): ItemisedAdapter => {
-  const upsun = new UpsunConnections(cluster, env);
+  const upsun = new UpsunConnections(cluster, env, readPlatformRecord);
   const { apiAddress, project = '' } = upsun.connection;
   const journals = join(state, 'upsun', hash('sha256', `${apiAddress} ${project}`).slice(0, 16));
   return {

@@ -3,10 +3,10 @@ import { pathName } from '../../core/contents/pathName';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import { isKept, newestRestorable } from './hosted/backupState';
+import { isKept } from './hosted/backupState';
 import type { UpsunConnections } from './api/connections';
 import { defaultEnvironment, describeEnvironment, isActive } from './environments/environments';
-import { HalfRestored } from './hosted/halfRestored';
+import { BackupMarks } from './hosted/backupMarks';
 import { readEnvironmentBackups } from './hosted/listBackups';
 import { utcMinuteText } from './timeText';
 import type { Environment, UpsunBackup } from './api/apiSchemas';
@@ -20,7 +20,7 @@ export async function readUpsunContents(
     upsun,
     context,
   );
-  const halfRestored = await HalfRestored.read(await upsun.api(), context.signal);
+  const marks = await BackupMarks.read(upsun, context.signal);
   const now = context.clock.now();
   return [
     {
@@ -28,7 +28,7 @@ export async function readUpsunContents(
       title: 'Environments',
       items: environments.map((environment) => {
         const { id } = environment;
-        const newest = newestRestorable(halfRestored.unmarked(backups.get(id) ?? [], id));
+        const [newest] = marks.good(backups.get(id) ?? [], id);
         return environmentItem(environment, backups.get(id), newest, failures.get(id), now);
       }),
       ...(warnings.length > 0 && { warning: warnings.join(' ') }),

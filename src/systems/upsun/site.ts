@@ -1,7 +1,7 @@
 import type { DataSite, LocalRuns } from '../../core/ports';
 import type { UpsunConnections } from './api/connections';
 import { deleteVariable, listRecords, RECORD_PREFIX, saveVariable } from './export/records';
-import { rememberHalfRestored } from './hosted/halfRestored';
+import { rememberHalfRestored } from './hosted/backupMarks';
 
 /** The platform can't stop an app without its databases and its ssh, so there are no users to hold. */
 export function upsunSite(upsun: UpsunConnections, runs: LocalRuns): DataSite {

@@ -156,6 +156,8 @@ const REPLIES: Partial<Record<keyof ServerOperations, z.ZodType>> = {
         created: timeString.optional(),
         expires: timeString.optional(),
         halfRestored: texts.optional(),
+        origin: z.enum(['manual', 'schedule', 'safety']).optional(),
+        pushedOutAfter: z.number().optional(),
         scheduledAt: z.number().optional(),
         bytes: z.number().optional(),
       }),

@@ -168,10 +168,20 @@ describe('Upsun (mock): schedules and the verdict', function () {
   it('keeps the backups whose record is damaged', async () => {
     const first = await runNextDay();
     const { backupFolder } = await site.cluster();
-    await writeFile(join(backupFolder, 'shop', '.schedule.json.platform'), '[{');
+    await writeFile(join(backupFolder, 'shop', '.schedule.json.origins'), '[{');
     const second = await runNextDay();
     await prune();
     assertLeft(first, second);
+  });
+
+  it('prunes the backups that version 0.6 has recorded', async () => {
+    const [recorded, manual] = [add(5), add(4)];
+    const newest = await runNextDay();
+    const { backupFolder } = await site.cluster();
+    const record = JSON.stringify([{ id: recorded, at: Date.now() - 5 * DAY }]);
+    await writeFile(join(backupFolder, 'shop', '.schedule.json.platform'), record);
+    await prune();
+    assertLeft(manual, newest);
   });
 
   it('deletes its own oldest backup at the limit, instead of an older manual one', async () => {

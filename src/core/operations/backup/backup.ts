@@ -22,6 +22,7 @@ import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import { halfRestoredText } from '../../backups/halfRestored';
 import { hostedAction, hostedBackupsOf } from '../backupStorage';
+import { recordNewBackup } from '../platformRecord';
 import { lockAfterScheduled } from '../afterScheduled';
 import { confirmNewCluster, guardClusterChange } from './clusterCheck';
 import type { ClusterCheckOptions } from './clusterCheck';
@@ -41,6 +42,8 @@ import { joinedNeeds } from '../../restoreNeeds';
 export interface BackupOptions
   extends BackupChoices, ClusterCheckOptions, Pick<BackupRequest, 'countedTables'> {
   standstill?: Standstill | undefined;
+  /** See `recordNewBackup`. */
+  listedBefore?: string[];
 }
 
 type RunOptions = BackupOptions & Pick<BackupRequest, 'checkCluster'> & { isRepeated?: boolean };
@@ -93,13 +96,17 @@ export async function backUpLocked(
 ): Promise<MadeBackup> {
   const request = toBackupRequest(deps, options);
   const { mode } = request;
-  if (isHostedMode(deps, mode))
-    return {
-      hosted: await hostedBackupsOf(deps).create(deps.adapter.connections, request, context),
-    };
+  const purpose = options.origin?.kind === 'safety' ? ('safety' as const) : undefined;
+  if (isHostedMode(deps, mode)) {
+    const { restoring, listedBefore } = options;
+    const at = context.clock.now().getTime();
+    const origin = purpose ?? (options.origin?.kind === 'schedule' ? 'schedule' : 'manual');
+    const wanted = { ...request, ...defined({ purpose, restoring }) };
+    const made = await hostedBackupsOf(deps).create(deps.adapter.connections, wanted, context);
+    return { hosted: await recordNewBackup(deps, made, { origin, at, listedBefore }, context) };
+  }
   const earlier = await readManifests(deps, context);
   const knownFolders = knownFoldersOf(earlier);
-  const purpose = options.origin?.kind === 'safety' ? ('safety' as const) : undefined;
   // Runs once: when the adapter asks for it, or else before the backup is stored.
   let checked: Promise<void> | undefined;
   const checkCluster: RunOptions['checkCluster'] = (isSame) =>

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
+import { withRecord } from '../../backups/platformBackups';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled, rewordError } from '../../errors';
 import type { HostedBackup } from '../../model';
 import type { HostedRestorePlan } from '../../plan';
 import type { HostedRestoreRequest, RunContext, ClusterDependencies } from '../../ports';
 import { hostedMode } from '../backup/backup';
-import { hostedAction } from '../backupStorage';
+import { hostedAction, readRecord } from '../backupStorage';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 import { endRecords } from '../replace/resumeRestores';
 
@@ -20,7 +21,8 @@ export async function planOnPlatform(
     request,
     context,
   );
-  const { backup, items, noSafetyBackup, safety, endsRecords = [] } = lines;
+  const { items, noSafetyBackup, safety, endsRecords = [] } = lines;
+  const backup = withRecord(lines.backup, await readRecord(deps, context));
   const { choices } = request;
   const fingerprint = fingerprintOf(deps.name, backup, choices);
   const found = {

@@ -1,4 +1,4 @@
-import { SAFETY_LABEL } from '../../../core/backups/platformBackups';
+import { SAFETY_LABEL } from '../../../core/backups/hostedPolicy';
 import { toErrorInfo } from '../../../core/errors';
 import type { HostedBackup, HostedRef } from '../../../core/model';
 import type { PlanLine, RemovePlan } from '../../../core/plan';

@@ -1,4 +1,4 @@
-import type { ConnectedCluster } from '../../../core/ports';
+import type { AdapterFolders, ConnectedCluster } from '../../../core/ports';
 import { CURL_PROXY_RULES } from '../../../network/proxy';
 import { httpSettings } from '../../shared/http/settings';
 import type { Environment, HttpSettings } from '../../shared/http/settings';
@@ -19,6 +19,7 @@ export class UpsunConnections {
   constructor(
     readonly cluster: ConnectedCluster,
     readonly env: Environment,
+    readonly readPlatformRecord?: AdapterFolders['readPlatformRecord'],
   ) {
     this.connection = partialSchema.parse(cluster.connection);
   }

@@ -14,6 +14,7 @@ import { readVariables } from './variables';
 
 /** What an active environment has now, and the ways to reach it. It contains secrets. */
 export interface Survey extends Places {
+  upsun: UpsunConnections;
   api: UpsunApi;
   shell: ContainerShell;
   environment: Environment;
@@ -31,7 +32,7 @@ export async function surveyEnvironment(
   const deployment = await api.deployment(environment.id, context.signal);
   const containers = await readContainers(shell, environment, deployment, context);
   const variables = await readVariables(api, environment.id, containers, context.signal);
-  return { api, shell, environment, variables, ...findPlaces(deployment, containers) };
+  return { upsun, api, shell, environment, variables, ...findPlaces(deployment, containers) };
 }
 
 export function dumpDatabase(

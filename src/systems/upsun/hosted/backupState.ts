@@ -150,10 +150,3 @@ export function newestFirst(backups: readonly HostedBackup[]): HostedBackup[] {
 export function createdAtMs({ created_at: created }: UpsunBackup): number {
   return Date.parse(created ?? '') || 0;
 }
-
-/** The newest backup that can be restored. */
-export function newestRestorable(backups: readonly UpsunBackup[]): UpsunBackup | undefined {
-  return backups
-    .filter((backup) => checkRestorable(backup) === true)
-    .sort((a, b) => createdAtMs(b) - createdAtMs(a))[0];
-}

@@ -1,5 +1,5 @@
 import { halfRestoredText } from '../../../core/backups/halfRestored';
-import { coreErrors, isCancellation, unlessCancelled } from '../../../core/errors';
+import { coreErrors, isCancellation, messageOf, unlessCancelled } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
 import { applicableLines, info, warning } from '../../../core/planLines';
@@ -21,8 +21,10 @@ import {
 import { upsunErrors } from '../errors';
 import { environmentStateLine } from '../environments/stateLine';
 import { BACKUP_ACTIVITY } from '../api/activityTypes';
-import { HalfRestored } from './halfRestored';
-import { planQuota } from './quota';
+import { BackupMarks, rememberSafetyBackup } from './backupMarks';
+import { removeUpsunBackup } from './deleteBackup';
+import { countedBackups, limitsOf, planRoom } from './limits';
+import { backupLabel, planQuota } from './quota';
 import type { Environment, ProjectSettings, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 
 export const CONSISTENT_MODE = 'consistent';
@@ -49,7 +51,10 @@ export async function planUpsunBackup(
   const [environment, { line, displaces }] = await Promise.all([
     lacksBackupLink(listed) ? readEnvironmentWithLinks(api, id, signal) : listed,
     api.backups(id, signal).then(
-      async (backups) => planQuota(backups, await settings, listed),
+      async (backups) => {
+        const marks = await BackupMarks.read(upsun, signal);
+        return planQuota(marks.markAll(backups, id), await settings, listed);
+      },
       unlessCancelled((why) => ({
         line: warning('upsun.limitUnknown', unknown, `Its backups could not be listed: ${why}`),
         displaces: { code: 'upsun.limitUnknown', isLimitKnown: false },
@@ -101,6 +106,7 @@ function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
 /** A new backup may not be listed yet, so it is polled. */
 const MAX_POLLS = 6;
 const POLL_INTERVAL_MS = 500;
+const MARK_TIMEOUT_MS = 20_000;
 
 /**
  * Backs up an environment, and waits until the backup ends. Activates the environment first if the user agreed.
@@ -126,7 +132,15 @@ export async function createUpsunBackup(
   if (request.label !== undefined && request.label !== '') {
     log.warn(`The label "${request.label}" is left out: the platform does not support labels.`);
   }
-  const halfRestored = await HalfRestored.read(api, signal);
+  const marks = await BackupMarks.read(upsun, signal);
+  // If the backups can't be listed, the plan has warned that any may be replaced.
+  const existing = await api.backups(id, signal).catch(unlessCancelled(() => []));
+  const limits = limitsOf(await tryReadSettings(api, signal), environment);
+  const room = planRoom(countedBackups(marks.markAll(existing, id)), limits, request.restoring);
+  for (const spare of limits.manualCount === 0 ? [] : room.deletedFirst) {
+    await removeUpsunBackup(upsun, spare, context);
+    log.info(`Deleted ${backupLabel(spare)} to stay within the platform's limit.`);
+  }
   const ended = await runActivity(api, context, {
     subject: `the backup of ${id}`,
     path: api.path(href),
@@ -142,8 +156,16 @@ export async function createUpsunBackup(
       cause: error,
     });
   });
+  // The backup exists now, so cancelling must not keep it from being marked.
+  if (request.purpose === 'safety')
+    await rememberSafetyBackup(api, created.id, AbortSignal.timeout(MARK_TIMEOUT_MS)).catch(
+      (error: unknown) =>
+        log.warn(
+          `Other machines will not show ${created.id} as a safety backup: ${messageOf(error)}`,
+        ),
+    );
   const isNamed = ended.some(({ payload }) => payload?.backup_name === created.id);
-  const backup = halfRestored.mark(toHostedBackup(created, environment));
+  const backup = marks.mark(toHostedBackup(created, environment));
   if (backup.halfRestored)
     log.warn(`Backup ${backup.id}: ${halfRestoredText(backup.halfRestored)}`);
   return { ...backup, ...(!isNamed && { isGuessed: true }) };

@@ -1,3 +1,4 @@
+import { isGoodOnPlatform } from '../../../core/backups/platformBackups';
 import type { HostedBackup, HostedRef } from '../../../core/model';
 import type { PlanLine, RemovePlan } from '../../../core/plan';
 import { blocker, warning, info } from '../../../core/planLines';
@@ -6,7 +7,7 @@ import { runActivity } from '../api/activities';
 import { toHostedBackup, isKept, checkRestorable } from './backupState';
 import type { UpsunConnections } from '../api/connections';
 import { findUpsunBackup } from './findBackup';
-import { HalfRestored } from './halfRestored';
+import { BackupMarks } from './backupMarks';
 import { encodePath } from '../api/links';
 import { backupLabel } from './quota';
 
@@ -17,6 +18,8 @@ export async function planUpsunRemove(
   context: RunContext,
 ): Promise<RemovePlan<HostedBackup>> {
   const { backup, environment, environmentBackups } = await findUpsunBackup(upsun, ref, context);
+  const marks = await BackupMarks.read(upsun, context.signal);
+  const hosted = marks.mark(toHostedBackup(backup, environment));
   const items: PlanLine[] = [];
   if (!isKept(backup)) {
     items.push(blocker('upsun.goingAlready', `The backup ${backup.id} is already being deleted`));
@@ -24,16 +27,14 @@ export async function planUpsunRemove(
   items.push(
     warning(
       'upsun.removed',
-      `There is no other copy of ${backupLabel(backup)} of ${environment}`,
+      `There is no other copy of ${backupLabel(hosted)} of ${environment}`,
       'Backups on this platform can’t be downloaded.',
       { destructive: true },
     ),
   );
-  const halfRestored = await HalfRestored.read(await upsun.api(), context.signal);
-  const hosted = halfRestored.mark(toHostedBackup(backup, environment));
-  const alternatives = hosted.halfRestored
-    ? environmentBackups
-    : halfRestored.unmarked(environmentBackups, environment);
+  const alternatives = isGoodOnPlatform(hosted)
+    ? marks.good(environmentBackups, environment)
+    : environmentBackups;
   const isLast = !alternatives.some(
     (each) => each.id !== backup.id && checkRestorable(each) === true,
   );

@@ -12,7 +12,8 @@ import {
 import { platformScheduleOf } from '../retention/platformSchedule';
 import type { Environment, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 import { BACKUP_ACTIVITY, RESTORE_ACTIVITY, RUNNING_STATES } from '../api/activityTypes';
-import { HalfRestored } from './halfRestored';
+import { limitsOf, withLifetimes } from './limits';
+import { BackupMarks } from './backupMarks';
 
 const isRunning = ({ state }: UpsunActivity) => RUNNING_STATES.includes(state);
 /** Without a count, the API returns only a few activities. */
@@ -81,24 +82,23 @@ export async function listUpsunBackups(
     states: RUNNING_STATES,
     count: MAX_ACTIVITIES,
   };
-  const [listing, running, settings, halfRestored] = await Promise.all([
+  const [listing, running, settings, marks] = await Promise.all([
     readEnvironmentBackups(upsun, context),
     api
       .activities(filter, context.signal)
       .catch(unlessCancelled((why) => `Backups in progress are not shown: ${why}`)),
     api.readSettings(context.signal).catch(unlessCancelled(() => undefined)),
-    HalfRestored.read(api, context.signal),
+    BackupMarks.read(upsun, context.signal),
   ]);
   const { environments, backups, warnings } = listing;
   const activities = Array.isArray(running) ? running.filter(isRunning) : [];
   const shown = new Set(environments.map(({ id }) => id));
-  const rows = environments.flatMap((environment) =>
-    (backups.get(environment.id) ?? []).map((backup) =>
-      halfRestored.mark(
-        toHostedBackup(backup, environment, findRestoreActivity(activities, backup.id)),
-      ),
-    ),
-  );
+  const rows = environments.flatMap((environment) => {
+    const marked = (backups.get(environment.id) ?? []).map((backup) =>
+      marks.mark(toHostedBackup(backup, environment, findRestoreActivity(activities, backup.id))),
+    );
+    return withLifetimes(marked, limitsOf(settings, environment));
+  });
   const listedIds = new Set(rows.map(({ id }) => id));
   const inProgress = activities
     .filter(
@@ -110,7 +110,7 @@ export async function listUpsunBackups(
   const main = defaultEnvironment(environments);
   const schedule = main && platformScheduleOf(settings, main);
   const failure = main && listing.failures.get(main.id);
-  const { error: unread } = halfRestored;
+  const { error: unread } = marks;
   if (unread) warnings.push(`Backups of half-restored data are not marked: ${unread.message}`);
   // A role that may never read variables must still be able to schedule and prune.
   const error = failure ? toErrorInfo(failure) : unread?.code !== 'upsun.denied' && unread;

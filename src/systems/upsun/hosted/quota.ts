@@ -1,12 +1,19 @@
 import { defined } from '../../../core/util/defined';
 import type { PlanLine } from '../../../core/plan';
-import { warning, info } from '../../../core/planLines';
-import { displacedByNewBackup } from '../../../core/retention/limits';
-import type { Displaced } from '../../../core/retention/limits';
-import { isKept } from './backupState';
+import { blocker, warning, info } from '../../../core/planLines';
+import type { HostedBackup } from '../../../core/model';
+import {
+  countedBackups,
+  isManual,
+  isProtected,
+  limitsOf,
+  overLimit,
+  planRoom,
+  type Limits,
+} from './limits';
 import { utcMinuteText } from '../timeText';
 import type { BackupPlan } from '../../../core/ports';
-import type { Environment, ProjectSettings, UpsunBackup } from '../api/apiSchemas';
+import type { Environment, ProjectSettings } from '../api/apiSchemas';
 
 /** The number of manual backups that the smallest plan keeps ("fixed" projects of Platform.sh: Basic). */
 const SMALLEST_PLAN_LIMIT = 2;
@@ -15,64 +22,39 @@ const SMALLEST_PLAN_LIMIT = 2;
 export type QuotaForecast =
   /** Nothing is deleted. */
   | { kind: 'fits'; manual: number; limit: number }
-  /** These are deleted without warning, oldest first. There are several if a limit was lowered. */
-  | { kind: 'evicts'; evicted: Displaced<UpsunBackup>[]; counts: Counts }
+  /** These are deleted. There are several if a limit was lowered. */
+  | { kind: 'evicts'; evicted: HostedBackup[]; limitsText: string }
   /** The limit is unknown. If it is reached, `oldest` is deleted. */
-  | { kind: 'unknown'; manual: number; oldest?: UpsunBackup }
+  | { kind: 'unknown'; manual: number; oldest?: HostedBackup }
   /** No manual backups are kept. */
   | { kind: 'keepsNone' };
 
-/** The numbers of existing backups, and their limits. */
-interface Counts {
-  manual: number;
-  all: number;
-  manualCount: number | undefined;
-  maxBackups: number | undefined;
-}
-
 /**
- * Predicts which backups another manual backup replaces, from the limits in the project's settings
- * (`displacedByNewBackup`).
+ * Predicts which backups another manual backup replaces.
  *
- * @param backups all backups of the environment
- * @param settings undefined if they could not be read
- * @param type of the environment
+ * @param backups all backups of the environment, with their marks
+ * @param restoring as in `planRoom`
  */
 export function forecastQuota(
-  backups: readonly UpsunBackup[],
-  settings: ProjectSettings | undefined,
-  type: string | undefined,
+  backups: readonly HostedBackup[],
+  limits: Limits,
+  restoring?: string,
 ): QuotaForecast {
-  const existing = backups.filter(isKept).map((backup) => ({
-    backup,
-    created: backup.created_at ?? '',
-    automated: backup.automated === true,
-  }));
-  const manualBackups = existing.filter(({ automated }) => !automated);
-  const policy = type === undefined ? undefined : settings?.data_retention?.[type];
-  const manualCount = policy?.default_config?.manual_count;
-  // The meaning of 0 is not documented.
-  const maxBackups = policy?.max_backups || undefined;
-  const manual = manualBackups.length;
+  const { manualCount } = limits;
   if (manualCount === 0) return { kind: 'keepsNone' };
-  const evicted = displacedByNewBackup(existing, { manualCount, maxBackups }).map(
-    ({ backup: { backup }, by }) => ({ backup, by }),
-  );
-  if (evicted.length > 0) {
-    return {
-      kind: 'evicts',
-      evicted,
-      counts: { manual, all: existing.length, manualCount, maxBackups },
-    };
-  }
-  if (manualCount !== undefined) return { kind: 'fits', manual, limit: manualCount };
-  const [oldest] = displacedByNewBackup(manualBackups, { manualCount: manual });
-  return { kind: 'unknown', manual, ...defined({ oldest: oldest?.backup.backup }) };
+  const counted = countedBackups(backups);
+  const { deletedFirst, pushedOut } = planRoom(counted, limits, restoring);
+  const evicted = [...deletedFirst, ...pushedOut];
+  if (evicted.length > 0)
+    return { kind: 'evicts', evicted, limitsText: limitsText(counted, limits) };
+  const manual = counted.filter(isManual);
+  if (manualCount !== undefined) return { kind: 'fits', manual: manual.length, limit: manualCount };
+  return { kind: 'unknown', manual: manual.length, ...defined({ oldest: manual[0] }) };
 }
 
 /** Returns the backups that another one will or may replace, oldest first. */
-export function backupsAtRisk(quota: QuotaForecast): UpsunBackup[] {
-  if (quota.kind === 'evicts') return quota.evicted.map(({ backup }) => backup);
+export function backupsAtRisk(quota: QuotaForecast): HostedBackup[] {
+  if (quota.kind === 'evicts') return quota.evicted;
   return quota.kind === 'unknown' &&
     quota.manual >= SMALLEST_PLAN_LIMIT &&
     quota.oldest !== undefined
@@ -82,19 +64,17 @@ export function backupsAtRisk(quota: QuotaForecast): UpsunBackup[] {
 
 /** Returns what another manual backup replaces: as a line for people, and as data for schedules. */
 export function planQuota(
-  backups: readonly UpsunBackup[],
+  backups: readonly HostedBackup[],
   settings: ProjectSettings | undefined,
-  { id, type }: Environment,
+  environment: Environment,
 ): { line: PlanLine } & Pick<BackupPlan, 'displaces'> {
-  const quota = forecastQuota(backups, settings, type);
-  const line = quotaLine(quota, id);
+  const quota = forecastQuota(backups, limitsOf(settings, environment));
+  const line = quotaLine(quota, environment.id);
   const displaces = { code: line.code, isLimitKnown: quota.kind === 'evicts' };
   if (quota.kind === 'keepsNone') return { line, displaces };
   // Settings that could not be read may have any limit.
   const atRisk =
-    settings === undefined
-      ? backups.filter((one) => isKept(one) && one.automated !== true)
-      : backupsAtRisk(quota);
+    settings === undefined ? countedBackups(backups).filter(isManual) : backupsAtRisk(quota);
   const ids = atRisk.map((one) => one.id);
   return ids.length === 0 ? { line } : { line, displaces: { ...displaces, ids } };
 }
@@ -105,6 +85,17 @@ export function quotaLine(
   environment: string,
   subject = 'This backup',
 ): PlanLine {
+  const needed = backupsAtRisk(quota).find(isProtected);
+  if (needed !== undefined) {
+    const [why, next] = needed.pinned
+      ? ['is pinned', 'Unpin it']
+      : ['an unfinished restore needs', 'End that restore'];
+    return blocker(
+      'upsun.evictsProtected',
+      `${subject} ${quota.kind === 'evicts' ? 'would' : 'might'} replace ${backupLabel(needed)} of ${environment}, which ${why}`,
+      `${next}, delete another backup, or set a higher number of manual backups in the retention settings.`,
+    );
+  }
   switch (quota.kind) {
     case 'evicts': {
       const [first = '', ...more] = backupsAtRisk(quota).map(backupLabel);
@@ -112,7 +103,7 @@ export function quotaLine(
       return warning(
         'upsun.evicts',
         `${subject} replaces ${first}${more.length === 0 ? '' : ` and ${more.length} more`} of ${environment}`,
-        `${limitsText(quota)}${also} ${CHANGE_LIMIT_HINT}`,
+        `${quota.limitsText}${also} ${CHANGE_LIMIT_HINT}`,
         { destructive: true },
       );
     }
@@ -146,17 +137,15 @@ export function quotaLine(
 }
 
 /** Describes which limit is reached, and what the platform does then. */
-export function limitsText({
-  evicted,
-  counts,
-}: Extract<QuotaForecast, { kind: 'evicts' }>): string {
-  const { manual, all, manualCount, maxBackups } = counts;
-  const reached = (limit: string) => evicted.some(({ by }) => by === limit);
+function limitsText(backups: readonly HostedBackup[], limits: Limits): string {
+  const { manualCount, maxBackups } = limits;
+  const manual = backups.filter(isManual).length;
+  const all = backups.length;
+  const reached = (limit: keyof Limits) =>
+    overLimit(backups, limits).some(({ by }) => by === limit);
   return [
     ...(reached('manualCount')
-      ? [
-          `The platform keeps ${manualCount} manual backups of this environment, and has ${manual}: it deletes the oldest of them without confirmation.`,
-        ]
+      ? [`The platform keeps ${manualCount} manual backups of this environment, and has ${manual}.`]
       : []),
     ...(reached('maxBackups')
       ? [
@@ -169,6 +158,7 @@ export function limitsText({
 const CHANGE_LIMIT_HINT = 'You can change the number in the retention settings.';
 
 /** Formats a backup's ID and creation time. */
-export function backupLabel({ id, created_at: created }: UpsunBackup): string {
-  return created === undefined ? `backup ${id}` : `backup ${id} (${utcMinuteText(created)})`;
+export function backupLabel({ id, created, origin }: HostedBackup): string {
+  const name = `${origin === 'safety' ? 'safety backup' : 'backup'} ${id}`;
+  return created === undefined ? name : `${name} (${utcMinuteText(created)})`;
 }

@@ -8,6 +8,7 @@ import { isActiveChange } from '../../../core/restoreChoices';
 import { shellWord } from '../../../text/escape';
 import type { UpsunConnections } from '../api/connections';
 import type { Survey } from '../export/survey';
+import { BackupMarks } from '../hosted/backupMarks';
 import { CONSISTENT_MODE, createUpsunBackup, tryReadSettings } from '../hosted/createBackup';
 import { removeUpsunBackup } from '../hosted/deleteBackup';
 import { planQuota } from '../hosted/quota';
@@ -19,13 +20,14 @@ const SKIP = { value: 'skip', label: 'Restore without a backup on the platform' 
 
 /** The consent names the backups that are pushed out, so that it covers no others. */
 export async function planPlatformBackup(
-  { api, environment }: Survey,
+  { upsun, api, environment }: Survey,
   { answers }: RestoreChoices,
   signal: AbortSignal,
 ): Promise<{ isMade: boolean; blockers?: PlanLine[] }> {
   const answer = answers?.[ANSWER];
   if (answer === SKIP.value) return { isMade: false };
-  const backups = await api.backups(environment.id, signal);
+  const marks = await BackupMarks.read(upsun, signal);
+  const backups = marks.markAll(await api.backups(environment.id, signal), environment.id);
   const { line, displaces } = planQuota(backups, await tryReadSettings(api, signal), environment);
   if (displaces === undefined) return { isMade: true };
   if (displaces.ids === undefined) return { isMade: false };
@@ -67,14 +69,13 @@ export async function withPlatformBackup(
       message: 'A backup on the platform would now push out another one. Nothing was changed.',
     });
   const on = survey.environment.id;
-  const backup = await createUpsunBackup(upsun, { mode: CONSISTENT_MODE, on }, context).catch(
-    (error: unknown) => {
-      throw rewordError(error, ({ message }) => ({
-        message: `No backup was made on the platform, so nothing was changed. ${message}`,
-        next: `Try again, or restore without it: answer ${ANSWER}=${SKIP.value}.`,
-      }));
-    },
-  );
+  const request = { mode: CONSISTENT_MODE, on, purpose: 'safety' } as const;
+  const backup = await createUpsunBackup(upsun, request, context).catch((error: unknown) => {
+    throw rewordError(error, ({ message }) => ({
+      message: `No backup was made on the platform, so nothing was changed. ${message}`,
+      next: `Try again, or restore without it: answer ${ANSWER}=${SKIP.value}.`,
+    }));
+  });
   const wayBack = `Backup ${backup.id} on the platform has ${on} exactly as it was before the restore.`;
   context.log.info(wayBack);
   await writeOr(

@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { HostedRef } from '../../../core/model';
 import type { HostedRehearsal, RunContext } from '../../../core/ports';
 import { runActivity } from '../api/activities';
-import { newestRestorable } from '../hosted/backupState';
-import { HalfRestored } from '../hosted/halfRestored';
+import { BackupMarks } from '../hosted/backupMarks';
 import type { UpsunConnections } from '../api/connections';
 import { resolveEnvironment, isActive } from '../environments/environments';
 import { upsunErrors } from '../errors';
@@ -41,10 +40,8 @@ export async function prepareUpsunRehearsal(
     ...(parent !== undefined && isActive(parent) && { branchFrom: sourceId }),
   };
   if (ref !== undefined) return { ref, place: environmentId, answers };
-  const halfRestored = await HalfRestored.read(api, signal);
-  const newest = newestRestorable(
-    halfRestored.unmarked(await api.backups(sourceId, signal), sourceId),
-  );
+  const marks = await BackupMarks.read(upsun, signal);
+  const [newest] = marks.good(await api.backups(sourceId, signal), sourceId);
   if (newest !== undefined)
     return { ref: { id: newest.id, group: sourceId }, place: environmentId, answers };
   throw upsunErrors.unknownBackup({

@@ -1,4 +1,5 @@
 import { halfRestoredText } from '../../../core/backups/halfRestored';
+import { applicableEntries } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
@@ -17,8 +18,9 @@ import type { FoundBackup } from '../hosted/findBackup';
 import { environmentStateLine } from '../environments/stateLine';
 import { encodePath } from '../api/links';
 import { RESTORE_ACTIVITY } from '../api/activityTypes';
-import { HalfRestored } from '../hosted/halfRestored';
-import { forecastQuota, limitsText, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
+import { BackupMarks } from '../hosted/backupMarks';
+import { isProtected, limitsOf } from '../hosted/limits';
+import { forecastQuota, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
 import {
   invalidAnswerLines,
   codeLines,
@@ -43,11 +45,11 @@ export async function planUpsunRestore(
   const { signal } = context;
   const api = await upsun.api();
   const answers = choices.answers ?? {};
-  const [found, all, settings, halfRestored] = await Promise.all([
+  const [found, all, settings, marks] = await Promise.all([
     findUpsunBackup(upsun, ref, context),
     api.environments(signal),
     tryReadSettings(api, signal),
-    HalfRestored.read(api, signal),
+    BackupMarks.read(upsun, signal),
   ]);
   const { backup, environment: sourceId } = found;
   const source = all.find(({ id }) => id === sourceId) ?? sourceId;
@@ -55,17 +57,17 @@ export async function planUpsunRestore(
   if (target.existing !== undefined && lacksBackupLink(target.existing)) {
     target.existing = await readEnvironmentWithLinks(api, target.existing.id, signal);
   }
-  const safety = await planSafetyBackup(api, target, found, settings, signal);
+  const safety = await planSafetyBackup(api, target, found, { settings, marks }, signal);
   const { existing } = target;
   const restorability = checkRestorable(backup);
   const makesSafetyBackup = safetyBackup && safety.why === undefined;
-  const hosted = halfRestored.mark(toHostedBackup(backup, source));
-  const replaced = halfRestored.unfinished.filter(({ environment }) => environment === target.id);
+  const hosted = marks.mark(toHostedBackup(backup, source));
+  const replaced = marks.unfinished.filter(({ environment }) => environment === target.id);
   return {
     backup: hosted,
     endsRecords: hosted.halfRestored ? [] : replaced.map(({ recordId }) => recordId),
     items: applicableLines(
-      halfRestoredLine(hosted, halfRestored),
+      halfRestoredLine(hosted, marks),
       restorability !== true &&
         blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, restorability),
       ...targetLines(target, answers, sourceId, all),
@@ -73,19 +75,21 @@ export async function planUpsunRestore(
       existing === undefined
         ? costLine(target)
         : environmentStateLine(existing, answers, 'restored to'),
-      existing && replacedLine(found, existing, answers['code'] !== 'no'),
+      existing && replacedLine(hosted, existing, answers['code'] !== 'no'),
       ...codeLines(backup, answers, settings?.sizing_api_enabled === true),
       missingBranchLine(target, all),
       ...(makesSafetyBackup ? safety.items : []),
     ),
-    ...(target.id !== undefined && { safety: { mode: CONSISTENT_MODE, on: target.id } }),
+    ...(target.id !== undefined && {
+      safety: { mode: CONSISTENT_MODE, on: target.id, restoring: backup.id },
+    }),
     ...defined({ noSafetyBackup: safety.why }),
   };
 }
 
 function halfRestoredLine(
   { halfRestored }: HostedBackup,
-  { error }: HalfRestored,
+  { error }: BackupMarks,
 ): PlanLine | undefined {
   if (error)
     return warning(
@@ -115,10 +119,11 @@ function costLine({ id }: RestoreTarget): PlanLine | undefined {
 }
 
 function replacedLine(
-  { backup, environment: sourceId }: FoundBackup,
+  backup: HostedBackup,
   { id, type }: Environment,
   withCode: boolean,
 ): PlanLine {
+  const { group: sourceId = id } = backup;
   const replaced = withCode ? 'data and deployed code' : 'data';
   const other = id === sourceId ? '' : ` by a backup of ${sourceId}`;
   return warning(
@@ -149,7 +154,7 @@ async function planSafetyBackup(
   api: UpsunApi,
   { id, existing }: RestoreTarget,
   { backup, environment: sourceId, environmentBackups }: FoundBackup,
-  settings: ProjectSettings | undefined,
+  { settings, marks }: { settings: ProjectSettings | undefined; marks: BackupMarks },
   signal: AbortSignal,
 ): Promise<{ items: PlanLine[]; why?: string }> {
   const none = (why: string) => ({ items: [], why });
@@ -165,16 +170,24 @@ async function planSafetyBackup(
     );
   }
   const backups = id === sourceId ? environmentBackups : await api.backups(id, signal);
-  const quota = forecastQuota(backups, settings, existing.type);
+  const quota = forecastQuota(marks.markAll(backups, id), limitsOf(settings, existing), backup.id);
   if (quota.kind === 'keepsNone') {
     return none(`The retention settings keep no manual backups of ${id}.`);
   }
-  if (backupsAtRisk(quota).some(({ id: evictedId }) => evictedId === backup.id)) {
+  const atRisk = backupsAtRisk(quota);
+  const isAtRisk = (kept?: { id: string }) => atRisk.some((other) => other.id === kept?.id);
+  const needed = atRisk.find(isProtected);
+  const [loss] = applicableEntries([
+    isAtRisk(backup) && 'the backup that you want to restore',
+    isAtRisk(marks.good(backups, id)[0]) && 'the newest good backup',
+    needed && (needed.pinned ? 'a pinned backup' : 'a backup that an unfinished restore needs'),
+  ]);
+  if (loss !== undefined) {
     const [replaces, why] =
       quota.kind === 'evicts'
-        ? ['would replace', limitsText(quota)]
+        ? ['would replace', quota.limitsText]
         : ['might replace', 'The platform does not report how many manual backups it keeps.'];
-    return none(`It ${replaces} the backup that you want to restore. ${why}`);
+    return none(`It ${replaces} ${loss}. ${why}`);
   }
   return {
     items: [

@@ -8,17 +8,24 @@ import {
   backupSchema,
   projectSettingsSchema,
 } from '../../../../../src/systems/upsun/api/apiSchemas';
+import { toHostedBackup } from '../../../../../src/systems/upsun/hosted/backupState';
+import { limitsOf, withLifetimes } from '../../../../../src/systems/upsun/hosted/limits';
 
 const backup = (id: string, day: number, more: Record<string, unknown> = {}) =>
-  backupSchema.parse({
-    id,
-    created_at: `2026-11-${String(day).padStart(2, '0')}T10:00:00+00:00`,
-    status: 'CREATED',
-    automated: false,
-    restorable: true,
-    ...more,
-  });
-const kept = (manual: number | undefined, all?: number) =>
+  toHostedBackup(
+    backupSchema.parse({
+      id,
+      created_at: `2026-11-${String(day).padStart(2, '0')}T10:00:00+00:00`,
+      status: 'CREATED',
+      automated: false,
+      restorable: true,
+      ...more,
+    }),
+    'main',
+  );
+const kept = (manual: number, all?: number) =>
+  limitsOf(settingsOf(manual, all), { type: 'production' });
+const settingsOf = (manual: number | undefined, all?: number) =>
   projectSettingsSchema.parse({
     data_retention: {
       production: {
@@ -34,7 +41,7 @@ describe('Upsun: the backup that a new one evicts', () => {
 
   it('is the oldest manual backup, at or above the limit', () => {
     for (const limit of [1, 2, 3]) {
-      const seen = forecastQuota(three, kept(limit), 'production');
+      const seen = forecastQuota(three, kept(limit));
       assert.equal(seen.kind, 'evicts');
       assert.equal(backupsAtRisk(seen)[0]?.id, 'a');
       const line = quotaLine(seen, 'main');
@@ -46,7 +53,7 @@ describe('Upsun: the backup that a new one evicts', () => {
   });
 
   it('is more than one if the limit was lowered', () => {
-    const seen = forecastQuota(three, kept(2), 'production');
+    const seen = forecastQuota(three, kept(2));
     assert.deepEqual(
       backupsAtRisk(seen).map(({ id }) => id),
       ['a', 'b'],
@@ -56,8 +63,41 @@ describe('Upsun: the backup that a new one evicts', () => {
     assert.match(line.detail ?? '', /backup b \(/);
   });
 
+  const safety = { ...backup('safety', 4), origin: 'safety' } as const;
+  const pinned = { ...backup('pinned', 1), pinned: true } as const;
+  const replaced = (...args: Parameters<typeof forecastQuota>) =>
+    backupsAtRisk(forecastQuota(...args)).map(({ id }) => id);
+
+  it('is a safety backup before an older good one, unless it is being restored', () => {
+    assert.deepEqual(replaced([...three, safety], kept(4)), ['safety']);
+    assert.deepEqual(replaced([...three, safety], kept(3)), ['safety', 'a']);
+    assert.deepEqual(replaced([...three, safety], kept(5)), []);
+    assert.deepEqual(replaced([...three, safety], kept(4), 'safety'), ['a']);
+    assert.deepEqual(replaced([...three, { ...safety, isNeeded: true }], kept(4)), ['a']);
+  });
+
+  it('is never a pinned backup, and the newest good one does not make room for it', () => {
+    assert.deepEqual(replaced([pinned, backup('b', 2), backup('c', 3)], kept(3)), ['b']);
+    const line = quotaLine(forecastQuota([pinned, backup('c', 3)], kept(2)), 'main');
+    assert.equal(line.severity, 'blocker');
+    assert.match(line.title, /would replace backup pinned .* which is pinned/);
+  });
+
+  it('is the one whose stated lifetime ends', () => {
+    let backups = [...three, safety];
+    const stated = withLifetimes(backups, kept(5)).map(
+      ({ id, pushedOutAfter }) => [id, pushedOutAfter] as const,
+    );
+    const seen = new Map<string, number>();
+    for (let made = 1; made <= 5; made++) {
+      for (const id of replaced(backups, kept(5))) seen.set(id, made);
+      backups = [...backups.filter(({ id }) => !seen.has(id)), backup(`new${made}`, 10 + made)];
+    }
+    assert.deepEqual(seen, new Map(stated));
+  });
+
   it('is none below the limit', () => {
-    const seen = forecastQuota(three, kept(4), 'production');
+    const seen = forecastQuota(three, kept(4));
     assert.deepEqual(seen, { kind: 'fits', manual: 3, limit: 4 });
     assert.deepEqual(backupsAtRisk(seen), []);
     assert.equal(quotaLine(seen, 'main').severity, 'info');
@@ -65,7 +105,7 @@ describe('Upsun: the backup that a new one evicts', () => {
   });
 
   it('is not derived from a total limit of 0, whose meaning is undocumented', () => {
-    assert.deepEqual(forecastQuota(three, kept(4, 0), 'production'), {
+    assert.deepEqual(forecastQuota(three, kept(4, 0)), {
       kind: 'fits',
       manual: 3,
       limit: 4,
@@ -78,8 +118,8 @@ describe('Upsun: the backup that a new one evicts', () => {
       backup('going', 1, { status: 'DELETING' }),
       ...three,
     ];
-    assert.equal(forecastQuota(others, kept(4), 'production').kind, 'fits');
-    assert.equal(backupsAtRisk(forecastQuota(others, kept(3), 'production'))[0]?.id, 'a');
+    assert.equal(forecastQuota(others, kept(4)).kind, 'fits');
+    assert.equal(backupsAtRisk(forecastQuota(others, kept(3)))[0]?.id, 'a');
   });
 
   it('is the oldest of all backups if the total limit is reached', () => {
@@ -91,7 +131,7 @@ describe('Upsun: the backup that a new one evicts', () => {
       }),
     );
     const all = [...automated, ...three];
-    const seen = forecastQuota(all, kept(9, 6), 'production');
+    const seen = forecastQuota(all, kept(9, 6));
     assert.equal(seen.kind, 'evicts');
     assert.deepEqual(
       backupsAtRisk(seen).map(({ id }) => id),
@@ -103,19 +143,17 @@ describe('Upsun: the backup that a new one evicts', () => {
       /\b6 backups .*environment.* manual and automatic.* has 6\b.* expect .*delete the oldest/,
     );
     assert.equal(destructive, true);
-    assert.equal(forecastQuota(all, kept(9, 7), 'production').kind, 'fits');
+    assert.equal(forecastQuota(all, kept(9, 7)).kind, 'fits');
   });
 
   it('counts for both limits, so that one eviction makes room under the other', () => {
     const auto = backup('auto', 1, { automated: true, created_at: '2026-10-31T00:00:00+00:00' });
     const ids = (manual: number, all: number) =>
-      backupsAtRisk(forecastQuota([...three, auto], kept(manual, all), 'production')).map(
-        ({ id }) => id,
-      );
+      backupsAtRisk(forecastQuota([...three, auto], kept(manual, all))).map(({ id }) => id);
     assert.deepEqual(ids(3, 4), ['a']);
     assert.deepEqual(ids(3, 3), ['auto', 'a']);
     assert.deepEqual(ids(4, 4), ['auto']);
-    const line = quotaLine(forecastQuota([...three, auto], kept(3, 3), 'production'), 'main');
+    const line = quotaLine(forecastQuota([...three, auto], kept(3, 3)), 'main');
     assert.match(
       line.detail ?? '',
       /keeps 3 manual .* keeps 3 backups .*environment.* manual and automatic/,
@@ -124,11 +162,11 @@ describe('Upsun: the backup that a new one evicts', () => {
 
   it('is unknown without a policy for the type, and the plan names the likely one', () => {
     for (const settings of [
-      kept(1),
+      settingsOf(1),
       projectSettingsSchema.parse({ data_retention: null }),
       undefined,
     ]) {
-      const seen = forecastQuota(three, settings, 'staging');
+      const seen = forecastQuota(three, limitsOf(settings, { type: 'staging' }));
       assert.equal(seen.kind, 'unknown');
       assert.equal(backupsAtRisk(seen)[0]?.id, 'a');
       const line = quotaLine(seen, 'stage');
@@ -137,14 +175,14 @@ describe('Upsun: the backup that a new one evicts', () => {
       assert.match(line.title, /does not report/);
     }
     // The smallest plan keeps two.
-    const one = forecastQuota([backup('a', 1)], undefined, 'staging');
+    const one = forecastQuota([backup('a', 1)], limitsOf(undefined, { type: 'staging' }));
     assert.deepEqual(backupsAtRisk(one), []);
     assert.equal(quotaLine(one, 'stage').severity, 'info');
   });
 
   it('is none without backups, and a policy that keeps none causes a warning', () => {
-    assert.equal(forecastQuota([], kept(2), 'production').kind, 'fits');
-    const none = forecastQuota([], kept(0), 'production');
+    assert.equal(forecastQuota([], kept(2)).kind, 'fits');
+    const none = forecastQuota([], kept(0));
     assert.equal(none.kind, 'keepsNone');
     assert.equal(quotaLine(none, 'main').severity, 'warning');
   });

@@ -1,11 +1,16 @@
 /*
  * A backup has half-restored data if it is newer than the record of a restore into its environment, whoever made it.
  * The platform dates both, so our clock does not matter. When the record is deleted, a variable keeps their IDs.
+ * Another variable names the safety backups, so that every machine knows them.
  */
 import * as z from 'zod';
+import { isGoodOnPlatform, withRecord } from '../../../core/backups/platformBackups';
 import { isCancellation, toErrorInfo, type ErrorInfo } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model';
 import { restoreRecordSchema } from '../../../core/restoreRecord';
+import type { RecordedBackup } from '../../../core/ports/backupFolder';
+import { parseJson } from '../../shared/http/jsonApi';
+import type { UpsunConnections } from '../api/connections';
 import { RUNNING_STATES, BACKUP_ACTIVITY } from '../api/activityTypes';
 import type { ApiVariable, UpsunBackup } from '../api/apiSchemas';
 import type { UpsunApi } from '../api/upsunApi';
@@ -19,6 +24,8 @@ import {
 import { createdAtMs, toHostedBackup } from './backupState';
 
 const ENDED_PREFIX = `${OWN_PREFIX}half-restored-`;
+const SAFETY_VARIABLE = `${OWN_PREFIX}safety-backups`;
+const MAX_SAFETY_IDS = 500;
 const endedSchema = z.object({ places: z.array(z.string()), backups: z.array(z.string()) });
 
 interface Unfinished {
@@ -29,41 +36,70 @@ interface Unfinished {
   since: number;
 }
 
-/** Says which backups of a project have half-restored data. */
-export class HalfRestored {
-  private constructor(
-    readonly unfinished: readonly Unfinished[],
-    private readonly ended: readonly z.infer<typeof endedSchema>[],
-    /** Why that is not known. */
-    readonly error?: ErrorInfo,
-  ) {}
+/** What we know about a project's backups, and the platform does not. */
+export class BackupMarks {
+  unfinished: readonly Unfinished[] = [];
+  /** Why the project's variables are not known. */
+  error: ErrorInfo | undefined;
+  #ended: readonly z.infer<typeof endedSchema>[] = [];
+  #safetyIds: readonly string[] = [];
+
+  private constructor(private readonly record: readonly RecordedBackup[]) {}
 
   /** A failure becomes `error`, because it must prevent no restore. */
-  static async read(api: UpsunApi, signal: AbortSignal): Promise<HalfRestored> {
+  static async read(upsun: UpsunConnections, signal: AbortSignal): Promise<BackupMarks> {
+    const api = await upsun.api();
+    const marks = new BackupMarks((await upsun.readPlatformRecord?.()) ?? []);
     try {
       const variables = await api.variables(api.project, signal);
-      const ended = parseVariables(variables, ENDED_PREFIX, endedSchema).map(({ value }) => value);
-      return new HalfRestored(await findUnfinished(api, variables, signal), ended);
+      marks.#safetyIds = safetyIdsIn(variables);
+      marks.#ended = parseVariables(variables, ENDED_PREFIX, endedSchema).map(({ value }) => value);
+      marks.unfinished = await findUnfinished(api, variables, signal);
     } catch (error) {
       if (isCancellation(error)) throw error;
-      return new HalfRestored([], [], toErrorInfo(error));
+      marks.error = toErrorInfo(error);
     }
+    return marks;
   }
 
   mark(backup: HostedBackup): HostedBackup {
     const { id, group, created = '' } = backup;
+    const unfinished = this.unfinished.filter(({ environment }) => environment === group);
     const places = [
-      ...this.unfinished.filter(
-        (one) => one.environment === group && Date.parse(created) > one.since,
-      ),
-      ...this.ended.filter(({ backups }) => backups.includes(id)),
-    ].flatMap((one) => one.places);
-    return places.length === 0 ? backup : { ...backup, halfRestored: [...new Set(places)] };
+      ...unfinished.filter(({ since }) => Date.parse(created) > since),
+      ...this.#ended.filter(({ backups }) => backups.includes(id)),
+    ].flatMap((restore) => restore.places);
+    const marked = withRecord(backup, this.record);
+    if (this.#safetyIds.includes(id)) marked.origin = 'safety';
+    if (places.length > 0) marked.halfRestored = [...new Set(places)];
+    else if (marked.origin === 'safety' && unfinished.length > 0) marked.isNeeded = true;
+    return marked;
   }
 
-  unmarked(backups: readonly UpsunBackup[], environment: string): UpsunBackup[] {
-    return backups.filter((one) => !this.mark(toHostedBackup(one, environment)).halfRestored);
+  markAll(backups: readonly UpsunBackup[], environment: string): HostedBackup[] {
+    return backups.map((backup) => this.mark(toHostedBackup(backup, environment)));
   }
+
+  /** Returns the backups that have a state to restore the environment to, newest first. */
+  good(backups: readonly UpsunBackup[], environment: string): UpsunBackup[] {
+    return backups
+      .filter((backup) => isGoodOnPlatform(this.mark(toHostedBackup(backup, environment))))
+      .sort((a, b) => createdAtMs(b) - createdAtMs(a));
+  }
+}
+
+function safetyIdsIn(variables: readonly ApiVariable[]): string[] {
+  const text = variables.find(({ name }) => name === SAFETY_VARIABLE)?.value ?? '';
+  return parseJson(text, z.array(z.string())) ?? [];
+}
+
+export async function rememberSafetyBackup(
+  api: UpsunApi,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const earlier = safetyIdsIn(await api.variables(api.project, signal));
+  await saveVariable(api, SAFETY_VARIABLE, [...earlier, id].slice(-MAX_SAFETY_IDS), signal);
 }
 
 /** Call it before a record is deleted. It stores nothing if no backup was made meanwhile. */

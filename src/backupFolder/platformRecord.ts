@@ -1,0 +1,51 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { RecordedBackup } from '../core/ports/backupFolder';
+import { backupFolderError, errnoOf } from './errors';
+import { readSmallText } from './fs/smallFile';
+import { LAST_SCHEDULED_FILE } from './names';
+import { replaceFile } from './replaceFile';
+
+const recordSchema = z.array(
+  z.object({
+    id: z.string(),
+    origin: z.enum(['manual', 'schedule', 'safety']).optional(),
+    at: z.number().optional(),
+    pinned: z.boolean().optional(),
+  }),
+);
+
+// All releases ignore files whose names start like this.
+const RECORD_FILE = `${LAST_SCHEDULED_FILE}.origins`;
+/** Of version 0.6, which prunes each backup that is named there. It is only read. */
+const SCHEDULED_FILE = `${LAST_SCHEDULED_FILE}.platform`;
+
+export async function readPlatformRecord(folder: string): Promise<RecordedBackup[]> {
+  const scheduled = await readEntries(join(folder, SCHEDULED_FILE));
+  const all: RecordedBackup[] = [
+    ...scheduled.map((entry) => ({ ...entry, origin: 'schedule' as const })),
+    ...(await readEntries(join(folder, RECORD_FILE))),
+  ];
+  return [...new Map(all.map((entry) => [entry.id, entry])).values()];
+}
+
+async function readEntries(path: string): Promise<RecordedBackup[]> {
+  try {
+    return recordSchema.safeParse(JSON.parse(await readSmallText(path))).data ?? [];
+  } catch (error) {
+    if (error instanceof SyntaxError || errnoOf(error) === 'ENOENT') return [];
+    throw backupFolderError(error, 'Reading the record of backups on the platform', path, 'read');
+  }
+}
+
+export async function writePlatformRecord(
+  folder: string,
+  backups: readonly RecordedBackup[],
+): Promise<void> {
+  const path = join(folder, RECORD_FILE);
+  try {
+    await replaceFile(path, `${JSON.stringify(backups)}\n`);
+  } catch (error) {
+    throw backupFolderError(error, 'Saving the record of backups on the platform', path, 'write');
+  }
+}

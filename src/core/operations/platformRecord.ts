@@ -1,0 +1,61 @@
+import { withRecord } from '../backups/platformBackups';
+import { messageOf } from '../errors';
+import type { HostedBackup } from '../model';
+import type { ClusterDependencies, RunContext } from '../ports';
+import type { RecordedBackup } from '../ports/backupFolder';
+import { runWithLock, writeIfPossible } from './optionalWrite';
+
+type Cluster = Pick<ClusterDependencies, 'backupFolder' | 'name'>;
+
+/** So many IDs stay recorded although they are not listed, because a listing may lack a backup for a while. */
+const RECENT_IDS = 100;
+
+/**
+ * Records why we have made a backup. After a crash before that, it counts as somebody else's, and is kept.
+ *
+ * @param listedBefore for a scheduled backup: the IDs that the platform listed before it
+ * @returns the backup with its record
+ */
+export async function recordNewBackup(
+  cluster: Cluster,
+  backup: HostedBackup,
+  { listedBefore, ...made }: Omit<RecordedBackup, 'id'> & { listedBefore?: string[] | undefined },
+  { log }: RunContext,
+): Promise<HostedBackup> {
+  const { id, isGuessed } = backup;
+  // A backup that may be somebody else's must not be pruned. But the replaced state must never count as good.
+  if ((isGuessed && made.origin !== 'safety') || listedBefore?.includes(id)) return backup;
+  const entry = { id, ...made };
+  const isDeleted = (other: RecordedBackup) =>
+    other.origin === 'schedule' && !other.pinned && listedBefore?.includes(other.id) === false;
+  const saving = updateRecord(cluster, (record) => [
+    ...record.filter((other, at) => !isDeleted(other) || at >= record.length - RECENT_IDS),
+    entry,
+  ]);
+  const consequence = `Backup ${id} was made, but not recorded, so the retention may not apply to it.`;
+  await writeIfPossible(saving, consequence, log).catch((error: unknown) => {
+    log.warn(`${messageOf(error)} ${consequence}`);
+  });
+  return withRecord(backup, [entry]);
+}
+
+/** Pins or unpins a backup on the platform. @throws `vault.locked` */
+export async function pinOnPlatform(
+  cluster: Cluster,
+  { id, pin }: { id: string; pin: boolean },
+  context: RunContext,
+): Promise<void> {
+  await runWithLock(await cluster.backupFolder.lock(cluster.name, 'pin'), context, () =>
+    updateRecord(cluster, (record) => [
+      ...record.filter((other) => other.id !== id),
+      { ...record.find((other) => other.id === id), id, pinned: pin },
+    ]),
+  );
+}
+
+async function updateRecord(
+  { backupFolder: { platformRecord }, name }: Cluster,
+  change: (record: RecordedBackup[]) => RecordedBackup[],
+): Promise<void> {
+  await platformRecord?.write(name, change(await platformRecord.read(name)));
+}
