@@ -3,10 +3,11 @@ import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
 import type { Fact, List } from '../core/sheet';
+import { failureCause } from '../core/verdict/failureCause';
 import { VERDICT_TITLES } from '../core/verdict/verdictReport';
 import { ageText, capitalised, counted, spanText, storageText } from '../text/figures';
 import { timeText } from '../text/localTime';
-import { SECRET_LABELS, nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
+import { nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
 import type { ClusterState } from './clusterState';
 import type { RowSheet } from './row';
 import { backupFolderLabels } from './backupFolder';
@@ -18,20 +19,6 @@ export const HEALTH_DISPLAY = {
   noLeader: { word: 'no leader', tone: 'bad' },
 } as const;
 
-/** Keyed by the second part of an error code, which all cluster types share. */
-const FAILURE_LABELS: Record<string, string> = {
-  denied: 'access denied',
-  noLeader: 'no leader',
-};
-
-/** Whether the cluster responds, but rejects the token or login, or denies it a permission. */
-export function isCredentialError(
-  code: string,
-  { credentialErrors = [] }: SystemDefinition,
-): boolean {
-  return /denied$/i.test(code) || credentialErrors.includes(code);
-}
-
 /** A cluster's own health in a few words. */
 export function healthText({ health, definition, silence }: ClusterEntry): string {
   if (silence?.error) return isClusterMissing(silence) ? 'not configured' : 'not connected';
@@ -42,12 +29,7 @@ export function healthText({ health, definition, silence }: ClusterEntry): strin
 
 /** Why a cluster's health is not known, in a few words. */
 export function failureLabel(code: string, definition: SystemDefinition | undefined): string {
-  return (
-    SECRET_LABELS[code] ??
-    definition?.errorLabels?.[code] ??
-    FAILURE_LABELS[code.split('.')[1] ?? ''] ??
-    'unreachable'
-  );
+  return failureCause(code, definition) ?? 'unreachable';
 }
 
 /** The warnings about the configuration, and those that the cluster reports. */

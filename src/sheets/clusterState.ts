@@ -1,3 +1,4 @@
+import { failureCause } from '../core/verdict/failureCause';
 import { pickNextStep } from '../core/advice';
 import type { ClusterEntry, Silence } from '../runtime/cluster/clusterEntry';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
@@ -93,7 +94,9 @@ export function clusterState(
     health,
     backups = [],
     server,
-  }: Pick<ClusterEntry, 'health'> & Partial<Pick<ClusterEntry, 'backups' | 'server'>>,
+    definition,
+  }: Pick<ClusterEntry, 'health'> &
+    Partial<Pick<ClusterEntry, 'backups' | 'server' | 'definition'>>,
   findings: Findings,
 ): ClusterState {
   const { policyStatus, idle, mistake } = findings;
@@ -122,7 +125,7 @@ export function clusterState(
     isReason: true,
   }));
   const error = health.state === 'unreachable' ? health.error : undefined;
-  const label = SECRET_LABELS[error?.code ?? ''] ?? 'not reachable';
+  const label = failureCause(error?.code ?? '', definition) ?? 'not reachable';
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
@@ -163,13 +166,6 @@ export function clusterState(
 }
 
 const isNotRunning = ({ code }: ClusterProblem) => code === SCHEDULES_NOT_RUNNING;
-
-/** A secret that is not available keeps a cluster from being asked, so it is not known to be unreachable. */
-export const SECRET_LABELS: Readonly<Record<string, string>> = {
-  'config.secretMissing': 'needs a secret',
-  'config.badSecret': 'secret not valid',
-  'config.unreadable': 'key or secret not readable',
-};
 
 /** Whether a cluster is restorable, but has a problem, such as one that makes its next backup fail. */
 export function needsAttention({

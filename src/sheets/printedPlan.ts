@@ -32,6 +32,7 @@ import {
   groupKindOf,
   resultsSection,
   statusCountsText,
+  withPlannedActions,
 } from './restoreChanges';
 import type { Change } from './restoreChanges';
 import { undoSections } from './undo';
@@ -199,7 +200,9 @@ export function resultForms(
   titles?: Readonly<Record<string, string>>,
 ): SheetForms {
   const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
-  const results = changes?.map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
+  const results =
+    changes &&
+    withPlannedActions(plan, changes).map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));
   const sheet = (section: Section | undefined): Partial<Sheet> => ({
     tables: [checksTable(checks, titles)],
     sections: [

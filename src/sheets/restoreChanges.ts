@@ -21,6 +21,7 @@ export const CHANGE_STATUSES = {
   check: { badge: 'To check', tone: 'warning', icon: 'warning' },
   notWorking: { badge: 'Not working', tone: 'bad', icon: 'error' },
   left: { badge: 'Unchanged', tone: 'info', icon: 'check' },
+  skipped: { badge: 'Not restored', tone: 'warning', icon: 'circle-slash' },
   failed: { badge: 'Failed', tone: 'bad', icon: 'error' },
   unknown: { badge: 'Not known', tone: 'warning', icon: 'question' },
   notReached: { badge: 'Not started', tone: 'warning', icon: 'debug-pause' },
@@ -54,11 +55,14 @@ export function changeStatusOf({
   warning,
   problem,
   isUnknown,
+  change,
 }: Partial<Change>): ChangeStatus {
   if (isUnknown) return 'unknown';
   if (problem !== undefined) return 'notWorking';
   if (warning !== undefined) return 'check';
   if (chosen && staysMissing({ action, code })) return 'missing';
+  const isUnresolved = change === undefined && (action === 'conflict' || action === 'cannot');
+  if (isUnresolved && (result === 'left' || result === 'notReached')) return 'skipped';
   return result ?? (chosen ? action : 'notChosen');
 }
 
@@ -86,6 +90,17 @@ export function withResults(changes: Change[], results: ChangeResult[] | undefin
     ...(one.chosen && !isActiveChange(one) && !isOfUndo(one) && { result: 'left' }),
     ...byId.get(one.id),
   }));
+}
+
+/** A result alone does not say whether an object was left because it matched, or because it could not be restored. */
+export function withPlannedActions(
+  { changes = [] }: AnyPlan,
+  results: readonly ChangeResult[],
+): ChangeResult[] {
+  const planned = new Map(
+    changes.map(({ id, action, chosen, code, change }) => [id, { action, chosen, code, change }]),
+  );
+  return results.map((result) => ({ ...planned.get(result.id), ...result }));
 }
 
 export interface ChangesView {
@@ -177,6 +192,14 @@ export function targetText(change: Change, target: string): string {
   const isPath =
     !isOfUndo(change) && renamable !== true && ['folder', 'config', 'secret'].includes(kind);
   return isPath ? `/${target}` : target;
+}
+
+/** The name of an object, with its new one. A folder or file of a machine gets the first slash of its path. */
+export function changeTitle(change: Change): string {
+  const { id, kind, name, path, target, result } = change;
+  const isOnMachine = path === undefined && id !== `${kind}/${name}` && id.endsWith(`/${name}`);
+  const title = isOnMachine ? targetText(change, name) : name;
+  return target && result !== 'conflict' ? `${title} as ${targetText(change, target)}` : title;
 }
 
 /** What patches change in an object, and the other objects that are written or deleted with it. */
@@ -282,6 +305,8 @@ export function resultsSection(
   const notices = [
     'left',
     'done',
+    'missing',
+    'skipped',
     'check',
     'conflict',
     'notWorking',

@@ -1,7 +1,7 @@
 // What the editor says after a restore, and about reverting it.
 import type { ChangeResult, ItemSelector } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
-import { countActions, isActiveChange } from '../core/restoreChoices';
+import { chosenWith, countActions, isActiveChange } from '../core/restoreChoices';
 import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { counted, truncatedListText } from '../text/figures';
 
@@ -11,6 +11,16 @@ export function attentionText(results: readonly ChangeResult[] = []): string {
   return length === 0 ? '' : `, but ${counted(length, 'object needs', 'objects need')} attention`;
 }
 
+/** `, except for secret/db_password`, or nothing if no chosen object was skipped. */
+export function exceptionText(plan: AnyPlan, maxLength = Infinity): string {
+  const ids = chosenWith(plan, 'conflict', 'cannot').map(({ id }) => id);
+  if (ids.length === 0) return '';
+  const names = truncatedListText(ids, 2);
+  return `, except for ${names.length > maxLength ? counted(ids.length, 'object') : names}`;
+}
+
+/** A notification has room for one short sentence. */
+const MAX_NOTIFIED_CHARACTERS = 40;
 const MAX_NAMED_PROBLEMS = 3;
 
 /**
@@ -51,8 +61,7 @@ export function restoredMessage(
     isSelection && create + update > 0
       ? `${counted(create + update + conflict + cannot, 'object')} in `
       : '';
-  const skipped = conflict + cannot;
-  const rest = skipped > 0 ? `, except for ${counted(skipped, 'object')}` : attentionText(results);
+  const rest = exceptionText(plan, MAX_NOTIFIED_CHARACTERS) || attentionText(results);
   const hasOnlyCreated = plan.changes
     ?.filter(isActiveChange)
     .every(({ action, destructive }) => action === 'create' && !destructive);

@@ -47,6 +47,13 @@ const RETIRED = [
   'the payload',
   'in clear',
   'begin again',
+  'possible, but',
+  'platform not reachable',
+  'possible, except',
+  'syncing to disk',
+  'filled with its content',
+  'looking whether',
+  '(may be unreadable)',
 ];
 
 /** Files whose texts are not rewritten yet, and pages generated from them. */

@@ -264,12 +264,17 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.runCommand('Cluster Backup: Add Cluster…');
     await workbench.pick('HashiCorp Consul');
     await workbench.answer(guarded.address, { expect: 'Address' });
-    await workbench.quickPickItem('No token').waitFor();
-    assert.match((await workbench.quickPickItems())[0] ?? '', /Enter a token/);
-    await workbench.pick('Enter a token');
+    await workbench.question('The token is stored').locator('input[type=password]').waitFor();
+    await workbench.screenshot('token-field');
+    await workbench.answer('', { expect: 'The token is stored' });
+    await workbench.quickPickItem('CONSUL_HTTP_TOKEN').waitFor();
+    await workbench.question().getByRole('button', { name: 'Back' }).click();
+    await workbench.answer(guarded.address, { expect: 'Address' });
     const finishWith = async (token: string, encrypt: () => Promise<void>) => {
       await workbench.answer(token, { expect: 'The token is stored' });
       await encrypt();
+      const name = workbench.question('name for the cluster').locator('input[type=text]');
+      assert.notEqual(await name.inputValue(), '');
       await workbench.answer('guarded', { expect: 'name for the cluster' });
       await workbench.pick('workspace');
     };

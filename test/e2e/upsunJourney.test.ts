@@ -29,7 +29,6 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.pick('Another address');
     await workbench.answer(apiAddress, { expect: 'Address of the API' });
     await workbench.answer(authAddress, { expect: 'exchanged' });
-    await workbench.pick('Enter a token');
     await workbench.answer(apiToken, { expect: 'only its name' });
     await workbench.pick('Acme');
     await workbench.page.getByPlaceholder('Select a project').waitFor();

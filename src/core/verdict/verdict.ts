@@ -33,6 +33,7 @@ import { hasIntactFile, isProtection, newestRestorable } from '../backups/restor
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
 import { backupName, isDatedBy, isUsable, isVerified, refillHelps } from '../backups/policyBackup';
 import type { StartedDatabase } from '../manifest';
+import { failureCause } from './failureCause';
 
 /** Whether a cluster could be restored today. */
 export interface Verdict<B extends PolicyBackup = PolicyBackup> {
@@ -214,12 +215,14 @@ const UNREADABLE_LABELS = {
   import: 'file not imported',
   location: 'copies not readable',
   copy: 'copy not readable',
-  platform: 'platform not reachable',
+  platform: 'backups not listed',
   repository: 'bucket not readable',
 };
 
 function unreadableReason({ what, error }: UnknownPart): VerdictReason {
-  const label = error.code === 'vault.notMounted' ? 'folder not mounted' : UNREADABLE_LABELS[what];
+  const cause = what === 'platform' ? failureCause(error.code) : undefined;
+  const label =
+    error.code === 'vault.notMounted' ? 'folder not mounted' : (cause ?? UNREADABLE_LABELS[what]);
   return { code: 'unreadable', label, text: error.message, ...pickNextStep(error) };
 }
 

@@ -201,9 +201,9 @@ export class ServerLogin {
         message: `The host key of the server ${name} is not trusted yet.`,
       });
     const isDenied = failure === 'denied' || /\((Forbidden|Unauthorized)\)/.test(reason);
-    return serverErrors[isDenied ? 'denied' : 'unreachable'](
-      withReason(`The login to the server ${name} failed.`),
-    );
+    return isDenied
+      ? serverErrors.denied(withReason(`The login to the server ${name} failed.`))
+      : serverErrors.unreachable(withReason(`The server ${name} can't be reached.`));
   }
 }
 

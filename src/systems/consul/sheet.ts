@@ -70,7 +70,7 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
     facts: [
       ...identityFacts(report),
       ['Datacenter', typeof datacenter === 'string' && datacenter],
-      ['Unpacked', identity.size, { as: 'bytes' }],
+      ['Unpacked', identity.size, { as: 'bytes', detail: '"Size" in consul snapshot inspect' }],
     ],
     tables: [
       ...(read.forPage && report.notUnderstood === undefined ? sizeTables(report, keys?.rows) : []),

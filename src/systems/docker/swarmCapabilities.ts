@@ -28,7 +28,7 @@ export const swarmCapabilities: Capabilities = {
     ...parts.map(withOwnDescription),
     {
       id: 'raft',
-      title: 'Raft state (may be unreadable)',
+      title: 'Swarm state (Raft)',
       description:
         'The swarm folder of a manager, secrets included. If the engine is running, Docker does not guarantee ' +
         'that the copy can be read.',

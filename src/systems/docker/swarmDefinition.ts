@@ -14,6 +14,7 @@ export const swarm: SystemDefinition = {
   ...docker,
   id: 'swarm',
   title: 'Docker Swarm',
+  hint: 'Stacks, services and volumes of a swarm',
   buildsOn: 'docker',
   icon: 'package',
   schema: swarmConnectionSchema,

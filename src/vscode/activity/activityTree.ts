@@ -33,7 +33,7 @@ type Node = ActivityNode | BackgroundNode;
 
 const ENDINGS: Partial<Record<Activity['state'], string>> = {
   failed: 'Failed',
-  refused: 'Refused',
+  refused: 'Not done',
   cancelled: 'Cancelled',
   interrupted: 'Interrupted',
 };
@@ -142,7 +142,8 @@ export class ActivityTree extends Observable<undefined> {
     const progress = isUnknown
       ? { phase: 'may still run, not connected' }
       : (this.#local.get(id)?.progress ?? activity.progress);
-    const ending = ENDINGS[state];
+    const ending =
+      error?.code === 'core.planChanged' && state === 'refused' ? 'Plan outdated' : ENDINGS[state];
     const stateText = running && progress ? amountText(progress) || progress.phase : state;
     const interrupted = 'The run was interrupted: its process ended unexpectedly.';
     const sheet: RowSheet = {

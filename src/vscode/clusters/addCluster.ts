@@ -23,7 +23,7 @@ import { chooseUndecidedFolders } from './chooseFolders';
 import { ClusterWizard, targetFiles, WIZARD_TITLE } from './clusterWizard';
 import type { WizardInputs, NewCluster } from './clusterWizard';
 import type { Probe } from './probeAddress';
-import { isCredentialError } from '../../sheets/cluster';
+import { isCredentialError } from '../../core/verdict/failureCause';
 import type { OptionLoader } from './wizardSteps';
 import { resolveDraft, writeClusterEntry } from './draftCluster';
 import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';

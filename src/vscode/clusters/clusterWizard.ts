@@ -208,14 +208,15 @@ export class ClusterWizard {
 
   async #askName(draft: WizardDraft): Promise<StepOutcome> {
     const { takenNames } = this.inputs;
-    const proposed = [draft.suggestedName, draft.reached?.name].find(
+    const type = draft.system?.id ?? 'cluster';
+    const numbered = takenNames.map((_, at) => `${type}-${at + 2}`);
+    const proposed = [draft.suggestedName, draft.reached?.name, type, ...numbered].find(
       (one) => one !== undefined && clusterNameProblem(one, takenNames) === undefined,
     );
     const name = await this.ui.inputStep(
       { title: `${WIZARD_TITLE}: Name`, step: this.#history.length, canGoBack: true },
       {
         prompt: 'Enter a name for the cluster. Its backups are stored under this name.',
-        placeHolder: 'production',
         value: this.#previousAnswers.get('name') ?? proposed ?? '',
         problem: (value) => clusterNameProblem(value, takenNames),
       },

@@ -72,33 +72,12 @@ export async function askSetupQuestion(
   question: Exclude<SetupQuestion, { kind: 'list' }>,
   previousAnswers: Map<string, string>,
 ): Promise<StepOutcome> {
-  const withAnswer = (more: Record<string, unknown>): WizardDraft => ({
-    ...draft,
-    answers: { ...draft.answers, ...more },
-  });
   const titledStep = withTitle(step, question);
-  if (question.kind === 'choice') {
-    const key = choiceKey(question);
-    const isLast = ({ anonymous = false }) => anonymous && draft.reached?.allowsAnonymous !== true;
-    const options = [...question.options].sort((a, b) => Number(isLast(a)) - Number(isLast(b)));
-    const items = options.map((option) => ({
-      label: option.label,
-      ...defined({ detail: option.detail }),
-      option,
-    }));
-    const picked = await ui.pickStep(
-      { ...titledStep, chosen: previousAnswers.get(key) },
-      items,
-      question.prompt,
-    );
-    if (picked === undefined || picked === BACK) return picked;
-    previousAnswers.set(key, picked.label);
-    return withAnswer({ [key]: picked.label, ...picked.option.set });
-  }
+  if (question.kind === 'choice') return askChoice(ui, step, draft, question, previousAnswers);
   const { field, prompt } = question;
   if (question.kind === 'file') {
     const path = await askFilePath(ui, on, `${titledStep.title}. ${prompt}`);
-    return path === undefined ? BACK : withAnswer({ [field]: path });
+    return path === undefined ? BACK : withAnswers(draft, { [field]: path });
   }
   const isSecret = question.kind === 'secret';
   const answer = await ui.inputStep(titledStep, {
@@ -117,8 +96,53 @@ export async function askSetupQuestion(
   });
   if (answer === undefined || answer === BACK) return answer;
   previousAnswers.set(field, answer);
-  if (!isSecret) return withAnswer({ [field]: answer === '' ? undefined : answer });
-  return withSecret(withAnswer({ [field]: SECRET_PLACEHOLDER }), field, answer);
+  if (!isSecret) return withAnswers(draft, { [field]: answer === '' ? undefined : answer });
+  return withSecret(withAnswers(draft, { [field]: SECRET_PLACEHOLDER }), field, answer);
+}
+
+/** If the likely answer is a secret, a masked field comes before the list, which would show what is pasted into it. */
+async function askChoice(
+  ui: Ui,
+  step: Step,
+  draft: WizardDraft,
+  question: Extract<SetupQuestion, { kind: 'choice' }>,
+  previousAnswers: Map<string, string>,
+): Promise<StepOutcome> {
+  const key = choiceKey(question);
+  const chosen = previousAnswers.get(key);
+  const isLast = ({ anonymous = false }) => anonymous && draft.reached?.allowsAnonymous !== true;
+  const options = question.options.toSorted((a, b) => Number(isLast(a)) - Number(isLast(b)));
+  const choose = ({ label, set }: (typeof options)[number]) => {
+    previousAnswers.set(key, label);
+    return withAnswers(draft, { [key]: label, ...set });
+  };
+  const likely = options.find(({ label }) => label === chosen) ?? options[0];
+  const [followUp] = likely?.ask ?? [];
+  if (likely && followUp?.kind === 'secret') {
+    const { field } = followUp;
+    const secret = await ui.inputStep(withTitle(step, followUp), {
+      prompt: `${question.prompt} ${followUp.prompt}`,
+      placeHolder: 'Paste it, or leave this empty for other ways to log in',
+      password: true,
+      value: previousAnswers.get(field) ?? '',
+    });
+    if (secret === undefined || secret === BACK) return secret;
+    previousAnswers.set(field, secret);
+    if (secret !== '')
+      return withSecret(
+        withAnswers(choose(likely), { [field]: SECRET_PLACEHOLDER }),
+        field,
+        secret,
+      );
+  }
+  const isLogin = options.some(({ ask }) => ask?.[0]?.kind === 'secret');
+  const heading = isLogin ? { title: 'Login', prompt: 'Select how to log in' } : question;
+  const picked = await ui.pickStep(
+    { ...withTitle(step, heading), chosen },
+    options,
+    heading.prompt,
+  );
+  return picked === undefined || picked === BACK ? picked : choose(picked);
 }
 
 /** @param storedNoun what the backup folder stores: "backups", or the system's word for exports */
@@ -159,10 +183,7 @@ export async function askEncryption(
   );
   if (picked === undefined || picked === BACK) return picked;
   previousAnswers.set('encryption', picked.label);
-  const withAnswer = (encryption: unknown): WizardDraft => ({
-    ...draft,
-    answers: { ...draft.answers, encryption },
-  });
+  const withAnswer = (encryption: unknown) => withAnswers(draft, { encryption });
   if (picked.id === 'none') return withAnswer('none');
   if (picked.id === 'keys') {
     const path = await askFilePath(ui, on, `${titledStep.title}: Select the public key`);
@@ -197,6 +218,10 @@ async function askTwice(ui: Ui, step: Step, first: Parameters<Ui['inputStep']>[1
     });
     if (repeated !== BACK) return repeated;
   }
+}
+
+function withAnswers(draft: WizardDraft, answers: Record<string, unknown>): WizardDraft {
+  return { ...draft, answers: { ...draft.answers, ...answers } };
 }
 
 function withSecret(draft: WizardDraft, field: string, value: string): WizardDraft {

@@ -13,6 +13,7 @@ import type { AskKey, DecryptionSecrets } from '../../core/ports';
 import { secondPlanChoices } from '../../core/restoreChoices';
 import { commands } from '../../ids';
 import { restoreChecksText } from '../../sheets/restore';
+import { withPlannedActions } from '../../sheets/restoreChanges';
 import { restoredMessage } from '../../sheets/restoreOutcome';
 import { waysAdvice } from '../../sheets/unfinished';
 import { spanText } from '../../text/figures';
@@ -177,7 +178,8 @@ async function reportResult(
   const { plan, backupName, choices } = shown.page.shown;
   const { changes, safetyBackup, replaced, reported, databases } = result;
   const revert = revertFor(shown, result);
-  const message = restoreChecksText(plan, result, shown.entry.definition.countTitles);
+  const checked = { ...result, ...(changes && { changes: withPlannedActions(plan, changes) }) };
+  const message = restoreChecksText(plan, checked, shown.entry.definition.countTitles);
   shown.page.setOutcome({
     kind: 'done',
     message,

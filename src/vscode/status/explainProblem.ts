@@ -5,7 +5,7 @@ import type { ErrorInfo } from '../../core/errors';
 import { applicableEntries, noticeText } from '../../core/sheet';
 import { commands } from '../../ids';
 import { backupSheet } from '../../sheets/backup';
-import { isCredentialError } from '../../sheets/cluster';
+import { isCredentialError } from '../../core/verdict/failureCause';
 import { TRY_AGAIN } from '../commands/runCommand';
 import { bucketsOf, copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';

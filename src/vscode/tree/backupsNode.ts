@@ -99,7 +99,7 @@ function backupRows(entry: ClusterEntry, id: string, listing: HostedListingState
   const { groups, ungrouped } = hostedNodes(entry, id, listing);
   const isLoading = definition.capabilities.hosted !== undefined && !listing.backups && !error;
   const rows = applicableEntries<ClusterTreeNode>([
-    error && !isUnavailable(error) && errorNode(entry, 'Platform not reachable', error, id),
+    error && !isUnavailable(error) && errorNode(entry, 'Backups not listed', error, id),
     // If the backup folder has the backups, few users set up the platform's, and the tooltip is enough.
     error &&
       isUnavailable(error) &&

@@ -12,9 +12,7 @@ import type { SheetNode } from './nodes';
 /** The databases in the newest backup that has some. Only its page names their tables, because those are encrypted. */
 export function databasesNode(entry: ClusterEntry): SheetNode[] {
   const databasesOf = ({ files }: StoredBackup) =>
-    Object.entries(files[0].manifest.inventory?.stored ?? {}).filter(
-      ([id, { tables }]) => isDatabaseId(id) && tables !== 0,
-    );
+    Object.entries(files[0].manifest.inventory?.stored ?? {}).filter(([id]) => isDatabaseId(id));
   const backup = entry.backups.find(
     (candidate) => candidate.inventory?.databases && databasesOf(candidate).length > 0,
   );
@@ -31,7 +29,7 @@ export function databasesNode(entry: ClusterEntry): SheetNode[] {
       icon: 'database',
       words: [
         tables !== undefined && counted(tables, 'table'),
-        rows !== undefined && rowCountText({ rows, isEstimate: true }),
+        tables !== 0 && rows !== undefined && rowCountText({ rows, isEstimate: true }),
         `in ${serverNameOf(posix.dirname(path))}`,
       ],
     }),

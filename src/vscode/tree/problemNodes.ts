@@ -3,8 +3,9 @@ import type { UnknownPart } from '../../core/backups/backupList';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
-import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING, SECRET_LABELS } from '../../sheets/clusterState';
+import { failureCause } from '../../core/verdict/failureCause';
+import { clusterWarnings } from '../../sheets/cluster';
+import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { backupFolderErrorLabel } from '../../sheets/backupFolder';
 import { capitalised } from '../../text/figures';
@@ -94,8 +95,7 @@ function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPar
 }
 
 function connectionErrorTitle({ definition }: ClusterEntry, code: string): string {
-  if (isCredentialError(code, definition)) return 'Access denied';
-  return capitalised(SECRET_LABELS[code] ?? 'not reachable');
+  return capitalised(failureCause(code, definition) ?? 'not reachable');
 }
 
 /** Returns a row for each kind of problem that a command solves. */

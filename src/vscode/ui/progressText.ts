@@ -1,11 +1,11 @@
 import type { ProgressUpdate } from '../../core/ports';
 import { amountText, bytesText } from '../../text/figures';
 
-/** Formats a progress update: "Backing up: 12 MB of 40 MB". */
+/** "Backing up (12 MB of 40 MB)". VS Code puts a title and a colon before it. */
 export function progressText(update: ProgressUpdate, bytesPerSecond?: number): string {
   const amount = amountText(update);
   const rate = bytesPerSecond === undefined ? '' : `, ${bytesText(bytesPerSecond)}/s`;
-  return amount === '' ? update.phase : `${update.phase}: ${amount}${rate}`;
+  return amount === '' ? update.phase : `${update.phase} (${amount}${rate})`;
 }
 
 /** Measures bytes per second over the last few seconds of progress updates. */

@@ -215,7 +215,7 @@ function CachedRow(props: RowProps) {
 }
 
 function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNode: boolean }) {
-  const { id, kind, name, target, bytes, asks, result } = change;
+  const { id, kind, name, bytes, asks, result } = change;
   const differences = objects.listedDifferences(change);
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
@@ -254,7 +254,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
               state={state}
               path={id}
               isMoved={(change.path ?? id) !== id}
-              name={target && result !== 'conflict' ? `${name} as ${target}` : name}
+              name={objects.changeTitle(change)}
             />
             <span class="second">{pageText(detail)}</span>
           </div>

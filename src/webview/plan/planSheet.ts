@@ -12,7 +12,7 @@ import {
   canChooseConflictPolicy,
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
-import { attentionText, problemNotice } from '../../sheets/restoreOutcome';
+import { attentionText, exceptionText, problemNotice } from '../../sheets/restoreOutcome';
 import { stoppedUndoText, undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
@@ -70,10 +70,9 @@ export function canReplaceAll(plan: AnyPlan): boolean {
 
 function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
   const { kind, message, next, code, revert, unfinished = [] } = outcome;
-  const { conflict, cannot } = countActions(plan.changes ?? []);
   const hasStopped = kind === 'failed' || kind === 'cancelled';
-  const skipped = kind === 'done' ? conflict + cannot : 0;
-  const attention = kind === 'done' ? attentionText(outcome.changes) : '';
+  const attention =
+    kind === 'done' ? pageText(exceptionText(plan)) || attentionText(outcome.changes) : '';
   const verdict: Notice = {
     text: message,
     next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
@@ -92,10 +91,6 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
       outcome.changes && { title: stoppedUndoText(plan, outcome.changes, kind === 'cancelled') }),
     ...(unfinished.length > 0 && { title: 'The restore is unfinished' }),
     ...(attention !== '' && { tone: 'warning', title: `Restored${attention}` }),
-    ...(skipped > 0 && {
-      tone: 'warning',
-      title: `Restored, except for ${counted(skipped, 'object')}`,
-    }),
     ...(kind === 'done' && problemNotice(plan, outcome.changes, pageText)),
     ...(kind === 'done' && isUndoPlan(plan) && undoneNotice(plan, outcome.changes)),
   };

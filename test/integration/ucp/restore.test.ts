@@ -39,7 +39,7 @@ describe('A restore of UCP', function () {
     assert.deepEqual(result.checks, [{ name: 'Healthy managers', expected: 1, found: 1 }]);
     assert.equal(await volumeChecksums(engine), sums);
     const phases = told.phases.join('\n');
-    const order = ['Safety backup: ', 'Uninstalling UCP 3.2.6', 'Waiting for healthy managers'];
+    const order = ['safety backup', 'Uninstalling UCP 3.2.6', 'Waiting for healthy managers'];
     const places = order.map((phase) => phases.indexOf(phase));
     assert.ok(!places.includes(-1), phases);
     assert.deepEqual(

@@ -103,6 +103,8 @@ describe('The state of a cluster', () => {
       wordsOf(stateOf({}, { state: 'unreachable', error: { ...problem, code }, at: AT }));
     assert.deepEqual(failing('http.refused'), ['warning: not reachable']);
     assert.deepEqual(failing('config.secretMissing'), ['warning: needs a secret']);
+    assert.deepEqual(failing('consul.denied'), ['warning: access denied']);
+    assert.deepEqual(failing('http.tlsUntrusted'), ['warning: certificate not trusted']);
   });
 
   it('warns about a cluster without a leader, with the reason if it is known', () => {

@@ -4,6 +4,9 @@ import {
   changeSections,
   groupChanges,
   acceptNotices,
+  changeTitle,
+  statusCountsText,
+  withPlannedActions,
   withResults,
   canChooseNewName,
   canChooseConflictPolicy,
@@ -115,6 +118,26 @@ describe('The rows of a plan for selected objects', () => {
     );
   });
 
+  it('are not counted as unchanged if they could not be restored', () => {
+    const plan = itemisedPlan([
+      change('config/same', { action: 'leave' }),
+      change('config/differs', { action: 'conflict' }),
+      change('secret/lost', { action: 'cannot' }),
+    ]);
+    const results = withPlannedActions(plan, [
+      { id: 'config/same', result: 'left' },
+      { id: 'config/differs', result: 'left' },
+      { id: 'secret/lost', result: 'notReached' },
+    ]);
+    assert.equal(statusCountsText(results), '1 unchanged, 2 not restored');
+  });
+
+  it('have the first slash only if they are paths on a machine', () => {
+    assert.equal(changeTitle(change('folder/node1/srv/shop', { name: 'srv/shop' })), '/srv/shop');
+    assert.equal(changeTitle(change('secret/kv/shop', { name: 'kv/shop' })), 'kv/shop');
+    assert.equal(changeTitle(change('volume/node1/data', { name: 'data' })), 'data');
+  });
+
   it('are counted and filtered by their results once those are known', () => {
     const results = withResults(CHANGES, [
       { id: 'service/app_db', result: 'failed' },
@@ -127,8 +150,8 @@ describe('The rows of a plan for selected objects', () => {
     // The earlier filter is ignored, because it would hide a failure.
     assert.deepEqual(told({ statuses: ['conflict'] }), [
       ['Stack app', '1 failed', 1],
-      ['Stack web', '2 unchanged', 2],
-      ['In no stack', '2 unchanged', 2],
+      ['Stack web', '1 unchanged, 1 not restored', 2],
+      ['In no stack', '2 not restored', 2],
     ]);
     assert.deepEqual(told({ statuses: ['failed'] }), [['Stack app', '1 failed', 1]]);
   });

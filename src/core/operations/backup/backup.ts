@@ -223,7 +223,7 @@ async function writeAndCommit(
         halfRestored,
         moves: await backupFolder.movedPlaces?.(deps.name),
       });
-    context.progress({ phase: 'Syncing to disk' });
+    context.progress({ phase: 'Saving the backup' });
     const finished = context.clock.now().toISOString();
     const backup = await writer.commit({
       version: report.manifestVersion ?? 1,

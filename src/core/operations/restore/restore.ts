@@ -269,7 +269,11 @@ export async function backUpWithFallback(
   const { encryption: configured } = deps;
   const encryption =
     configured.kind === 'openpgp' ? { ...configured, evenExpired: true } : configured;
-  const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
+  const progress: Progress = (update) => {
+    const phase =
+      update.unit === 'bytes' ? 'Making a safety backup' : `${update.phase}, for the safety backup`;
+    context.progress({ ...update, phase });
+  };
   const inMode = (mode: string | undefined) =>
     backUpLocked(
       { ...deps, encryption },

@@ -108,7 +108,7 @@ class ReportFacts {
       { name: 'Dump', count: dumps.length, sum: bytesOf(dumps) },
       { name: 'Image', count: images.length, sum: bytesOf(images) },
     ].filter(({ count }) => count > 0);
-    const files = contents
+    const files = [...volumes, ...folders]
       .filter(({ folder }) => !lost.has(folder))
       .reduce((sum, content) => sum + content.files, 0);
     return {

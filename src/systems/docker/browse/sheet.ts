@@ -29,7 +29,7 @@ import {
 } from '../archive/layout';
 import { objectText } from '../data/contents';
 import { FOLDERS_PREFIX } from '../objects/folders/coverage';
-import { projectFilesText } from '../objects/mountedFiles';
+import { isMountedFile, projectFilesText } from '../objects/mountedFiles';
 
 /** A volume, a mounted folder, a dump, an image or the Raft folder, as an archive contains it. */
 export interface ArchiveContent extends Omit<ContentSummary, 'sha256'> {
@@ -320,7 +320,9 @@ function otherDefinitionRow(definition: ListedDefinition): Row[] {
     : [definitionRow(definition, kind, detail)];
 }
 
-function definitionRow({ id, name, stack, node }: ListedDefinition, ...cells: Cell[]): Row {
+function definitionRow(definition: ListedDefinition, ...cells: Cell[]): Row {
+  const { id, stack, node } = definition;
+  const name = isMountedFile(definition) ? `/${definition.name}` : definition.name;
   // Only a project's objects belong to one machine.
   const owner = stack && `${node === undefined ? 'stack' : 'project'} ${stack}`;
   const lines = applicableEntries([owner, node !== undefined && node !== name && `on ${node}`]);

@@ -54,7 +54,10 @@ export function decideFolder(definition: Definition, planning: Planning): Decisi
   const place = placeText(saved.path, node.name, facts);
   const replaces = conflictPolicyOf(choices, id) === 'replace';
   const isFile = saved.folder.Type === 'file';
-  return { ...defined({ bytes: content.bytes }), ...decideContent(facts, place, isFile, replaces) };
+  return {
+    ...defined({ bytes: content.fileBytes ?? content.bytes }),
+    ...decideContent(facts, place, isFile, replaces),
+  };
 }
 
 function placeText(path: string, node: string, { realPath = path }: FolderFacts): string {

@@ -29,7 +29,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const { choices, source } = planning;
   const content = source.contents.get(definition.id);
   const node = planning.nodeFor(definition.node ?? '');
-  const size = content?.bytes === undefined ? {} : { bytes: content.bytes };
+  const size = defined({ bytes: content?.fileBytes ?? content?.bytes });
   if (node?.reached !== true) return { ...size, ...decideMissingNode(definition, node) };
   const user = answeredYes(choices, KEEP_UNNAMED)
     ? undefined
@@ -157,7 +157,10 @@ function decideCreation(definition: Definition, content: SourceContent | undefin
     : content === undefined
       ? 'The backup does not contain its content, so the volume starts empty.'
       : undefined;
-  return { action: 'create', ...defined({ bytes: content?.bytes, reason: text }) };
+  return {
+    action: 'create',
+    ...defined({ bytes: content?.fileBytes ?? content?.bytes, reason: text }),
+  };
 }
 
 /**

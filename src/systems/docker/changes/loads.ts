@@ -25,14 +25,9 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
     return cannotRestore(BLOCKER_CODES.inUse, reason);
   }
   const dumps = loads.flatMap(({ id, database }) => (isLog(database) ? [] : id));
-  const sized = { ...decision };
-  // The place's own content lacks the files that these streams stand for.
-  for (const load of loads)
-    if (sized.bytes !== undefined && !load.database.hasFiles)
-      sized.bytes += source.dumps.get(load.id)?.bytes ?? 0;
-  if (dumps.length === 0) return sized;
+  if (dumps.length === 0) return decision;
   const loaded = `Its database is loaded from ${listText(dumps)}.`;
-  return { ...sized, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
+  return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
 /** Lists what is loaded into a place. */

@@ -30,6 +30,8 @@ export interface SourceContent {
   sha256: string | undefined;
   /** The tar's size. */
   bytes: number | undefined;
+  /** The size of its files, as the backup's page shows it. */
+  fileBytes?: number;
   /** Why the content is not restored, as found when the archive was verified. */
   refused?: Refusal;
   /** The number of files and folders whose times an engine can't set. */

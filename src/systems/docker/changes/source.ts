@@ -26,7 +26,7 @@ import type { RestoreChoices } from '../../../core/model';
  */
 export function buildRestoreSource(
   head: SwarmHead,
-  { facts }: SnapshotReport,
+  { facts, amounts }: SnapshotReport,
   choices: RestoreChoices = {},
 ): RestoreSource {
   if (head.sha256 !== facts['headSha256']) {
@@ -46,6 +46,7 @@ export function buildRestoreSource(
   const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
     const { sha256, bytes } = checksums.get(folder) ?? {};
     const remarks = defined({
+      fileBytes: amounts?.[id]?.bytes,
       lostTimes: lostTimes.get(folder),
       refused: refusedOf(folder),
       sparse: sparse.get(folder),

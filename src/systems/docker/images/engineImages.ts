@@ -161,7 +161,7 @@ export async function pullImage(
   { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
   platform?: string,
 ): Promise<void> {
-  progress({ phase: `Fetching the image ${image}` });
+  progress({ phase: `Pulling the image ${image}` });
   const purpose = `fetch the image ${image}`;
   const failure = (problem: string) =>
     dockerErrors.status({

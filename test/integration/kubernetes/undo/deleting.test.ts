@@ -270,7 +270,7 @@ describe('An undo that deletes Kubernetes objects', () => {
       clock: { now: () => new Date(Date.now() + aheadMs) },
       progress({ phase }) {
         if (phase.startsWith('Waiting for the cluster')) aheadMs += 100_000;
-        if (phase.startsWith('Safety backup'))
+        if (phase.endsWith('safety backup'))
           relay.before = (_url, { req }) => req.method === 'DELETE' && change();
       },
     });

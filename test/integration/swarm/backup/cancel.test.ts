@@ -67,7 +67,7 @@ describe('Docker Swarm: a backup in a separate process', function () {
     const phases = new Set<string>();
     await backUp(({ phase }) => phases.add(phase));
     // In this phase it is too late to cancel.
-    phases.delete('Syncing to disk');
+    phases.delete('Saving the backup');
     assert.ok(phases.size >= 4, [...phases].join(', '));
     let kept = await files();
     let faster = 0;

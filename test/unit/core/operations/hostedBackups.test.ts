@@ -268,7 +268,7 @@ describe('backups on a platform', () => {
       assert.equal(result.hosted?.stateText, 'RESTORED');
       assert.ok(
         context.updates.some(
-          ({ phase, done }) => phase === 'Safety backup: Making it' && done === 50,
+          ({ phase, done }) => phase === 'Making it, for the safety backup' && done === 50,
         ),
       );
       assert.deepEqual(await deps.backupFolder.list('prod'), []);

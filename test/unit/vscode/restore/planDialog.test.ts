@@ -80,7 +80,7 @@ describe('the notification after a restore', () => {
   it('says in one sentence what was left out, and that there is no way to revert', () => {
     const plan = itemisedPlan([replaced('kv/a'), change('kv/b', { action: 'conflict' })]);
     assert.deepEqual(restoredMessage(plan, 'nightly', false), {
-      text: `Restored "prod" from nightly, except for 1 object; this can't be reverted.`,
+      text: `Restored "prod" from nightly, except for kv/b; this can't be reverted.`,
       isPartial: true,
     });
   });

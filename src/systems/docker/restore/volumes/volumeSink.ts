@@ -258,10 +258,10 @@ export function volumeRestoredMessage({
   if (isInPlace)
     return restic
       ? 'Its files were replaced where they differed.'
-      : 'Emptied, and filled with its content.';
+      : 'Its files were replaced with those of the backup.';
   if (code === BLOCKER_CODES.volumeInUse)
     return 'Its content was restored. Files that are not in the backup stayed.';
   return action === 'update'
-    ? 'Deleted and created again with its content.'
-    : 'Created with its content.';
+    ? 'Created again, with the files of the backup.'
+    : 'Created with the files of the backup.';
 }

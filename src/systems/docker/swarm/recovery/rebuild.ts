@@ -101,7 +101,7 @@ export async function forceNewCluster(run: RecoveryRun): Promise<void> {
   const { context, situation } = run;
   const node = run.selectedEngine(situation.leaderless);
   const engine = run.engine(node);
-  context.progress({ phase: 'Looking whether autolock is on' });
+  context.progress({ phase: 'Checking whether autolock is on' });
   const locked = await withKeyFile(
     engine,
     dataRootOrDefault(node.rootDir),

@@ -112,9 +112,7 @@ async function checkChange(
     live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
   // Looking for files needs a helper pod, so it is done only if the claim's UID differs from the backup's.
   if (!isKept || (isWhole && uidOf(live) !== uidOf(object) && (await isEmpty(fill, planning)))) {
-    // The claim's own content lacks the files that these streams stand for.
-    const streams = fill.databases.filter(({ dump }) => isWhole && !dump.database.hasFiles);
-    change.bytes = streams.reduce((sum, { content }) => sum + content.bytes, bytes);
+    change.bytes = bytes;
     return;
   }
   const state = isHalfFilled(live)
