@@ -25,7 +25,6 @@ import { ChangesStore } from './vscode/store/changesStore';
 import { ClusterStore } from './vscode/store/clusterStore';
 import type { ClusterEntry } from './vscode/store/clusterStore';
 import { OnDemandStore } from './vscode/store/onDemandStore';
-import { HostedPolicyBackups } from './vscode/store/hostedPolicyBackups';
 import { ScheduledRuns } from './vscode/store/scheduledRuns';
 import { Observer } from './vscode/store/observer';
 import { PolicyStatusStore } from './vscode/store/policyStatusStore';
@@ -58,9 +57,8 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const hosted = new OnDemandStore(store, (on, cluster) =>
     machines.of(on).call('listHosted', { cluster }),
   );
-  const hostedPolicyBackups = new HostedPolicyBackups({ store, machines, log });
   const runs = new ScheduledRuns(store);
-  const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups, hosted);
+  const policyStatus = new PolicyStatusStore(store, runs, hosted);
   const changes = new ChangesStore(machines, log, async (entry) =>
     (await import('./vscode/secrets/decryption')).configuredDecryption(services, entry),
   );
@@ -104,7 +102,6 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     contents,
     hosted,
     runs,
-    hostedPolicyBackups,
     policyStatus,
     changes,
     services.statusBar,

@@ -3,21 +3,15 @@ import type { ClusterConfig } from '../core/config/parse';
 import type { RetentionDecision } from '../core/retention/decide';
 import { forecastBackupFolder } from '../core/retention/forecastBackupFolder';
 import { type Section, applicableEntries } from '../core/sheet';
-import { formatIntervalText } from '../core/time/interval';
 import { capitalised, counted } from '../text/figures';
 import { dayText } from '../text/localTime';
+import { keepManualText, SCHEDULE_NAMES, schedulesText } from './retention';
+import { newestRestorable } from '../core/backups/restorable';
 
 const DAY_MS = 86_400_000;
 /** The forecast looks further only while it has to, and while that is quick. */
 const FORECAST_DAYS = [1, 8, 64, 400, 4000];
 const MAX_FORECAST_BACKUPS = 1600;
-const SCHEDULE_NAMES: Readonly<Record<string, string>> = {
-  '1h': 'hourly',
-  '1d': 'daily',
-  '1w': 'weekly',
-  '1M': 'monthly',
-  '1y': 'yearly',
-};
 
 interface Cluster {
   policy: ClusterConfig['policy'];
@@ -37,8 +31,12 @@ export function retentionSection(
     id: 'retention',
     title: 'Retention',
     facts: [
-      ['Kept', keptText(backup, decision, cluster, now)],
-      ['Policy', settingsText(cluster.policy)],
+      [
+        'Kept',
+        keptText(backup, decision, cluster, now),
+        { detail: conditionText(backup, decision, cluster, now) },
+      ],
+      ['Policy', settingsText(backup, cluster.policy)],
     ],
     actions: [
       backup.copyOnly === undefined &&
@@ -50,55 +48,96 @@ export function retentionSection(
   };
 }
 
+/** Names whatever ends a backup first: the policy, its expiry date, or its platform's limit. */
 function keptText(
   backup: PolicyBackup,
   decision: RetentionDecision | undefined,
   cluster: Cluster,
   now: Date,
 ): string {
-  const { policy, backups, key } = cluster;
+  if (backup.copyOnly !== undefined && !backup.pinned) return 'By the retention of its location';
+  if (decision?.keep === false) return `Until the next prune: ${decision.why}`;
+  const scheduled = decision && scheduledEnd(backup, decision, cluster, now);
+  const date = Math.min(decision?.endsAt ?? Infinity, backup.expires ?? Infinity);
+  const count = Math.min(decision?.endsAfter ?? Infinity, backup.pushedOutAfter ?? Infinity);
+  const ends = applicableEntries([
+    scheduled && scheduled.at < date
+      ? scheduled.text
+      : date < Infinity && `until ${dayText(date, now)}`,
+    count < Infinity && `until ${moreBackupsText(count, backup)}`,
+    backup.isLimitUnknown &&
+      'until newer manual backups reach a limit that the platform does not report',
+  ]);
+  if (ends.length > 0) return capitalised(ends.join(', or '));
+  if (decision?.keptBy.includes('platform'))
+    return `Until you delete it on the platform: ${decision.why}`;
   if (backup.pinned) return 'Until you unpin it';
-  if (backup.copyOnly !== undefined) return 'By the retention of its location';
-  if (policy === undefined || decision === undefined) return 'Until you delete it';
-  if (!decision.keep) return `Until the next prune: ${decision.why}`;
-  if (decision.keptBy.join() === 'manual') return manualKeptText(policy, decision);
-  const intervals = policy.schedules?.map(({ interval }) => interval) ?? [];
-  // Only schedules have a known future.
-  if (!decision.keptBy.every((reason) => intervals.includes(reason)))
+  if (decision && !['manual', 'scheduled'].includes(decision.keptBy.join()))
     return capitalised(decision.why);
+  if (backup.hosted) return 'Until you or the platform delete it';
+  const { maxBackups } = cluster.policy ?? {};
+  return decision && maxBackups
+    ? `At least until there are more than ${counted(maxBackups, 'backup')}`
+    : 'Until you delete it';
+}
+
+/** `2 more manual backups are made`. */
+export function moreBackupsText(count: number, { safety, imported }: PolicyBackup): string {
+  const noun = imported ? 'file' : `manual ${safety ? 'or safety ' : ''}backup`;
+  return `${counted(count, `more ${noun}`)} ${count === 1 ? 'is' : 'are'} ${imported ? 'imported' : 'made'}`;
+}
+
+function conditionText(
+  backup: PolicyBackup,
+  decision: RetentionDecision | undefined,
+  cluster: Cluster,
+  now: Date,
+): string | undefined {
+  if (
+    backup.pinned &&
+    (backup.expires ?? backup.pushedOutAfter ?? backup.isLimitUnknown) !== undefined
+  )
+    return 'Cluster Backup never deletes or replaces a pinned backup, but the platform and other programs can.';
+  if (decision?.endsAt === undefined || decision.endsAt > (backup.expires ?? Infinity))
+    return undefined;
+  return newestRestorable(cluster.backups, cluster, now)?.id === backup.id
+    ? 'It stays longer if it is still the newest good backup.'
+    : 'The first backup or prune after that deletes it.';
+}
+
+/** Forecasts the end of a backup that only schedules keep. */
+function scheduledEnd(
+  backup: PolicyBackup,
+  { keptBy }: RetentionDecision,
+  { policy = {}, backups, key }: Cluster,
+  now: Date,
+): { at: number; text: string } | undefined {
+  const intervals = policy.schedules?.map(({ interval }) => interval) ?? [];
+  if (!keptBy.every((reason) => intervals.includes(reason))) return undefined;
+  const inStorage = backups.filter(({ hosted }) => hosted === backup.hosted);
   let end = now;
   for (const days of FORECAST_DAYS) {
     end = new Date(now.getTime() + days * DAY_MS);
-    const forecast = forecastBackupFolder(policy, backups, now, end, { key }).backups;
+    const forecast = forecastBackupFolder(policy, inStorage, now, end, { key }).backups;
     const { until, keepReasons = [] } = forecast.find(({ id }) => id === backup.id) ?? {};
     const last = keepReasons.findLast(
       (reason) => intervals.includes(reason.by) && reason.until?.getTime() === until?.getTime(),
     )?.by;
-    if (until !== undefined)
-      return `Until about ${dayText(until, now)}${last ? `, by the ${SCHEDULE_NAMES[last] ?? last} schedule` : ''}`;
+    const cause = last ? `, by the ${SCHEDULE_NAMES[last] ?? last} schedule` : '';
+    if (until) return { at: until.getTime(), text: `until about ${dayText(until, now)}${cause}` };
     if (forecast.length > MAX_FORECAST_BACKUPS) break;
   }
-  return `At least until ${dayText(end, now)}`;
+  return { at: end.getTime(), text: `at least until ${dayText(end, now)}` };
 }
 
-function manualKeptText(
-  { manualCount, maxBackups }: NonNullable<Cluster['policy']>,
-  { why }: RetentionDecision,
-): string {
-  if (manualCount !== undefined) return `Until newer backups replace it: ${why}`;
-  return maxBackups === undefined
-    ? 'Until you delete it'
-    : `At least until there are more than ${counted(maxBackups, 'backup')}`;
-}
-
-function settingsText({ schedules = [], manualCount, maxBackups }: Cluster['policy'] = {}): string {
+function settingsText({ hosted, foreign }: PolicyBackup, policy: Cluster['policy'] = {}): string {
+  if (foreign) return 'Applies only to backups that Cluster Backup made';
+  const { schedules = [], keepManual, manualCount, maxBackups } = policy;
+  const manual = keepManual ?? (hosted ? undefined : manualCount);
   const limits = applicableEntries([
-    ...schedules.map(
-      ({ count, interval }) =>
-        `${count} ${SCHEDULE_NAMES[interval] ?? formatIntervalText(interval).toLowerCase()}`,
-    ),
-    manualCount !== undefined && `${manualCount} manual`,
-    maxBackups !== undefined && `up to ${maxBackups} in all`,
+    manual !== undefined && `Manual backups: ${keepManualText(manual)}`,
+    schedules.length > 0 && `Scheduled backups: ${schedulesText(schedules)}`,
+    maxBackups !== undefined && `In total: up to ${maxBackups}`,
   ]);
-  return limits.length > 0 ? `Keeps ${limits.join(', ')}` : 'No schedule or count is set';
+  return limits.join(' · ') || 'No limit is set';
 }

@@ -8,19 +8,17 @@ import { formatIntervalText } from '../core/time/interval';
 import { pageText } from '../text/escape';
 import { counted } from '../text/figures';
 import { SET_UP_SCHEDULES } from './setup';
+import { retentionPolicyText } from './retention';
 
 export const AGENT_ACTION = { id: 'agent', title: SET_UP_SCHEDULES, icon: 'server' };
 export const TURN_ON_REHEARSALS = 'Turn On Rehearsals';
 
-/** Builds everything around the form fields of a cluster's policy or a platform's retention. */
+/** Builds everything around the form fields of a cluster's policy. */
 export function policyFormSheet(shown: ShownPolicy): Sheet {
-  const { cluster, system, file, busy, platform, settings, fileSettings } = shown;
-  const isPlatform = file === undefined;
+  const { cluster, system, file = '', busy, platform, fileSettings } = shown;
   return {
-    title: `${isPlatform ? 'Retention on the platform' : 'Policy'}: ${cluster}`,
-    subtitle: isPlatform
-      ? `${system} makes and deletes these backups according to the settings below.`
-      : `${system} · ${pageText(file)}`,
+    title: `Policy: ${cluster}`,
+    subtitle: `${system} · ${pageText(file)}`,
     verdict: policyFormVerdict(shown),
     notices: [
       shown.draft !== undefined && {
@@ -35,69 +33,51 @@ export function policyFormSheet(shown: ShownPolicy): Sheet {
         text: `The lost machine rehearsed a restore ${formatIntervalText(shown.rehearsalsOff).toLowerCase()}.`,
         actions: [{ id: 'rehearse', title: TURN_ON_REHEARSALS }],
       },
-      typeof settings?.editable === 'string' && {
-        tone: 'warning',
-        icon: 'lock',
-        title: 'These settings are read-only',
-        text: settings.editable,
-      },
-      settings?.kinds.length === 0 && {
-        tone: 'info',
-        title: 'This project has no environments yet. Add one, then refresh.',
-      },
-      platform && {
-        tone: 'info',
-        icon: 'cloud',
-        title: `${system} ${platform.settings ? 'also has its own schedules' : 'stores the backups'}`,
-        text: platform.settings
-          ? 'The schedules below run in addition. The mode, under More settings, decides where backups are stored and whether the site is paused. The platform counts these backups as manual, so its limit may keep fewer than you set here.'
-          : 'Here you set when backups are made, and how long scheduled backups are kept. All other backups stay on the platform.',
-        actions: [platform.settings && EDIT_RETENTION_ACTION],
-      },
     ],
     actions: [
-      !isPlatform && { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
+      { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
       { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined },
-      isPlatform && busy && busy !== 'asked' && CANCEL_ACTION,
+      platform?.settings && busy && busy !== 'asked' && CANCEL_ACTION,
     ],
     tables: [fileSettings && fileSettingsTable(fileSettings)],
   };
 }
 
-const EDIT_RETENTION_ACTION = {
-  id: 'platform',
-  title: 'Edit Retention on the Platform…',
-  icon: 'calendar',
-};
 const CANCEL_ACTION = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
 
 const BUSY_TEXTS = {
   reading: ['Loading from the platform', 'Reading the settings and the existing backups.'],
   planning: ['Planning the change', 'Nothing is changed yet.'],
   asked: ['Waiting for your answer in the editor', 'Nothing has been changed.'],
-  saving: ['The change is being sent', 'You can also follow or cancel it in the notification.'],
+  saving: ['Saving the change', 'You can also follow or cancel it in the notification.'],
 } as const;
 
 function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
-  const { file, busy, problem, overtaken, saved, settings } = shown;
+  const { platform, busy, problem, overtaken, saved, settings } = shown;
   if (busy) {
     const [title, text] = BUSY_TEXTS[busy];
     if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
     // A file is read and saved so fast that a banner would only flicker.
-    return file ? undefined : { tone: 'info', icon: 'sync', title, text };
+    return platform?.settings ? { tone: 'info', icon: 'sync', title, text } : undefined;
   }
   if (overtaken) {
     return {
       tone: 'warning',
-      title: `${file ? 'The file was' : 'The settings were'} changed while you were editing`,
-      text: `Nothing was ${file ? 'saved' : 'sent'}. Your input is still here: check it against the new settings, then review the change again.`,
+      title: `${settings ? 'The settings were' : 'The file was'} changed while you were editing`,
+      text: 'Nothing was saved. Your input is still here: check it against the new settings, then review the change again.',
       code: problem?.code,
     };
   }
   if (problem) return errorNotice(problem);
   if (saved === undefined) return undefined;
-  const kind = settings?.kinds.find(({ id }) => id === saved)?.title ?? saved;
-  const title = file ? 'Saved' : `Changed: ${kind}`;
+  const kind = settings?.kinds.find(({ id }) => id === saved);
+  if (kind)
+    return {
+      tone: 'good',
+      title: `Changed: ${kind.title}`,
+      text: retentionPolicyText(kind.policy),
+    };
+  const title = 'Saved';
   const { runs, own, inherited, nextStep } = shown;
   const hasSchedules = (own?.schedules ?? inherited?.schedules ?? []).length > 0;
   const lacksAgent = hasSchedules && !runs?.byAgent;
@@ -122,8 +102,25 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
     text: runs.server
       ? `Backups are made only once ${runs.server} runs the schedules.`
       : 'Backups are made only while VS Code or an agent runs the schedules.',
-    actions: applicableEntries([next, agent, !runs.server && run]),
+    actions: applicableEntries([
+      { ...agent, primary: true },
+      !runs.server && run,
+      next && { ...next, primary: false },
+    ]),
   };
+}
+
+/** Says what a platform does with our backups, whatever the policy says. */
+export function platformLimitText({ platform, settings }: ShownPolicy): string | undefined {
+  if (platform === undefined) return undefined;
+  if (platform.refusal)
+    return `${platform.refusal}, so only those in the backup folder are deleted.`;
+  if (!platform.settings)
+    return 'On the platform, only backups that Cluster Backup made are deleted.';
+  const limits = settings?.kinds.map(
+    ({ title, policy }) => `${title}: ${policy.manualCount ?? 'not reported'}`,
+  );
+  return `The platform also limits the number of manual backups (${limits?.join(', ') ?? 'not read'}).`;
 }
 
 const SOURCE_LABELS = {

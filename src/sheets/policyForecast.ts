@@ -2,16 +2,22 @@ import type { ShownPolicy } from '../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../core/config/editPolicy';
 import { locationText } from '../core/copies/copyAddress';
 import { forecastCopies } from '../core/policy/copyForecast';
-import { prunableNow } from '../core/policy/effectivePolicy';
+import { deletedOnSaving, prunableIds } from '../core/policy/effectivePolicy';
 import { forecastBackupFolder, storageDuringPeriod } from '../core/retention/forecastBackupFolder';
 import { backupDueOf } from '../core/schedule/backupDue';
 import { applicableEntries } from '../core/sheet';
-import type { Cell, Fact, Section, Table } from '../core/sheet';
+import type { Fact, Section, Table } from '../core/sheet';
 import { pageText } from '../text/escape';
-import { ageText, bytesText, copiesText, counted, countText } from '../text/figures';
-import { timeText } from '../text/localTime';
+import { ageText, bytesText, copiesText, counted } from '../text/figures';
+import { dayText, timeText } from '../text/localTime';
 import { AGENT_ACTION } from './policy';
 import { capitalized, textColumns } from './retention';
+import { backupsIn, decideInStorages, prunedStorages } from '../core/policy/prunedStorages';
+import { limitsManualBackups } from '../core/retention/manualRule';
+import { moreBackupsText } from './backupRetention';
+import { olderFirst } from '../core/backups/order';
+import { labelText } from '../core/backups/safetyName';
+import type { PolicyBackup } from '../core/backups/policyBackup';
 
 export type PolicyForecast = ReturnType<typeof forecastPolicy>;
 
@@ -26,13 +32,17 @@ export function forecastPolicy(
   from: Date,
   range?: { until: Date; name: string },
 ) {
-  const { backups = [], key = '', platform } = shown;
+  const { backups: all = [], key = '', modes = [] } = shown;
+  const storages = prunedStorages(modes, policy);
+  const backups = backupsIn(storages[0], all);
+  const decided = decideInStorages(storages, all, from);
   const due = policy && backupDueOf(policy, key, backups, from);
   return {
+    policy,
     due,
     next: (due?.due ? from : due?.next)?.getTime(),
-    pruned: prunableNow(policy, platform?.settings ? [] : backups, from),
-    storage: range && forecastStorage(shown, policy ?? {}, { from, ...range }),
+    pruned: { ...decided, ids: prunableIds(decided) },
+    storage: range && forecastStorage({ ...shown, backups }, policy ?? {}, { from, ...range }),
   };
 }
 
@@ -86,10 +96,6 @@ export function forecastSection(
     facts: [
       ['Next scheduled backup', next ?? 'None: there is no schedule', { detail: missed }],
       lastRunFact(shown),
-      [
-        'Deleted at the next prune',
-        pruned.ids.size ? counted(pruned.ids.size, 'backup') : 'Nothing',
-      ],
       ...(storage?.facts ?? []),
     ],
     notices: [
@@ -116,37 +122,47 @@ function lastRunFact({ runs, backups = [] }: ShownPolicy): Fact {
   return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: timeText(at) }];
 }
 
+/** Lists the backups that are due for deletion, and those that `keepManual` deletes later. */
 export function prunedTable(
-  shown: ShownPolicy,
+  { backups = [] }: ShownPolicy,
   current: PolicyForecast,
   changed?: PolicyForecast,
 ): Table {
-  const { ids, why: reasons } = (changed ?? current).pruned;
-  const cause = (id: string): Cell =>
-    current.pruned.ids.has(id)
-      ? 'also without the change'
-      : { text: 'because of the change', tone: 'warning' };
-  const rows = (shown.backups ?? [])
-    .filter(({ id }) => ids.has(id))
-    .sort((a, b) => b.created - a.created)
-    .map(({ id, created, label, bytes }) => {
-      const backup = {
-        text: timeText(created),
-        value: created,
-        lines: applicableEntries([label]),
-      };
-      return {
-        cells: applicableEntries([
-          backup,
-          bytes || 'not known',
-          reasons.get(id) ?? '',
-          changed && cause(id),
-        ]),
-      };
-    });
-  const size = { title: 'Size', figures: 'bytes' } as const;
-  const columns = [{ title: 'Backup' }, size, ...textColumns('Why', changed && 'The change')];
-  const title = 'Backups deleted at the next prune';
+  const { policy, pruned } = changed ?? current;
+  const onSaving = changed && deletedOnSaving(policy, current.pruned, pruned);
+  const decisions = new Map(pruned.decisions.map((decision) => [decision.id, decision]));
+  const whenText = (backup: PolicyBackup) => {
+    const { keep, endsAt, endsAfter } = decisions.get(backup.id) ?? {};
+    if (onSaving?.has(backup.id)) return 'When you save';
+    if (pruned.ids.has(backup.id)) return keep ? 'When pruning continues' : 'At the next prune';
+    if (!limitsManualBackups(policy)) return undefined;
+    const count = Math.min(endsAfter ?? Infinity, backup.pushedOutAfter ?? Infinity);
+    const ends = applicableEntries([
+      endsAt !== undefined && `with the first backup after ${timeText(endsAt)}`,
+      count < Infinity && `when ${moreBackupsText(count, backup)}`,
+    ]);
+    return capitalized(ends.join(', or '));
+  };
+  const rows = backups.toSorted(olderFirst).flatMap((backup) => {
+    const { id, created, label, bytes } = backup;
+    const text = whenText(backup);
+    if (!text) return [];
+    const name = {
+      text: timeText(created),
+      value: created,
+      lines: applicableEntries([label && labelText(label)]),
+    };
+    const reason = pruned.ids.has(id) && decisions.get(id)?.why;
+    const tone = onSaving?.has(id) ? ('warning' as const) : undefined;
+    return {
+      cells: [name, { text, tone, lines: applicableEntries([reason]) }, bytes || 'not known'],
+    };
+  });
+  const columns = [
+    ...textColumns('Backup', 'Deleted'),
+    { title: 'Size', figures: 'bytes' } as const,
+  ];
+  const title = 'Backups that will be deleted';
   return { id: 'pruned', title, noun: ['backup', 'backups'], columns, rows };
 }
 
@@ -156,20 +172,22 @@ export function policyChangeText(
   before: PolicyForecast,
   after: PolicyForecast,
 ): string {
-  const count = [...after.pruned.ids].filter((id) => !before.pruned.ids.has(id)).length;
+  const deleted = deletedOnSaving(after.policy, before.pruned, after.pruned);
+  const oldest = backups.toSorted(olderFirst).find(({ id }) => deleted.has(id));
   const [previousBytes, bytes = 0] = [before.storage?.highest, after.storage?.highest];
   const comparison = previousBytes === undefined ? '' : ` instead of ${bytesText(previousBytes)}`;
   return applicableEntries([
-    count > 0
-      ? `${countText(count)} of ${counted(backups.length, 'backup')} will be deleted at the next prune.`
-      : 'No backups will be deleted.',
+    oldest
+      ? `Saving deletes ${counted(deleted.size, 'backup')}, ${deleted.size > 1 ? 'the oldest ' : ''}from ${dayText(oldest.created)}.`
+      : 'Saving deletes no backup.',
     after.next !== before.next &&
       (after.next === undefined
         ? 'No more backups will be made automatically.'
         : after.due?.due
           ? `A backup is due at once, and the next one on ${timeText(after.due.next)}.`
           : `The next one is made ${timeText(after.next)}.`),
-    bytes > 0 &&
+    after.due &&
+      bytes > 0 &&
       bytes !== previousBytes &&
       `The backups will take ${bytesText(bytes)} at most${comparison}.`,
   ]).join(' ');

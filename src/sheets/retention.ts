@@ -1,11 +1,12 @@
 import type { ForecastBackup } from '../core/retention/lifetimes';
 import { keepReasonsAt, backupsPresentAt } from '../core/retention/forecast';
-import { formatIntervalText } from '../core/time/interval';
+import { formatIntervalText, parseInterval } from '../core/time/interval';
 import { applicableEntries } from '../core/sheet';
 import type { Cell, Table } from '../core/sheet';
 import { counted, spanText } from '../text/figures';
 import { timeText } from '../text/localTime';
 import type { RetentionPolicy, RetentionSettings } from '../core/ports';
+import { durationText } from '../core/time/dateText';
 
 type Backups = readonly ForecastBackup[];
 
@@ -17,18 +18,39 @@ export const dayText = (date: Date) => date.toISOString().slice(0, 10);
 const ageAt = (made: Date, at: Date) =>
   `${spanText(Math.max(0, at.getTime() - made.getTime()) / 1000)} old`;
 
-/** `Every day × 7; 2 made by hand; 20 in total.` */
+export const SCHEDULE_NAMES: Readonly<Record<string, string>> = {
+  '1h': 'hourly',
+  '1d': 'daily',
+  '1w': 'weekly',
+  '1M': 'monthly',
+  '1y': 'yearly',
+};
+
+/** `7 daily, 4 weekly, 6 made every 2 hours`. */
+export function schedulesText(schedules: RetentionPolicy['schedules']): string {
+  const nameOf = (interval: string) =>
+    SCHEDULE_NAMES[interval] ?? `made ${formatIntervalText(interval)}`;
+  return schedules.map(({ interval, count }) => `${count} ${nameOf(interval)}`).join(', ');
+}
+
+/** `the last 10`, `for a week`. */
+export function keepManualText(limit: string | number): string {
+  if (limit === 'all') return 'until you delete them';
+  const age = parseInterval(String(limit), 'backupFolder');
+  if (age === undefined) return `the last ${limit}`;
+  const article = age.unit === 'h' ? 'an ' : 'a ';
+  return `for ${age.number === 1 ? article : ''}${durationText(age)}`;
+}
+
+/** `7 daily; 2 manual; 20 in total.` */
 export function retentionPolicyText({
   schedules,
   manualCount,
   maxBackups,
 }: RetentionPolicy): string {
-  const scheduleTexts = schedules.map(
-    ({ interval, count }) => `${formatIntervalText(interval)} × ${count}`,
-  );
   const parts = applicableEntries([
-    scheduleTexts.join(', ') || 'no automatic backups',
-    manualCount !== undefined && `${manualCount} made by hand`,
+    schedulesText(schedules) || 'no automatic backups',
+    manualCount !== undefined && `${manualCount} manual`,
     maxBackups !== undefined && `${maxBackups} in total`,
   ]);
   return `${capitalized(parts.join('; '))}.`;

@@ -59,10 +59,7 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.answer(consul.address, { expect: 'Address' });
     await workbench.pick('No token');
     await workbench.answer('', { expect: 'folder for new backups' });
-    assert.match(
-      await workbench.dialogText(),
-      /1 backup[^]*every day × 7[^]*(hooks|rehearsals) and /,
-    );
+    assert.match(await workbench.dialogText(), /1 backup[^]*7 daily[^]*(hooks|rehearsals) and /);
     await workbench.dialog().getByRole('button', { name: 'Add Cluster' }).waitFor();
     await workbench.screenshotsInThemes('new-machine-question');
     assert.match(await workbench.dialogDetails(), /^[^{]*1 backup at[^{]*$/);

@@ -158,8 +158,11 @@ describe('A person with a project on Upsun @repeatable', function () {
   it('sees how long backups are kept, and where the platform default applies', async () => {
     await workbench.runCommand('View: Close All Editors');
     const page = workbench.customEditorFrame();
-    const policy = page.getByText('Every day × 7; 2 made by hand; 20 in total');
-    await workbench.contextMenu(VIEW, /^shop/, 'Edit Retention on the Platform…', policy);
+    const limits = page.getByText('manual backups (Production: 2, Staging: not reported');
+    await workbench.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention)…', limits);
+    await workbench.screenshotsInThemes('upsun-policy');
+    await page.getByRole('tab', { name: /^Production/ }).click();
+    await page.getByText('7 daily; 2 manual; 20 in total').waitFor();
     await page.locator('.rules', { hasText: /^every day: 7\b/ }).waitFor();
     await page.getByRole('tab', { name: /^Staging/ }).click();
     await page.getByText('Default policy of the platform').waitFor();
@@ -182,11 +185,12 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.page.locator('.tab', { hasText: 'Retention of Production on shop' }).waitFor();
     const [line, ...body] = (await page.locator('pre.request').innerText()).split('\n');
     assert.match(line ?? '', /^PATCH \/projects\/shop4uy2mkqwe\/settings$/);
-    await page.getByRole('button', { name: 'Send…' }).click();
-    assert.match(await workbench.dialogText(), /Change the retention of shop/);
-    await workbench.answerDialog('Send');
+    await page.getByRole('button', { name: 'Save…' }).click();
+    assert.match(await workbench.dialogText(), /7 daily, 12 monthly; 4 manual; 30 in total/);
+    await workbench.screenshot('upsun-limits-question');
+    await workbench.answerDialog('Change Limits');
     await page.getByRole('heading', { name: 'Changed: Production' }).waitFor();
-    await page.getByText('Every day × 7, every month × 12; 4 made by hand; 30 in total').waitFor();
+    await page.getByText('Current policy: 7 daily, 12 monthly; 4 manual; 30 in total').waitFor();
     const production = {
       max_backups: 30,
       default_config: {

@@ -228,7 +228,9 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     await window.expand(VIEW, /^shop/);
     await window.row(VIEW, /newest good/);
     const add = page.getByRole('button', { name: 'Add Schedule' });
-    await window.contextMenu(VIEW, /^shop/, 'Edit Retention on the Platform…', add);
+    const limits = page.getByRole('tab', { name: /^Production/ });
+    await window.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention)…', limits);
+    await limits.click();
     await add.click();
     const added = page.getByRole('group', { name: 'Schedule 2' });
     await added.getByLabel('Unit').selectOption('M');

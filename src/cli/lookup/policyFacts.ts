@@ -1,13 +1,12 @@
-import { isHostedMode } from '../../core/backups/hostedPolicy';
-import { decideRetention } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import type { PolicyFacts } from '../../sheets/backup';
 import type { Cli } from '../cli';
 import type { ClusterBackups } from './lookupTypes';
+import { decideInStorages, deletableStorages } from '../../core/policy/prunedStorages';
 
 /**
  * Returns the policy's decisions about the backups in backup folders, by ID. Skips clusters without a policy, and those
- * whose policy applies to backups on the platform.
+ * whose policy applies only to backups on the platform.
  */
 export async function loadPolicyFacts(
   cli: Cli,
@@ -19,9 +18,9 @@ export async function loadPolicyFacts(
     const { system, policy } = list.cluster;
     const definition = policy && (await cli.services.system(system));
     if (policy === undefined || definition === undefined) continue;
-    if (isHostedMode({ definition }, policy.mode)) continue;
     const backups = list.backups.filter(({ copyOnly }) => copyOnly === undefined);
-    decideRetention(policy, backups, now).decisions.forEach(({ id, keep, keptBy, why }, at) => {
+    const storages = deletableStorages(definition, policy);
+    decideInStorages(storages, backups, now).decisions.forEach(({ id, keep, keptBy, why }, at) => {
       const backup = backups[at];
       const checkOverdue =
         backup !== undefined &&

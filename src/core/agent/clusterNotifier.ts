@@ -7,7 +7,7 @@ import type { EventKind, Hook } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
-import { hasRetentionLimits } from '../policy/effectivePolicy';
+import { hasRetentionLimits } from '../retention/decide';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { copyScheduleOf } from '../schedule/copyVerificationDue';
 import type { ClusterMemory } from './clusterMemory';

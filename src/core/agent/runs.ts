@@ -2,7 +2,7 @@ import type { PolicyConfig } from '../config/policy';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { withLinkedSignal } from '../util/linkedSignal';
-import { hasRetentionLimits } from '../policy/effectivePolicy';
+import { hasRetentionLimits } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
 import type { BackupDue } from '../schedule/backupDue';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';

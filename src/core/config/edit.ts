@@ -127,6 +127,7 @@ function layoutOf(text: string) {
 /** The policy fields that the page edits. Hooks and notifications are edited in the file. */
 export const EDITED_FIELDS = [
   'schedules',
+  'keepManual',
   'manualCount',
   'maxBackups',
   'timeZone',

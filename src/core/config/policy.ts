@@ -36,13 +36,21 @@ export const policySchema = z
       .describe(
         'Schedules: the newest backup of each interval is kept. The agent makes backups at the shortest interval.',
       ),
+    keepManual: z
+      .union([z.number().int().min(1), z.literal('all'), interval], {
+        error: 'Write a number like 10, an age like "2w", or "all"',
+      })
+      .optional()
+      .describe(
+        'How long manual and safety backups are kept, also on a platform: a number such as 10, an age such as "2w", or "all". It is applied after each manual backup, and needs no agent. Default: as in "manualCount".',
+      ),
     manualCount: z
       .number()
       .int()
       .min(0)
       .optional()
       .describe(
-        'Number of manual backups to keep. Complete backups, partial backups, safety backups and imported files are counted separately. Default: all.',
+        'Number of manual backups that a prune keeps, except on a platform. With "keepManual", it applies only to imported files. Complete backups, partial backups, safety backups and imported files are counted separately. Default: all.',
       ),
     maxBackups: z
       .number()
@@ -226,7 +234,14 @@ function pathOf(field: string): (string | number)[] {
 /** The retention fields of a policy. `parts` decides which backup is the newest restorable one, which is always kept. */
 export type FolderRetention = Pick<
   PolicyConfig,
-  'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy' | 'parts' | 'verify'
+  | 'schedules'
+  | 'keepManual'
+  | 'manualCount'
+  | 'maxBackups'
+  | 'timeZone'
+  | 'smallerBy'
+  | 'parts'
+  | 'verify'
 >;
 
 /** A copy location and its retention. */

@@ -1,9 +1,6 @@
-import { defined } from '../util/defined';
 import type { EditedPolicy } from '../config/editPolicy';
-import { decideRetention } from '../retention/decide';
-import type { RetentionStop } from '../retention/guards';
-import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from '../backups/policyBackup';
+import type { RetentionDecisions } from '../retention/decide';
+import { limitsManualBackups } from '../retention/manualRule';
 
 /** Returns the policy that applies to a cluster: its own fields override the file's. */
 export function effectivePolicy({
@@ -17,18 +14,19 @@ export function effectivePolicy({
 }
 
 /** Returns the backups that a policy would delete now, including those that only a guard keeps. */
-export function prunableNow(
-  policy: FolderRetention | undefined,
-  backups: readonly PolicyBackup[],
-  now: Date,
-): { ids: Set<string>; why: Map<string, string>; stopped?: RetentionStop } {
-  const { decisions, stopped } = decideRetention(policy, backups, now);
+export function prunableIds({ decisions }: RetentionDecisions): Set<string> {
   const prunable = decisions.filter(({ keep, keptBy }) => !keep || keptBy.includes('guard'));
-  return {
-    ids: new Set(prunable.map(({ id }) => id)),
-    why: new Map(prunable.map(({ id, why }) => [id, why])),
-    ...defined({ stopped }),
-  };
+  return new Set(prunable.map(({ id }) => id));
+}
+
+/** Returns the backups that are deleted when a new policy is saved. Without `keepManual`, those that were due anyway wait for a prune. */
+export function deletedOnSaving(
+  policy: EditedPolicy | undefined,
+  before: RetentionDecisions,
+  after: RetentionDecisions,
+): Set<string> {
+  const waiting = limitsManualBackups(policy) ? new Set() : prunableIds(before);
+  return new Set(after.decisions.flatMap(({ id, keep }) => (keep || waiting.has(id) ? [] : id)));
 }
 
 /**
@@ -39,13 +37,4 @@ export function prunableNow(
  */
 export function policyKey({ backupFolder, name }: { backupFolder: string; name: string }): string {
   return JSON.stringify([backupFolder, name]);
-}
-
-/** Whether a policy ever deletes backups. */
-export function hasRetentionLimits({
-  schedules = [],
-  manualCount,
-  maxBackups,
-}: FolderRetention): boolean {
-  return schedules.length > 0 || manualCount !== undefined || maxBackups !== undefined;
 }

@@ -5,8 +5,12 @@ import type { EditedPolicy } from '../config/editPolicy';
 import type { PlanLine } from '../plan';
 import type { SystemDefinition } from '../ports';
 import { policyProblems, retentionPolicyOf } from '../config/retentionPolicy';
-import { effectivePolicy, prunableNow } from './effectivePolicy';
+import { deletedOnSaving, effectivePolicy, prunableIds } from './effectivePolicy';
 import type { PolicyBackup } from '../backups/policyBackup';
+import { decideInStorages, deletableStorages } from './prunedStorages';
+import { counted } from '../../text/figures';
+import { warning } from '../planLines';
+import { limitsManualBackups } from '../retention/manualRule';
 
 /** A change of a cluster's policy, before it is written. */
 export interface PolicyPlan {
@@ -14,7 +18,7 @@ export interface PolicyPlan {
   before: string;
   after: string;
   items: PlanLine[];
-  /** The IDs of the backups that the next prune deletes only because of this change. */
+  /** The IDs of the backups that saving deletes. */
   goes: string[];
 }
 
@@ -31,7 +35,7 @@ export interface PolicyChange {
 /**
  * Plans a change of a cluster's policy. Changes nothing.
  *
- * @param backups the existing backups; undefined if a policy can't delete them, or they could not be read
+ * @param backups the existing backups; undefined if they could not be read
  * @throws `config.invalid` if the current or the new policy is invalid
  */
 export function planPolicy(
@@ -45,9 +49,11 @@ export function planPolicy(
   const [fault] = policyErrors(policy, system);
   if (fault !== undefined) throw configErrors.invalid({ message: fault.message });
   const after = editPolicy(text, cluster, edited);
-  const already = prunableNow(effectivePolicy(written), backups ?? [], now).ids;
-  const { ids, stopped } = prunableNow(policy, backups ?? [], now);
-  const goes = [...ids].filter((id) => !already.has(id));
+  const decide = (version: EditedPolicy | undefined) =>
+    decideInStorages(deletableStorages(system, version), backups ?? [], now);
+  const current = decide(effectivePolicy(written));
+  const changed = decide(policy);
+  const goes = [...deletedOnSaving(policy, current, changed)];
   const items = policyProblems(retentionPolicyOf(policy), 'backupFolder')
     .filter(({ severity }) => severity === 'warning')
     .map((one): PlanLine => ({
@@ -55,13 +61,28 @@ export function planPolicy(
       code: `policy.${one.field}`,
       title: one.text,
     }));
-  if (backups && goes.length > 0) {
-    const number = goes.length === 1 ? 'One backup' : `${goes.length} backups`;
-    const title = `${number} of ${backups.length} will be deleted at the next prune`;
-    const detail = stopped
-      ? `Pruning is stopped for now: ${stopped.text} ${stopped.next}`
-      : 'They are deleted permanently. The page lists each with the reason.';
-    items.unshift({ severity: 'warning', code: 'policy.goes', title, detail, destructive: true });
+  const known = new Set([...prunableIds(current), ...goes]);
+  const guarded = [...prunableIds(changed)].filter((id) => !known.has(id));
+  if (changed.stopped && guarded.length > 0) {
+    const title = `${counted(guarded.length, 'backup')} will be deleted once pruning continues`;
+    items.unshift(
+      warning('policy.goesLater', title, `${changed.stopped.text} ${changed.stopped.next}`),
+    );
+  }
+  if (goes.length > 0) {
+    const title = `Saving deletes ${counted(goes.length, 'backup')}`;
+    const detail = 'This is permanent. The page lists each with the reason.';
+    items.unshift(warning('policy.goes', title, detail, { destructive: true }));
+  }
+  if (backups === undefined && limitsManualBackups(policy)) {
+    const title = 'It is not known which backups will be deleted, because they could not be listed';
+    items.unshift(
+      warning(
+        'policy.goesUnknown',
+        title,
+        'Saving deletes none. The next backup applies the limit.',
+      ),
+    );
   }
   if (!policy.schedules?.length) {
     const title = 'No schedule: backups are not made automatically.';

@@ -3,16 +3,18 @@ import type { PolicyBackup } from '../backups/policyBackup';
 import type { DateFormatter } from '../time/dateText';
 import { alwaysKeptBackups, LAST_OF_PLACE } from './alwaysKept';
 import { byKind } from './kinds';
-import type { BackupKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
+import { applySchedule, dropReasonOf, validSchedules } from './scheduleRule';
 import type { SplitReason } from './scheduleRule';
 import { isDatedBy, isUsable } from '../backups/policyBackup';
+import { limitsManualBackups, manualTerms } from './manualRule';
+import type { ManualEnd } from './manualRule';
 
 /** A backup, and what the rules say about it. It is deleted if it ends up without a reason to keep it. */
 export interface Candidate extends PolicyBackup {
   keepReasons: { by: string; why: string }[];
   deleteReasons: SplitReason[];
+  end?: ManualEnd;
 }
 
 /**
@@ -30,7 +32,12 @@ export function applyPolicy(
   const counted = backups.filter((backup) => isUsable(backup) && isDatedBy(backup, now));
   for (const kind of byKind(counted)) {
     if (kind.scheduled) applySchedules(policy, kind.backups, dates);
-    else applyManualCount(policy, kind);
+  }
+  for (const [backup, { whyKept, whyDeleted, ...end }] of manualTerms(policy, counted)) {
+    if ((end.endsAt ?? Infinity) > now) {
+      keep(backup, 'manual', whyKept);
+      backup.end = end;
+    } else backup.deleteReasons.push(['', whyDeleted]);
   }
 
   for (const backup of backups) {
@@ -50,7 +57,13 @@ export function applyPolicy(
   const { maxBackups = Infinity } = policy;
   const limited = counted.filter((backup) => isKept(backup) && !backup.pinned);
   const isProtected = (backup: Candidate) => alwaysKept.some((one) => one.backup === backup);
-  for (const backup of unprotectedBackupsOverLimit(limited, maxBackups, isProtected)) {
+  const isSafetyFirst = limitsManualBackups(policy);
+  for (const backup of unprotectedBackupsOverLimit(
+    limited,
+    maxBackups,
+    isProtected,
+    isSafetyFirst,
+  )) {
     backup.keepReasons = [];
     backup.deleteReasons = [['', `limit of ${maxBackups} backups in total`]];
   }
@@ -84,21 +97,4 @@ function applySchedules(
     for (const { backup, cause } of dropped)
       backup.deleteReasons.push(dropReasonOf(schedule, cause));
   }
-}
-
-/** Keeps the newest `manualCount` backups of one kind, or all if there is no limit. Pinned ones don't count. */
-function applyManualCount(
-  { manualCount }: FolderRetention,
-  { text, backups }: BackupKind<Candidate>,
-): void {
-  const newestFirst = backups.filter(({ pinned }) => !pinned).reverse();
-  newestFirst.forEach((backup, newer) => {
-    if (manualCount === undefined) keep(backup, 'manual', text);
-    else if (newer < manualCount)
-      keep(backup, 'manual', `${text} (${newer + 1} of ${manualCount})`);
-    else {
-      const limit = manualLimitText(manualCount, text);
-      backup.deleteReasons.push(['', manualCount === 0 ? limit : `${limit}: ${newer} newer`]);
-    }
-  });
 }

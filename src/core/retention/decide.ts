@@ -7,16 +7,18 @@ import type { Candidate } from './applyPolicy';
 import { olderFirst } from '../backups/order';
 import type { RetentionStop } from './guards';
 import { isDatedBy } from '../backups/policyBackup';
+import { exemptionOf, limitsManualBackups } from './manualRule';
+import type { ManualEnd } from './manualRule';
 
 /** Whether one backup is kept, and why. */
-export interface RetentionDecision {
+export interface RetentionDecision extends ManualEnd {
   id: string;
   keep: boolean;
   /**
    * The reasons to keep the backup: the intervals of schedules, in the policy's order; `scheduled` if the policy has
    * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup),
    * `lastOfPlace` (the last with a place that is gone or was emptied); `unfinishedRestore` and `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
-   * if it is set aside; `guard` if a guard stops its deletion.
+   * if it is set aside; `guard` if a guard stops its deletion; `unready` while its platform works on it.
    */
   keptBy: readonly string[];
   /** The reason as text, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
@@ -38,7 +40,8 @@ export interface RetentionDecisions {
  *
  * - A schedule keeps the newest scheduled backup in each of its newest `count` intervals that have a backup, preferring
  * complete ones. Without a schedule, all scheduled backups are kept.
- * - The newest `manualCount` manual backups are kept, and as many safety backups. Default: all.
+ * - Manual and safety backups are kept by number or by age (`manualTerms`). Default: all.
+ * - On a platform, `manualCount` is ignored, some are exempt (`exemptionOf`), and a failed one is deleted once a newer one is ready.
  * - Pinned backups are always kept. They represent their interval, so pinning does not affect others, and they count
  * for neither `manualCount` nor `maxBackups`.
  * - If more than `maxBackups` remain, the oldest are deleted.
@@ -52,21 +55,29 @@ export function decideRetention(
   backups: readonly PolicyBackup[],
   now: Date,
 ): RetentionDecisions {
-  const policy = configured ?? {};
+  const isOnPlatform = backups.some(({ hosted }) => hosted);
+  const policy = { ...configured, ...(isOnPlatform && { manualCount: undefined }) };
   const time = now.getTime();
   const dates = createDateFormatter(now, policy.timeZone);
   const candidates = backups.map((backup): Candidate => ({
     ...backup,
+    ...(backup.busy && { check: 'none' }),
     keepReasons: [],
     deleteReasons: [],
   }));
-  const byAge = [...candidates].sort(olderFirst);
+  const byAge = candidates.filter((backup) => !exemptionOf(policy, backup)).sort(olderFirst);
   applyPolicy(policy, byAge, time, dates);
 
   let stopped: RetentionStop | undefined;
-  if (hasNoLimits(policy)) stopped = NO_POLICY;
+  if (!hasRetentionLimits(policy)) stopped = NO_POLICY;
   else if (!byAge.every(isKept)) stopped = possibleStop(policy, byAge, now);
-  const decisions = candidates.map((backup) => toDecision(backup, stopped));
+  if (stopped === undefined) applyPlatformStates(byAge);
+  const decisions = candidates.map((backup) => {
+    const why = exemptionOf(policy, backup);
+    return why
+      ? { id: backup.id, keep: true, keptBy: ['manual'], why }
+      : toDecision(backup, stopped);
+  });
   return stopped === undefined ? { decisions } : { decisions, stopped };
 }
 
@@ -83,18 +94,35 @@ export function possibleStop(
 const NO_POLICY: RetentionStop = {
   code: 'noPolicy',
   text: 'No policy limits how long backups are kept, so all are kept.',
-  next: 'Add schedules, manualCount or maxBackups to the policy of the cluster.',
+  next: 'Add schedules, keepManual or maxBackups to the policy of the cluster.',
 };
 
-function hasNoLimits({ schedules = [], manualCount, maxBackups }: FolderRetention): boolean {
-  return schedules.length === 0 && manualCount === undefined && maxBackups === undefined;
+/** Whether a policy ever deletes backups. */
+export function hasRetentionLimits(policy: FolderRetention): boolean {
+  const { schedules = [], manualCount, maxBackups } = policy;
+  return (
+    schedules.length > 0 || (manualCount ?? maxBackups) !== undefined || limitsManualBackups(policy)
+  );
+}
+
+function applyPlatformStates(byAge: readonly Candidate[]): void {
+  const newestReady = byAge.findLast(({ check }) => check === 'ok')?.created ?? -Infinity;
+  for (const backup of byAge) {
+    if (backup.busy) {
+      if (!isKept(backup))
+        backup.keepReasons = [{ by: 'unready', why: 'the platform is working on it' }];
+    } else if (backup.failed && !backup.pinned && backup.created < newestReady) {
+      backup.keepReasons = [];
+      backup.deleteReasons = [['', 'it failed, and a newer backup is ready']];
+    }
+  }
 }
 
 function toDecision(backup: Candidate, stopped: RetentionStop | undefined): RetentionDecision {
   const { id, keepReasons, deleteReasons } = backup;
   if (isKept(backup)) {
     const why = keepReasons.map((reason) => reason.why).join(', ');
-    return { id, keep: true, keptBy: keepReasons.map(({ by }) => by), why };
+    return { id, keep: true, keptBy: keepReasons.map(({ by }) => by), why, ...backup.end };
   }
   const why = deleteReasons
     .map(([beginning, rest], at) =>

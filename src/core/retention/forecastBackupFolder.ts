@@ -11,6 +11,7 @@ import { retentionPolicyOf } from '../config/retentionPolicy';
 import { baseOf, storageOf } from './storage';
 import { isUsable } from '../backups/policyBackup';
 import { lastGoodOfPlaces } from '../protection/lastGood';
+import { exemptionOf } from './manualRule';
 
 /** The size of future backups is the mean of this many recent ones. */
 const SIZE_SAMPLES = 10;
@@ -58,6 +59,8 @@ export function forecastBackupFolder(
   const size = estimateBackupSize(backups);
   const span: ForecastPeriod = { from: now.getTime(), until: until.getTime() };
   const future = futureBackupTimes(policy, backups, { key, now, until });
+  const isCounted = (backup: PolicyBackup) =>
+    isUsable(backup) && !backup.undated && exemptionOf(keep, backup) === undefined;
   const counted = [
     ...backups.filter(isCounted),
     ...future.map((one) => toFutureBackup(one, size.bytes)),
@@ -75,7 +78,8 @@ export function forecastBackupFolder(
     existing: !futureIds.has(backup.id),
     isLastOfPlace: lastOfPlaces.has(backup),
   }));
-  const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
+  const limits = { ...retentionPolicyOf(keep), keepManual: keep.keepManual };
+  const lifetimes = computeLifetimes(limits, entries, span, options);
   const base = baseOf(backups);
   const forecasted = lifetimes.map((one, at): FolderForecastBackup => {
     const backup = counted[at] as PolicyBackup;
@@ -188,11 +192,7 @@ function toFutureBackup({ id, at }: FutureBackup, bytes: number): PolicyBackup {
   return { id, ...made, check: 'ok', bytes, alike: '' };
 }
 
-function isCounted(backup: PolicyBackup): boolean {
-  return isUsable(backup) && !backup.undated;
-}
-
-/** A damaged, missing or undated backup is kept until a user deletes it. */
+/** A damaged, missing, undated or exempt backup is kept until a user deletes it. */
 function toUncountedForecastBackup({
   id,
   created,
@@ -200,9 +200,10 @@ function toUncountedForecastBackup({
   pinned,
   missing,
   check,
+  undated,
   bytes,
 }: PolicyBackup) {
-  const by = missing ? 'missing' : check === 'damaged' ? 'damaged' : 'undated';
+  const by = missing ? 'missing' : check === 'damaged' ? 'damaged' : undated ? 'undated' : 'manual';
   return {
     id,
     made: new Date(created),

@@ -6,7 +6,7 @@ type Origin = Pick<
 >;
 
 /** Backups compete only with those of the same origin and the same scope (whole or partial). */
-export interface BackupKind<T> {
+interface BackupKind<T> {
   /** `made by hand, of a part`. */
   text: string;
   scheduled: boolean;
@@ -14,12 +14,15 @@ export interface BackupKind<T> {
 }
 
 /** Groups backups by kind, and keeps their order. */
-export function byKind<T extends Origin>(backups: readonly T[]): BackupKind<T>[] {
+export function byKind<T extends Origin>(
+  backups: readonly T[],
+  scopeOf: (backup: T) => string = () => '',
+): BackupKind<T>[] {
   const kinds = new Map<string, BackupKind<T>>();
   for (const backup of backups) {
     const text = kindText(backup);
     // A safety backup of definitions must not displace one with data.
-    const key = backup.safety ? `${text} ${String(backup.parts)}` : text;
+    const key = `${text} ${backup.safety ? String(backup.parts) : ''} ${scopeOf(backup)}`;
     const kind = kinds.get(key) ?? { text, scheduled: backup.scheduled, backups: [] };
     kind.backups.push(backup);
     kinds.set(key, kind);

@@ -6,10 +6,12 @@ import { lastRestored } from './guards';
 import type { StorageKind } from '../time/interval';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
+import { applySchedule, dropReasonOf, validSchedules } from './scheduleRule';
 import { isCompleteBackup } from '../backups/policyBackup';
 import type { RetentionPolicy } from '../ports';
 import { LAST_OF_PLACE } from './alwaysKept';
+import { limitsManualBackups, manualTerms } from './manualRule';
+import type { ManualRetention } from './manualRule';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
 interface KeepReason {
@@ -77,7 +79,7 @@ export interface ForecastPeriod {
  * @param guarded if set, the backups of `alwaysKeptBackups` are kept
  */
 export function computeLifetimes(
-  policy: RetentionPolicy,
+  policy: RetentionPolicy & ManualRetention,
   entries: readonly ForecastEntry[],
   span: ForecastPeriod,
   { guarded, ...calendar }: PolicyCalendar & { guarded?: Requirement } = {},
@@ -90,12 +92,14 @@ export function computeLifetimes(
   }));
   for (const kind of byKind(backups)) {
     if (kind.scheduled) addScheduleReasons(policy, kind.backups, calendar);
-    else addManualReasons(policy, kind.text, kind.backups);
   }
+  for (const [{ reasons }, { endsAt: until, whyDeleted: why }] of manualTerms(policy, backups))
+    reasons.push(until === undefined ? { by: 'manual' } : { by: 'manual', until, why });
   for (const { pinned, reasons } of backups) if (pinned === true) reasons.push({ by: 'pin' });
   if (guarded !== undefined) addGuards(backups, guarded);
   for (const backup of backups) backup.deletion = deletionOf(backup, span.from);
-  if (policy.maxBackups !== undefined) applyMaxBackups(policy.maxBackups, backups, span.from);
+  if (policy.maxBackups !== undefined)
+    applyMaxBackups(policy.maxBackups, backups, span.from, limitsManualBackups(policy));
   return backups.map((backup) => toForecastBackup(backup, span));
 }
 
@@ -117,20 +121,6 @@ function addScheduleReasons(
   if (storage === 'backupFolder' && policy.schedules.length === 0) {
     for (const { reasons } of backups) reasons.push({ by: 'scheduled' });
   }
-}
-
-/** A manual backup is kept until `manualCount` newer ones of its kind are made. Pinned ones don't count. */
-function addManualReasons(
-  { manualCount = Infinity }: RetentionPolicy,
-  kind: string,
-  backups: readonly Lifetime[],
-): void {
-  const counted = backups.filter(({ pinned }) => pinned !== true);
-  const why = manualLimitText(manualCount, kind);
-  counted.forEach(({ reasons }, at) => {
-    const until = counted[at + manualCount]?.created;
-    reasons.push(until === undefined ? { by: 'manual' } : { by: 'manual', until, why });
-  });
 }
 
 function addGuards(backups: readonly Lifetime[], requirement: Requirement): void {
@@ -189,7 +179,12 @@ function deletionOf(
 }
 
 /** Deletes the oldest backups earlier whenever a new one exceeds the limit. */
-function applyMaxBackups(max: number, backups: readonly Lifetime[], from: number): void {
+function applyMaxBackups(
+  max: number,
+  backups: readonly Lifetime[],
+  from: number,
+  isSafetyFirst: boolean,
+): void {
   const why = `limit of ${max} backups in total`;
   let live: Lifetime[] = [];
   backups.forEach((backup, index) => {
@@ -198,7 +193,8 @@ function applyMaxBackups(max: number, backups: readonly Lifetime[], from: number
     if (live.length <= max || (backups[index + 1]?.created ?? Infinity) <= from) return;
     const now = Math.max(backup.created, from);
     live = live.filter(({ deletion }) => deletion.at > now);
-    for (const over of unprotectedBackupsOverLimit(live, max, (one) => one.guardedUntil > now)) {
+    const isGuarded = ({ guardedUntil }: Lifetime) => guardedUntil > now;
+    for (const over of unprotectedBackupsOverLimit(live, max, isGuarded, isSafetyFirst)) {
       over.deletion = { at: now, why };
     }
   });

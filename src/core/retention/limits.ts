@@ -22,15 +22,18 @@ function backupsOverLimit<T>(backups: readonly T[], max: number | undefined): T[
  * Like `backupsOverLimit`, but the newest backup and the protected ones are always kept. They still count for the limit.
  *
  * @param backups oldest first
+ * @param isSafetyFirst safety backups are deleted before all others
  */
-export function unprotectedBackupsOverLimit<T>(
+export function unprotectedBackupsOverLimit<T extends { safety?: true }>(
   backups: readonly T[],
   max: number,
   isProtected: (backup: T) => boolean,
+  isSafetyFirst: boolean,
 ): T[] {
   if (backups.length <= max) return [];
   const newest = backups.at(-1);
   const others = backups.filter((backup) => backup !== newest && !isProtected(backup));
+  if (isSafetyFirst) others.sort((a, b) => Number(!a.safety) - Number(!b.safety));
   return backupsOverLimit(others, Math.max(0, max - (backups.length - others.length)));
 }
 

@@ -81,10 +81,3 @@ export function dropReasonOf(
     ? ['a newer backup in the same ', rest]
     : ['incomplete, and a complete backup in the same ', rest];
 }
-
-/** Says why `manualCount` no longer keeps a backup. @param kind the text of a `BackupKind` */
-export function manualLimitText(manualCount: number, kind: string): string {
-  return manualCount === 0
-    ? `backups ${kind} are not kept`
-    : `limit of ${manualCount} for backups ${kind}`;
-}

@@ -5,7 +5,7 @@ import type { EditedPolicy, SetIn } from '../../core/config/editPolicy';
 import type { PlanLine } from '../../core/plan';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { ShownProblem } from './shownProblem';
-import type { RetentionSettings } from '../../core/ports';
+import type { BackupModeInfo, RetentionSettings } from '../../core/ports';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;
@@ -20,7 +20,7 @@ export interface FileSetting {
   setIn: SetIn;
 }
 
-/** What the form shows: a cluster's policy if it has a `file`, otherwise a platform's retention. Contains no secret. */
+/** What the form shows: a cluster's policy, and its platform's own limits. Contains no secret. */
 export interface ShownPolicy {
   cluster: string;
   /** Title of the cluster type. */
@@ -48,9 +48,9 @@ export interface ShownPolicy {
   /** As in `backupDueOf`. */
   key?: string;
   /** The first is the default. */
-  modes?: readonly { id: string; title: string }[];
-  /** The platform stores the backups. With `settings`, it also makes and deletes them. */
-  platform?: { settings: boolean };
+  modes?: readonly Pick<BackupModeInfo, 'id' | 'title' | 'hosted'>[];
+  /** The platform stores backups. With `settings`, it also makes and deletes them. `refusal`: why we can't delete them. */
+  platform?: { settings: boolean; refusal?: string | undefined };
   own?: EditedPolicy;
   /** The file's policy for all clusters. */
   inherited?: EditedPolicy;
@@ -76,7 +76,6 @@ export const policyRequestSchema = z.discriminatedUnion('type', [
       'cancel',
       'diff',
       'back',
-      'platform',
       'setting',
       'agent',
       'next',

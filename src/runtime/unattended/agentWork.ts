@@ -30,6 +30,8 @@ import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
 import type { RunnerKind } from '../../backupFolder/runners';
 import { createRunnerRecorder } from './runnerRecorder';
 import { secretsToFreeSpace } from '../storage/unusedData';
+import { deletableStorages } from '../../core/policy/prunedStorages';
+import type { PruneResult } from '../../core/operations/prune/prune';
 
 /** Reading the ID of a cluster's keys can take a snapshot. */
 const KEYS_INTERVAL_MS = 3_600_000;
@@ -100,9 +102,12 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     resolveCluster(config, systemOf(config), lookup);
 
   /** Returns where a policy's backups are stored. Secrets are only looked up for a platform. */
-  const policyLocationOf = async (config: ClusterConfig): Promise<PolicyLocation> =>
-    isHosted(config)
-      ? { cluster: await resolveWithSecrets(config), mode: config.policy?.mode }
+  const policyLocationOf = async (
+    config: ClusterConfig,
+    storage = { isHosted: isHosted(config), mode: config.policy?.mode },
+  ): Promise<PolicyLocation> =>
+    storage.isHosted
+      ? { cluster: await resolveWithSecrets(config), mode: storage.mode }
       : { backupFolder: config.backupFolder, cluster: config.name };
 
   return {
@@ -192,13 +197,24 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
 
     async prune(cluster, signal, known, reportProgress) {
       const config = configOf(cluster);
-      const { policy = {} } = config;
       listings.assertResponsive(locationNameOf(config));
       const secrets = await secretsToFreeSpace(config, () => decryptionOf(config));
-      return operations.prune(
-        { ...(await policyLocationOf(config)), ...secrets, policy, known },
-        context(signal, reportProgress),
-      );
+      const total: PruneResult = { removed: [], frees: 0 };
+      for (const storage of deletableStorages(systemOf(config), config.policy)) {
+        const { removed, frees, stopped } = await operations.prune(
+          {
+            ...(await policyLocationOf(config, storage)),
+            ...secrets,
+            policy: storage.policy,
+            known,
+          },
+          context(signal, reportProgress),
+        );
+        total.removed.push(...removed);
+        total.frees += frees;
+        if (stopped) total.stopped ??= stopped;
+      }
+      return total;
     },
 
     async check(cluster, id, signal, reportProgress) {

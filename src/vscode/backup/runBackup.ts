@@ -21,6 +21,7 @@ import { spanText } from '../../text/figures';
 import { toErrorInfo, coreErrors } from '../../core/errors';
 import type { Ui } from '../ui/ui';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { pruneAfterBackup } from '../policy/applyRetention';
 
 const OPEN = 'Open';
 const USE_AS_NEW = 'Use as New Passphrase';
@@ -99,6 +100,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   void finishWalkthroughStep('backUp');
   if (made.backup === undefined) {
     notifyHostedBackupDone(services, run, made.hosted, took());
+    await pruneAfterBackup(services, entry);
     return;
   }
   notifyBackupDone(services, run, made.backup, took());
@@ -106,6 +108,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   void runCommand(services, commands.copyBackups, async () =>
     (await import('../copies/copyBackups')).copyNewBackup(services, entry),
   );
+  await pruneAfterBackup(services, entry);
 }
 
 function notifyBackupDone(

@@ -5,7 +5,7 @@ import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/sheet';
 import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
 import { remarkOf, rivalsWarning, sizeText } from '../../sheets/recoveredCluster';
-import { capitalized, retentionPolicyText } from '../../sheets/retention';
+import { capitalized, schedulesText } from '../../sheets/retention';
 import { counted, listText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { fitSummaryDialog } from '../ui/messages/dialog';
@@ -70,7 +70,7 @@ export function recoveryDialog(
     copies.some(({ readOnly }) => readOnly)
       ? 'The restore plan opens next. The location is only read.'
       : 'The restore plan opens next. Nothing is restored yet.',
-    schedules.length > 0 && `Schedule: ${retentionPolicyText({ schedules }).toLowerCase()}`,
+    schedules.length > 0 && `Schedule: ${schedulesText(schedules)} backups.`,
     off.length > 0 && `Off until you turn them on: ${offWords(off)}.`,
   ]);
   const mustRead = [

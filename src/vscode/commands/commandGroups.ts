@@ -108,12 +108,6 @@ export const COMMAND_GROUPS = {
       'while a window is open',
       (entry) => !isOnServer(entry),
     ],
-    [
-      commands.editRetention,
-      'Edit Retention on the Platform…',
-      'for its own backups',
-      CAN.retention,
-    ],
     [commands.testNotification, 'Send Test Notification', 'to each receiver', CAN.cluster],
     [commands.enterSecrets, 'Enter Secrets…', 'a token, password or passphrase', CAN.secret],
     [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if they have changed', hasBucket],

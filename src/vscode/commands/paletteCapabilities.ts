@@ -20,7 +20,6 @@ export const PALETTE_CAPABILITIES = {
   cluster: () => true,
   secret: ({ config }) => refersToSecret(config),
   recover: ({ definition }) => definition.capabilities.recovery !== undefined,
-  retention: ({ definition }) => definition.capabilities.retention !== undefined,
   prune: canPrune,
   restore: ({ definition }) =>
     restoresFromBackupFolder(definition) || definition.capabilities.hosted?.restore !== undefined,

@@ -19,10 +19,10 @@ export interface PlannedChange {
   diff: { title: string; before: vscode.Uri; after: vscode.Uri };
   question: (DialogText & { buttons: [string] }) | undefined;
   /** Also shows the new settings. */
-  save(): Promise<void>;
+  save(abort: AbortController): Promise<void>;
 }
 
-/** The form for a cluster's policy and for a platform's retention: a change is planned, reviewed, and only then saved. */
+/** The steps of the policy page: a change is planned, reviewed, and only then saved. */
 export abstract class FormPanel {
   protected readonly page: StatefulPage<ShownPolicy>;
   /** Cancels the current step. */
@@ -34,14 +34,13 @@ export abstract class FormPanel {
     protected readonly services: Services,
     protected entry: ClusterEntry,
     onClose: () => void,
-    name: string,
-    shown: Partial<ShownPolicy> = {},
+    shown: Partial<ShownPolicy>,
   ) {
     const cluster = entryTitle(entry);
     this.page = new StatefulPage<ShownPolicy>(services, {
       screen: 'policy',
-      title: `${name}: ${cluster}`,
-      logPrefix: `${name} of ${cluster}`,
+      title: `Policy: ${cluster}`,
+      logPrefix: `Policy of ${cluster}`,
       shown: { cluster, system: entry.definition.title, ...shown },
       transientKeys: ['overtaken', 'saved'],
       receive: (request) => void this.receive(request),
@@ -165,7 +164,7 @@ export abstract class FormPanel {
     const { question } = change;
     if (question && !(await this.#runStep('asked', () => this.#confirm(question)))) return;
     await this.#runStep('saving', async () => {
-      await change.save();
+      await change.save(this.abort);
       this.page.clear('review');
       this.page.update({ saved: review.kind });
     });

@@ -7,17 +7,16 @@ import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPol
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { defined } from '../../core/util/defined';
-import { coreErrors, toErrorInfo } from '../../core/errors';
+import { coreErrors } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { planPolicy } from '../../core/policy/policyPlan';
 import { isRunByAgent } from '../../core/schedule/scheduleRunner';
-import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
 import { counted } from '../../text/figures';
 import { changeConfigText, readConfigText, configFileOf, configUri } from '../configText';
 import { definitionUri } from '../documents/definitionUris';
-import { prunesOnPlatform } from '../store/pruning';
+import { listedOnPlatform, prunesOnPlatform } from '../store/pruning';
 import type { Services } from '../services';
 import { areSchedulesEnabled, enableSchedules } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -26,6 +25,11 @@ import { FormPanel } from '../pages/formPanel';
 import type { PlannedChange } from '../pages/formPanel';
 import { turnOnRehearsals } from './turnOnRehearsals';
 import { nextSetupStep } from '../ui/setupSteps';
+import { noPruningReason } from '../../core/policy/prunedStorages';
+import { retentionPolicyOf } from '../../core/config/retentionPolicy';
+import { applyRetention } from './applyRetention';
+import { planPlatformChange } from './platformChange';
+import { runCommand } from '../commands/runCommand';
 
 const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
 
@@ -36,26 +40,28 @@ export const policyPanels = new ClusterPanels((...parts) => new PolicyPanel(...p
 
 const draftKey = ({ key }: ClusterEntry) => `policy.draft:${key}`;
 
-/** Connects the form to a cluster's policy in the configuration file. */
+/** Connects the form to a cluster's policy in the configuration file, and to its platform's own limits. */
 export class PolicyPanel extends FormPanel {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(services: Services, entry: ClusterEntry, onClose: () => void) {
-    const { retention, modes } = entry.definition.capabilities;
-    const settings = retention !== undefined;
+    const { retention, modes, hosted } = entry.definition.capabilities;
     const close = () => {
       subscription.dispose();
       onClose();
     };
-    super(services, entry, close, 'Policy', {
+    super(services, entry, close, {
       file: entry.config.file,
       key: policyKey(entry.config),
-      modes: modes.map(({ id, title }) => ({ id, title })),
-      ...((isHostedByDefault(entry.definition) || settings) && { platform: { settings } }),
+      modes: modes.map(({ id, title, hosted }) => ({ id, title, ...defined({ hosted }) })),
+      ...(hosted && {
+        platform: { settings: retention !== undefined, refusal: noPruningReason(entry.definition) },
+      }),
       ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
     });
     const subscription = vscode.Disposable.from(
       services.store.onDidChange((changed) => this.#onExternalChange(changed)),
+      services.hosted.onDidChange((changed) => this.#onExternalChange(changed)),
       services.policyStatus.onDidChange((changed) => this.#onExternalChange(changed)),
     );
   }
@@ -65,14 +71,12 @@ export class PolicyPanel extends FormPanel {
     await super.handleRequest(request);
     if (request.type === 'keep') {
       await services.context.workspaceState.update(draftKey(entry), request.draft || undefined);
-    } else if (request.type === 'platform') {
-      await vscode.commands.executeCommand(commands.editRetention, { entry });
     } else if (request.type === 'setting' && this.shown.runs?.here) {
       await vscode.commands.executeCommand('workbench.action.openSettings', settings.runSchedules);
     } else if (request.type === 'setting') {
       await enableSchedules();
       // A refresh would remove "Saved", and with it the next step.
-      if (this.isIdle) await this.read();
+      if (this.isIdle) await this.#readFile();
     } else if (request.type === 'agent') {
       await vscode.commands.executeCommand(commands.setUpSchedules, { entry });
     } else if (request.type === 'next') {
@@ -91,7 +95,25 @@ export class PolicyPanel extends FormPanel {
     }
   }
 
+  /** The file comes first, so that its policy can be edited while the platform does not respond. */
   protected override async read(): Promise<void> {
+    const { store, machines, hosted } = this.services;
+    await this.#readFile();
+    if (this.shown.platform?.settings) {
+      const cluster = await store.resolve(this.entry, 'storedOrPrompt');
+      const { signal } = this.abort;
+      this.page.update({
+        settings: await machines.of(this.entry).call('retention', { cluster }, { signal }),
+      });
+    }
+    if (this.#deletesOnPlatform) void hosted.refresh(this.entry);
+  }
+
+  get #deletesOnPlatform(): boolean {
+    return noPruningReason(this.entry.definition) === undefined;
+  }
+
+  async #readFile(): Promise<void> {
     // A notification's button may have an entry from before the configuration was reloaded.
     this.#updateEntry();
     const { config, judged, observed } = this.entry;
@@ -103,7 +125,7 @@ export class PolicyPanel extends FormPanel {
     const [own, inherited] = [written.own, written.inherited].map(
       (one) => one && editedFields(one),
     );
-    const backups = await this.#loadBackups();
+    const backups = this.#listedBackups();
     const [run] = this.services.runs.of(this.entry);
     const last = run && { started: run.started, state: run.state };
     // "Saved" is no longer true if the change was undone in the file.
@@ -124,7 +146,19 @@ export class PolicyPanel extends FormPanel {
     });
   }
 
-  protected override async plan(edited: EditedPolicy): Promise<PlannedChange> {
+  protected override async plan(edited: EditedPolicy, kindId: string): Promise<PlannedChange> {
+    if (kindId === 'cluster') return this.#planFileChange(edited);
+    const kind = this.shown.settings?.kinds.find(({ id }) => id === kindId);
+    if (!kind) throw coreErrors.planChanged({ message: `The platform no longer has "${kindId}".` });
+    const change = { kind, policy: retentionPolicyOf(edited) };
+    return planPlatformChange(this.services, this.entry, change, this.abort.signal, (settings) =>
+      this.page.update({ settings }),
+    );
+  }
+
+  async #planFileChange(edited: EditedPolicy): Promise<PlannedChange> {
+    if (this.#deletesOnPlatform) await this.services.hosted.refresh(this.entry);
+    await this.#readFile();
     const { file, name: cluster } = this.entry.config;
     const text = await readConfigText(this.services, configFileOf(this.entry));
     const { backups } = this.shown;
@@ -132,7 +166,7 @@ export class PolicyPanel extends FormPanel {
     const { items, goes, after } = planPolicy(change, backups, new Date());
     const title = `Policy of ${cluster}`;
     const message = `Save the policy of ${cluster}?`;
-    const detail = `${counted(goes.length, 'backup')} will be permanently deleted at the next prune. The page lists them.`;
+    const detail = `${counted(goes.length, 'backup')} will be permanently deleted now, as listed on the page.`;
     return {
       items,
       diff: {
@@ -140,7 +174,7 @@ export class PolicyPanel extends FormPanel {
         before: configUri(configFileOf(this.entry)),
         after: definitionUri(`${title} (after)`, { of: 'config', text: after }),
       },
-      question: goes.length > 0 ? { message, detail, buttons: ['Save'] } : undefined,
+      question: goes.length > 0 ? { message, detail, buttons: ['Save and Delete'] } : undefined,
       save: async () => {
         await changeConfigText(this.services, configFileOf(this.entry), (current) => {
           if (current === text) return after;
@@ -148,7 +182,13 @@ export class PolicyPanel extends FormPanel {
             message: `${file} has changed since you reviewed the change.`,
           });
         });
-        await this.read();
+        this.#updateEntry();
+        // A failure gets its own notification, because the policy is saved.
+        if (goes.length > 0)
+          await runCommand(this.services, commands.pruneCluster, () =>
+            applyRetention(this.services, this.entry, new Set(goes)),
+          );
+        await this.#readFile();
       },
     };
   }
@@ -170,31 +210,27 @@ export class PolicyPanel extends FormPanel {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       if (!this.isIdle || this.page.isClosed) return;
-      void this.read().catch((error: unknown) => this.page.showError(error));
+      void this.#readFile().catch((error: unknown) => this.page.showError(error));
     }, DEBOUNCE_MS);
   }
 
-  /** Returns undefined if the backups can't be read. Never asks for a secret. */
-  async #loadBackups(): Promise<NamedBackup[] | undefined> {
-    const { store, machines, log } = this.services;
-    const { config } = this.entry;
-    if (!prunesOnPlatform(this.entry)) {
-      if (backupFolderErrorOf(this.entry) !== undefined) return undefined;
-      return backupsInFolder(this.entry).map((one) => ({
-        ...factsOfBackup(one),
-        ...defined({ label: one.files[0].manifest.label }),
-      }));
-    }
-    try {
-      const cluster = await store.resolve(this.entry, 'stored');
-      const backups = await machines
-        .of(this.entry)
-        .call('policyBackups', { cluster, mode: config.policy?.mode });
-      // The policy deletes no others.
-      return backups.filter(({ scheduled }) => scheduled);
-    } catch (error) {
-      log.debug(`Backups of ${config.name} for its policy: ${toErrorInfo(error).message}`);
-      return undefined;
-    }
+  /** Returns the backups that a policy could delete, or undefined if some can't be listed. */
+  #listedBackups(): NamedBackup[] | undefined {
+    const onPlatform = this.#deletesOnPlatform
+      ? listedOnPlatform(this.services.hosted.of(this.entry))
+      : [];
+    if (onPlatform === undefined || backupFolderErrorOf(this.entry) !== undefined) return undefined;
+    return [
+      ...backupsInFolder(this.entry).map((backup) => ({
+        ...factsOfBackup(backup),
+        ...defined({ label: backup.files[0].manifest.label }),
+      })),
+      ...onPlatform
+        .filter(({ foreign }) => !foreign)
+        .map((backup) => ({
+          ...factsOfBackup(backup),
+          label: backup.onPlatform.group ?? backup.onPlatform.name,
+        })),
+    ];
   }
 }

@@ -7,7 +7,7 @@ import { commands } from '../../ids';
 import { withServer } from '../../runtime/cluster/clusterEntry';
 import { openReadOnlyText } from '../documents/definitionContent';
 import { decryptionToFreeSpace } from '../secrets/decryption';
-import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../store/pruning';
+import { resolvePruneTarget, canPrune } from '../store/pruning';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -27,18 +27,17 @@ import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
-import { noPruningReason } from '../../core/retention/decideHosted';
+import { deletableStorages, noPruningReason } from '../../core/policy/prunedStorages';
+import type { PrunedStorage } from '../../core/policy/prunedStorages';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
 const MAX_PICK_ITEMS = 500;
 const SHOW_PLAN = 'Show Plan';
 
 /**
- * *Prune…*: shows the backups that the policy would delete, and deletes them after confirmation. The policy's mode
- * decides whether they are in the backup folder or on the platform.
+ * *Prune…*: shows the backups that the policy would delete, and deletes them after confirmation.
  */
 export async function pruneCluster(services: Services, argument?: ClusterArgument): Promise<void> {
-  const { ui } = services;
   const entry = await chooseCluster(
     services,
     argument,
@@ -49,14 +48,25 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     }),
   );
   if (entry === undefined) return;
-  const { name, policy } = entry.config;
-  if (policy === undefined || !canPrune(entry)) {
+  if (!canPrune(entry)) {
     void explainNoPrune(services, entry);
     return;
   }
-  const onPlatform = prunesOnPlatform(entry);
+  for (const [at, storage] of deletableStorages(entry.definition, entry.config.policy).entries())
+    await pruneStorage(services, entry, storage, { isMain: at === 0 });
+}
+
+async function pruneStorage(
+  services: Services,
+  entry: ClusterEntry,
+  storage: PrunedStorage,
+  { isMain }: { isMain: boolean },
+): Promise<void> {
+  const { ui } = services;
+  const { name } = entry.config;
+  const { isHosted: onPlatform, policy } = storage;
   const target = {
-    ...(await resolvePruneTarget(services.store, entry, 'storedOrPrompt')),
+    ...(await resolvePruneTarget(services.store, entry, 'storedOrPrompt', storage)),
     policy,
   };
   const rawPlan = await runOperation(
@@ -79,6 +89,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   };
   const deletable = itemsToDelete(plan);
   if (deletable.length === 0 || plan.stopped) {
+    if (!isMain && !plan.stopped) return;
     const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
     void ui[plan.stopped ? 'warn' : 'info'](
       messageFrom(pruneSummary(plan, timeText)),
@@ -87,9 +98,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     return;
   }
   const chosen =
-    deletable.length > MAX_PICK_ITEMS
-      ? deletable
-      : await pickBackupsToDelete(services, plan, onPlatform);
+    deletable.length > MAX_PICK_ITEMS ? deletable : await pickBackupsToDelete(services, plan);
   if (chosen === undefined || chosen.length === 0) return;
   const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
@@ -142,7 +151,7 @@ async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<vo
   }
 }
 
-function pickBackupsToDelete({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
+function pickBackupsToDelete({ ui }: Services, plan: PrunePlan) {
   const items = itemsToDelete(plan).map(({ id, label, created, bytes, why }) => {
     const [name = id, ...facts] = applicableEntries([
       label && labelText(label),
@@ -153,9 +162,7 @@ function pickBackupsToDelete({ ui }: Services, plan: PrunePlan, onPlatform: bool
   });
   return ui.pickMany(items, {
     title: `Prune ${plan.cluster}: ${pruneAmountText(plan)}`,
-    placeHolder: onPlatform
-      ? 'Uncheck backups to keep them for now'
-      : 'Uncheck to keep for now, pin to keep permanently',
+    placeHolder: 'Uncheck to keep for now, pin to keep permanently',
     matchOnDescription: true,
     matchOnDetail: true,
   });

@@ -8,14 +8,12 @@ import { policyStatusOf } from '../../core/policy/policyStatus';
 import type { LastRun } from '../../core/policy/policyStatus';
 import { backupDueOf } from '../../core/schedule/backupDue';
 import { isRunByAgent, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
-import { decideRetention } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { clusterState, hasFailed, silentState } from '../../sheets/clusterState';
 import type { ClusterState, Findings, IdleSchedules } from '../../sheets/clusterState';
-import { prunesOnPlatform } from './pruning';
+import { decisionsOf, lastListedOnPlatform, listedOnPlatform, prunesOnPlatform } from './pruning';
 import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
-import type { HostedPolicyBackups } from './hostedPolicyBackups';
 import type { ScheduledRuns } from './scheduledRuns';
 import { currentVerdict, needsListing } from './currentVerdict';
 import type { HostedStore } from './onDemandStore';
@@ -27,8 +25,8 @@ const TICK_MS = 60_000;
 /** What was computed for a cluster, with its inputs, so that the same inputs are evaluated only once a minute. */
 interface CachedFindings extends Findings {
   inputs: readonly unknown[];
-  /** Those that the policy applies to, if they are known. */
-  backups: readonly PolicyBackup[] | undefined;
+  /** Those in the backup folder and on the platform, as far as they are known. */
+  backups: readonly PolicyBackup[];
   decisions?: ReadonlyMap<string, RetentionDecision>;
 }
 
@@ -53,7 +51,6 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       ScheduledRuns,
       'lastFinished' | 'isRunning' | 'isBackingUp' | 'isRestoring' | 'onDidChange'
     >,
-    private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
     private readonly platforms: Pick<HostedStore, 'of' | 'refresh' | 'onDidChange'>,
   ) {
     super();
@@ -63,10 +60,15 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       ),
       store.onDidObserve((entry) => this.#fireIfChanged(entry)),
       runs.onDidChange(() => this.tick()),
-      hosted.onDidChange((entry) => this.#fireIfChanged(entry)),
-      store.onDidCheck(
-        (entry) => needsListing(entry, platforms.of(entry), new Date()) && platforms.refresh(entry),
-      ),
+      store.onDidCheck((entry) => {
+        // An older listing would make a scheduled backup look missed.
+        const isScheduledThere =
+          prunesOnPlatform(entry) && !!entry.config.policy?.schedules?.length;
+        return (
+          (isScheduledThere || needsListing(entry, platforms.of(entry), new Date())) &&
+          platforms.refresh(entry)
+        );
+      }),
       platforms.onDidChange((entry) => this.#fireIfChanged(entry)),
       vscode.workspace.onDidChangeConfiguration(() => this.tick()),
     );
@@ -112,16 +114,12 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   }
 
   /**
-   * Returns the policy's current decision for a backup in the backup folder, or undefined if no policy applies to it.
+   * Returns the policy's current decision for a backup, or undefined if no policy applies to it.
    */
   decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
-    const { policy } = entry.config;
-    if (policy === undefined || entry.silence || prunesOnPlatform(entry)) return undefined;
+    if (entry.silence) return undefined;
     const cached = this.#findingsOf(entry);
-    if (cached.backups === undefined) return undefined;
-    cached.decisions ??= new Map(
-      decideRetention(policy, cached.backups, timeOn(entry)).decisions.map((one) => [one.id, one]),
-    );
+    cached.decisions ??= decisionsOf(entry, cached.backups, timeOn(entry));
     return cached.decisions.get(id);
   }
 
@@ -160,7 +158,6 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const { policy } = entry.config;
     const now = timeOn(entry);
     const listing = this.platforms.of(entry);
-    const hosted = this.hosted.of(entry);
     const run = policy && this.runs.lastFinished(entry);
     const running = this.runs.isRunning(entry);
     const runsInEditor = areSchedulesEnabled(entry);
@@ -171,7 +168,6 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       entry.unopened,
       listing.backups,
       listing.error,
-      hosted,
       minute,
       run?.id,
       running,
@@ -182,10 +178,14 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
 
     const isListed = entry.listed && backupFolderErrorOf(entry) === undefined;
     const inFolder = isListed ? backupsInFolder(entry) : undefined;
-    const backups = prunesOnPlatform(entry) ? hosted : inFolder;
+    const onPlatform = listedOnPlatform(listing);
+    const ofMainGroup = lastListedOnPlatform(listing)?.filter(
+      ({ part, undated }) => !part && !undated,
+    );
+    const backups = prunesOnPlatform(entry) ? ofMainGroup : inFolder;
     const findings: CachedFindings = {
       inputs,
-      backups,
+      backups: [...(inFolder ?? []), ...(onPlatform ?? [])],
       verdict: currentVerdict(entry, listing, now, runsInEditor || running),
       mistake: entry.server && entry.mistake,
     };

@@ -1,10 +1,16 @@
 import type { PolicyLocation } from '../../runtime/calls/policyOperations';
-import type { HostedBackup } from '../../core/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import type { RetentionDecision } from '../../core/retention/decide';
 import type { HostedListingState } from './onDemandStore';
 import type { ClusterEntry, ClusterStore, SecretSource } from './clusterStore';
-import { decideHosted, noPruningReason } from '../../core/retention/decideHosted';
+import {
+  decideInStorages,
+  deletableStorages,
+  noPruningReason,
+} from '../../core/policy/prunedStorages';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
+import type { PlatformBackup } from '../../core/backups/backup';
 
 type ClusterInfo = Pick<ClusterEntry, 'definition' | 'config'>;
 
@@ -15,8 +21,7 @@ export function prunesOnPlatform({ definition, config }: ClusterInfo): boolean {
 
 /** Whether the policy may delete any backups of a cluster. Some platforms do not allow that. */
 export function canPrune({ definition, config }: ClusterInfo): boolean {
-  if (config.policy === undefined) return false;
-  return !prunesOnPlatform({ definition, config }) || noPruningReason(definition) === undefined;
+  return config.policy !== undefined && deletableStorages(definition, config.policy).length > 0;
 }
 
 /**
@@ -28,52 +33,44 @@ export async function resolvePruneTarget(
   store: Pick<ClusterStore, 'resolve'>,
   entry: ClusterEntry,
   secrets: SecretSource,
+  { isHosted, mode } = { isHosted: prunesOnPlatform(entry), mode: entry.config.policy?.mode },
 ): Promise<PolicyLocation> {
-  const { name, backupFolder, policy } = entry.config;
-  if (!prunesOnPlatform(entry)) return { backupFolder, cluster: name };
-  return { cluster: await store.resolve(entry, secrets), mode: policy?.mode };
+  const { name, backupFolder } = entry.config;
+  if (!isHosted) return { backupFolder, cluster: name };
+  return { cluster: await store.resolve(entry, secrets), mode };
 }
 
 /** An older listing can't predict what the next prune deletes. */
 const MAX_LISTING_AGE_MS = 15 * 60_000;
-const MINUTE_MS = 60_000;
 
-type Listing = Pick<HostedListingState, 'answered' | 'backups' | 'error'>;
-
-interface CachedDecisions {
-  inputs: readonly unknown[];
-  byId: ReadonlyMap<string, RetentionDecision>;
+/** Returns the backups that a platform has listed last. */
+export function lastListedOnPlatform(
+  listing: Partial<HostedListingState>,
+): PlatformBackup[] | undefined {
+  const { backups, mainGroup, warnings = [] } = listing;
+  if (backups === undefined || mainGroup?.error) return undefined;
+  return platformBackupsOf({ ...listing, backups, warnings });
 }
 
-/**
- * Caches the retention decisions for backups on platforms, so that they are computed once for each listing, not for
- * each row.
- */
-export class HostedRetentionCache {
-  readonly #cache = new WeakMap<readonly HostedBackup[], CachedDecisions>();
+/** Like `lastListedOnPlatform`, unless the listing may be outdated. */
+export function listedOnPlatform(
+  listing: Partial<HostedListingState>,
+  now = new Date(),
+): PlatformBackup[] | undefined {
+  const age = Math.abs(now.getTime() - (listing.answered ?? 0));
+  return listing.error || age > MAX_LISTING_AGE_MS ? undefined : lastListedOnPlatform(listing);
+}
 
-  /**
-   * Returns the policy's current decision for a backup. Undefined if the policy does not apply to the platform, if the
-   * platform deletes backups itself or forbids deletion, or if the listing may be outdated.
-   */
-  decisionFor(
-    { definition, config }: Pick<ClusterEntry, 'definition' | 'config'>,
-    { answered, backups, error }: Listing,
-    id: string,
-    now: Date,
-  ): RetentionDecision | undefined {
-    const { policy } = config;
-    if (policy === undefined || !prunesOnPlatform({ definition, config })) return undefined;
-    if (!canPrune({ definition, config })) return undefined;
-    if (backups === undefined || error !== undefined || answered === undefined) return undefined;
-    if (Math.abs(now.getTime() - answered) > MAX_LISTING_AGE_MS) return undefined;
-    const inputs = [policy, definition, Math.floor(now.getTime() / MINUTE_MS)];
-    let cached = this.#cache.get(backups);
-    if (cached?.inputs.every((input, at) => input === inputs[at]) !== true) {
-      const { decisions } = decideHosted(definition, policy, backups, now);
-      cached = { inputs, byId: new Map(decisions.map((one) => [one.id, one])) };
-      this.#cache.set(backups, cached);
-    }
-    return cached.byId.get(id);
-  }
+/** Returns the decisions by ID, for the backups that the policy applies to, and for those that we can't delete. */
+export function decisionsOf(
+  { definition, config }: ClusterInfo,
+  backups: readonly PolicyBackup[],
+  now: Date,
+): Map<string, RetentionDecision> {
+  const storages = config.policy ? deletableStorages(definition, config.policy) : [];
+  const { decisions } = decideInStorages(storages, backups, now);
+  const why = noPruningReason(definition);
+  for (const { id, hosted } of backups)
+    if (hosted && why) decisions.push({ id, keep: true, keptBy: ['platform'], why });
+  return new Map(decisions.map((decision) => [decision.id, decision]));
 }

@@ -5,14 +5,11 @@ import { hostedPolicyBackup } from '../../core/backups/hostedPolicy';
 import { commands } from '../../ids';
 import { hostedPartRow, hostedRow } from '../../sheets/rows/hostedRow';
 import { ageText } from '../../text/figures';
-import { HostedRetentionCache } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { HostedListingState } from '../store/onDemandStore';
 import { hostedMenu } from './menus';
 import type { SheetNode } from './nodes';
 import { newestAndOlder, problemCounts } from './olderBackups';
-
-const decisions = new HostedRetentionCache();
 
 /**
  * Whether the configuration or version simply has no such backups, which is not a failure. A refused login is a failure
@@ -104,7 +101,6 @@ function backupNode(
           entry,
           hosted,
           error: platformErrorOf(entry, listing),
-          decision: decisions.decisionFor(entry, listing, hosted.id, now),
         },
         now,
       ),

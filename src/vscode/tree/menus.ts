@@ -11,7 +11,6 @@ import { contextValue } from './nodes';
 export function clusterMenu(entry: ClusterEntry): string {
   return contextValue('cluster', {
     leaderless: healthText(entry) === 'no leader' && CAN.recover(entry),
-    retention: CAN.retention(entry),
     restores: canRestore(entry),
     inside: CAN.inside(entry),
     unrestored:

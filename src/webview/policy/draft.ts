@@ -17,8 +17,12 @@ export interface PolicySubject extends Partial<RetentionOfKind> {
 
 export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): PolicySubject[] {
   if (at === undefined) return [];
-  if (!settings) return [{ id: 'cluster', storage: 'backupFolder', own, inherited }];
-  return settings.kinds.map((kind) => ({ ...kind, storage: 'platform', own: kind.policy }));
+  const kinds = (settings?.kinds ?? []).map((kind): PolicySubject => ({
+    ...kind,
+    storage: 'platform',
+    own: kind.policy,
+  }));
+  return [{ id: 'cluster', storage: 'backupFolder', own, inherited }, ...kinds];
 }
 
 /** The form's input, which may be invalid. The file's default applies if `rows` is missing or a field is empty. */
@@ -36,6 +40,7 @@ export interface ScheduleRow {
 
 /** The label of each field, and its default. */
 export const POLICY_FIELDS = {
+  keepManual: ['Manual backups: a number, or an age such as 2w', 'all'],
   manualCount: ['Made by hand: keep the newest', 'all'],
   maxBackups: ['In total: keep at most', 'no limit'],
   timeZone: ['Time zone', 'UTC'],
@@ -71,13 +76,25 @@ export function toDraft({ own, storage }: Pick<PolicySubject, 'own' | 'storage'>
   return { rows: own?.schedules?.map(rowOf), lines };
 }
 
-/** A draft that was stored as text, possibly by another version. */
-export function parseDraft(text: string): PolicyDraft | undefined {
+/** By the ID of their subject. */
+export type Drafts = Partial<Record<string, PolicyDraft>>;
+
+/** Drafts that were stored as text. Earlier versions stored only that of the cluster. */
+export function parseDrafts(text: string): Drafts {
   try {
-    const { rows, lines } = JSON.parse(text) as PolicyDraft;
-    return { rows: Array.isArray(rows) ? rows : undefined, lines: { ...lines } };
+    const stored = JSON.parse(text) as object;
+    const drafts = Object.entries('lines' in stored ? { cluster: stored } : stored) as [
+      string,
+      PolicyDraft,
+    ][];
+    return Object.fromEntries(
+      drafts.map(([id, { rows, lines }]) => [
+        id,
+        { rows: Array.isArray(rows) ? rows : undefined, lines: { ...lines } },
+      ]),
+    );
   } catch {
-    return undefined;
+    return {};
   }
 }
 
@@ -133,6 +150,7 @@ function draftToPolicy(
   const number = (line: PolicyField) => (lines[line] ? Number(lines[line]) : undefined);
   return defined({
     schedules: rows?.map((row) => ({ interval: row.every + row.unit, count: Number(row.kept) })),
+    keepManual: number('keepManual') || text('keepManual'),
     manualCount: number('manualCount'),
     maxBackups: number('maxBackups'),
     timeZone: text('timeZone'),
@@ -161,6 +179,8 @@ function countProblem(text: string): string | undefined {
 function fieldProblem(line: PolicyField, text: string): string | undefined {
   const number = /^(0|[1-9]\d{0,5})(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
   switch (line) {
+    case 'keepManual':
+      return /^(all|[1-9]\d{0,5})$/.test(text) ? undefined : intervalProblem(text, 'backupFolder');
     case 'manualCount':
     case 'maxBackups':
       return countProblem(text);
@@ -262,11 +282,26 @@ export function effectiveRows(
   return rows ?? toDraft({ own: inherited, storage }).rows ?? [];
 }
 
-/** A preset also turns on verification, unless that is already set. */
+const PRESET_VERIFICATION = '30d';
+
+/** Turning a schedule on also turns on verification, unless that is already set. Changing a schedule does not. */
 export function withPreset(
-  { lines }: PolicyDraft,
+  draft: PolicyDraft,
   rows: ScheduleRow[],
-  { inherited }: PolicySubject,
+  subject: PolicySubject,
 ): PolicyDraft {
-  return { rows, lines: lines.every || inherited?.verify ? lines : { ...lines, every: '30d' } };
+  const { lines } = draft;
+  const isSettled =
+    effectiveRows(draft, subject).length > 0 || lines.every || subject.inherited?.verify;
+  return { rows, lines: isSettled ? lines : { ...lines, every: PRESET_VERIFICATION } };
+}
+
+/** Also takes back the verification that `withPreset` has added. */
+export function withoutSchedules(
+  { lines }: PolicyDraft,
+  { own, inherited }: PolicySubject,
+): PolicyDraft {
+  const isAdded = lines.every === PRESET_VERIFICATION && !own?.verify;
+  // An empty list is written only if it replaces other schedules.
+  return { rows: inherited?.schedules && [], lines: isAdded ? { ...lines, every: '' } : lines };
 }

@@ -1,18 +1,12 @@
-import type { ComponentChild } from 'preact';
-import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import { UNIT_NAMES } from '../../core/time/interval';
 import { retentionPolicyText } from '../../sheets/retention';
 import { Button, Expander, IconButton, Select, TextField } from '../components/controls';
 import {
-  DURATIONS,
-  FREQUENCIES,
   POLICY_FIELDS,
   fieldLabel,
-  PRESETS,
   effectiveRows,
   presetOf,
   valueSourceText,
-  withPreset,
   withNextSchedule,
 } from './draft';
 import type {
@@ -22,26 +16,18 @@ import type {
   ScheduleRow,
   PolicySubject,
 } from './draft';
+import { ManualQuestion, ScheduleQuestion } from './questions';
+import type { QuestionProps } from './questions';
 
-interface Props {
-  shown: ShownPolicy;
-  subject: PolicySubject;
-  draft: PolicyDraft;
+interface Props extends QuestionProps {
   problems: DraftValidation['problems'];
   /** Why the form is read-only, if it is. */
   locked: string | undefined;
-  /**
-   * @param part the part of the form that was changed
-   * @param focus the selector of the control to focus
-   */
-  onChange: (draft: PolicyDraft, part: string, focus?: string) => void;
-  /** Renders the effect of the change, if this part was changed last. */
-  effectAt: (part: string) => ComponentChild;
 }
 
 /** A platform has only the first group. */
 const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = [
-  ['How many backups to keep', ['manualCount', 'maxBackups']],
+  ['How many backups to keep', ['keepManual', 'manualCount', 'maxBackups']],
   ['When to make backups', ['timeZone', 'jitter', 'mode', 'retries']],
   [
     'Verification',
@@ -64,19 +50,26 @@ export function PolicyFields(props: Props) {
       {effectAt('schedules')}
     </fieldset>
   );
+  // `keepManual` has replaced `manualCount`, except on a platform and in files that have it.
+  const isPlatform = subject.storage === 'platform';
+  const hasCount = (subject.own?.manualCount ?? subject.inherited?.manualCount) !== undefined;
+  const isShown = (line: PolicyField) =>
+    isPlatform ? line !== 'keepManual' : line !== 'manualCount' || hasCount;
   const groups = GROUPS.map(([title, lines, hint]) => (
     <fieldset>
       <legend>{title}</legend>
       {hint && <p class="muted">{hint}</p>}
-      {lines.map((line) => [<PolicyFieldInput {...props} line={line} />, effectAt(line)])}
+      {lines
+        .filter(isShown)
+        .map((line) => [<PolicyFieldInput {...props} line={line} />, effectAt(line)])}
     </fieldset>
   ));
   const lockedText = (
-    <p id="locked" hidden>
-      {locked}
+    <p id="locked" hidden={locked === undefined}>
+      {locked && `These settings are read-only. ${locked}`}
     </p>
   );
-  if (subject.storage === 'platform') {
+  if (isPlatform) {
     const lead = leadText(subject);
     return (
       <>
@@ -90,12 +83,13 @@ export function PolicyFields(props: Props) {
   const rows = effectiveRows(draft, subject);
   const invalid = Object.keys(problems);
   const setCount = Object.entries(draft.lines).filter(
-    ([line, value]) => line !== 'at' && value,
+    ([line, value]) => line !== 'at' && line !== 'keepManual' && value,
   ).length;
   return (
     <>
       {lockedText}
-      <MainQuestion {...props} />
+      <ManualQuestion {...props} />
+      <ScheduleQuestion {...props} />
       <Expander
         id="schedules"
         title="Edit schedules"
@@ -126,66 +120,6 @@ function leadText({ isDefault, policy }: PolicySubject): string | undefined {
   return policy && `Current policy: ${retentionPolicyText(policy)}`;
 }
 
-/** Asks how often to back up and how long to keep the backups, and fills in the schedules. */
-function MainQuestion({ shown, subject, draft, onChange, effectAt }: Props) {
-  const rows = effectiveRows(draft, subject);
-  const current = presetOf(rows);
-  const answer = (
-    often: string = current?.often ?? 'd',
-    long: string = current?.long ?? 'year',
-  ) => {
-    const preset = PRESETS.find((one) => one.often === often && one.long === long);
-    // An empty list is written only if it replaces other schedules.
-    const never = { ...draft, rows: subject.inherited?.schedules && [] };
-    onChange(preset ? withPreset(draft, preset.rows, subject) : never, 'question');
-  };
-  const isCustom = rows.length > 0 && !current;
-  const optionsOf = (labels: Record<string, string>) =>
-    Object.entries(labels).map(([value, label]) => ({ value, label }));
-  return (
-    <div class="main-question">
-      <div class="actions">
-        <Select<string>
-          label="Back up"
-          value={current?.often ?? (isCustom ? 'custom' : 'never')}
-          options={optionsOf({
-            never: shown.platform?.settings ? 'only by the platform' : 'only by hand',
-            ...FREQUENCIES,
-            ...(isCustom && { custom: 'by custom schedules' }),
-          })}
-          disabled={!!shown.busy}
-          onChange={(often) => answer(often)}
-        />
-        <Select<string>
-          label="Keep backups for"
-          value={current?.long ?? ''}
-          options={optionsOf({
-            ...DURATIONS,
-            ...(!current && { '': isCustom ? 'a custom time' : '(choose)' }),
-          })}
-          disabled={!!shown.busy}
-          onChange={(long) => answer(undefined, long)}
-        />
-      </div>
-      <p class="muted" aria-live="polite">
-        {answerText(rows, draft.rows === undefined)}
-      </p>
-      {effectAt('question')}
-    </div>
-  );
-}
-
-function answerText(rows: readonly ScheduleRow[], isInherited: boolean): string {
-  if (rows.length === 0) return 'No automatic backups yet.';
-  const source = isInherited ? 'This is the default of the configuration file.' : '';
-  if (!presetOf(rows)) return source;
-  const schedules = rows.map(({ every, unit, kept }) => ({
-    interval: every + unit,
-    count: Number(kept),
-  }));
-  return `Backups that are kept: ${retentionPolicyText({ schedules }).toLowerCase()} ${source}`;
-}
-
 function PolicyFieldInput(props: Props & { line: PolicyField }) {
   const { line, shown, subject, draft, problems, locked } = props;
   const value = draft.lines[line] ?? '';
@@ -203,7 +137,7 @@ function PolicyFieldInput(props: Props & { line: PolicyField }) {
   const modes = [{ id: '', title: '(default)' }, ...(shown.modes ?? [])];
   const options = modes.map(({ id, title }) => ({ value: id, label: title }));
   if (!modes.some(({ id }) => id === value)) options.push({ value, label: value });
-  const inputMode = line === 'timeZone' ? 'text' : 'numeric';
+  const inputMode = line === 'timeZone' || line === 'keepManual' ? 'text' : 'numeric';
   return (
     <div>
       {line === 'mode' ? (

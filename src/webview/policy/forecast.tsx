@@ -20,6 +20,7 @@ import type { PolicySubject } from './draft';
 import { forecastMarks, forecastRange, ruleCountsText } from './forecastMarks';
 import { timeRangeOf } from './spans';
 import type { Span } from './spans';
+import { backupsIn, prunedStorages } from '../../core/policy/prunedStorages';
 
 interface Props {
   shown: ShownPolicy;
@@ -64,14 +65,19 @@ export function Forecast(props: Props) {
   );
 }
 
+const areBackupsKnown = ({ backups }: ShownPolicy, { storage, existing }: PolicySubject) =>
+  (storage === 'platform' ? existing : backups) !== undefined;
+
 function noteText({ shown, subject, policies, isStale }: Props): string {
   const zone = [...policies.values()].at(-1)?.timeZone ?? 'UTC';
   const local = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return applicableEntries([
-    (subject.existing ?? shown.backups)
+    areBackupsKnown(shown, subject)
       ? 'Future backups made by hand are not included.'
       : 'Existing backups could not be read, so only future backups are shown.',
-    shown.platform?.settings && 'The platform’s own retention is not included.',
+    subject.storage !== 'platform' &&
+      shown.platform?.settings &&
+      'The platform’s own retention is not included.',
     isStale && 'Some fields are not valid: the last valid values are shown.',
     subject.storage === 'backupFolder' &&
       zone !== local &&
@@ -84,10 +90,12 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const { shown, subject, from, policies, span, group } = props;
   const { until } = timeRangeOf(from, span);
   const versionOf = ([title, policy]: [string, EditedPolicy]) => {
-    const { backups: inBackupFolder = [], key = '' } = shown;
-    const backupFolder = shown.settings
-      ? undefined
-      : forecastBackupFolder(policy, inBackupFolder, from, until, { key });
+    const { backups: ours = [], key = '', modes = [] } = shown;
+    const [storage] = prunedStorages(modes, policy);
+    const backupFolder =
+      subject.storage === 'platform'
+        ? undefined
+        : forecastBackupFolder(policy, backupsIn(storage, ours), from, until, { key });
     const onPlatform = byGroup(subject.existing ?? []).get(group) ?? [];
     const backups =
       backupFolder?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
@@ -100,9 +108,9 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const max = Math.floor((until.getTime() - from.getTime()) / span.step);
   // The end shows best how the backups thin out with age.
   const [position, setPosition] = useState(max);
-  const areKnown = (subject.existing ?? shown.backups) !== undefined;
+  const areKnown = areBackupsKnown(shown, subject);
   if (areKnown && versions.every(({ backups }) => backups.length === 0))
-    return <p>There are no backups, and none will be made.</p>;
+    return <p>This policy has no backups, and none will be made.</p>;
   const moveTo = (to: number) => setPosition(Math.min(max, Math.max(0, Math.round(to))));
   const onKeyDown = (event: KeyboardEvent) => {
     const steps = { PageUp: span.page, PageDown: -span.page }[event.key];

@@ -20,11 +20,11 @@ import {
   forecastSection,
   prunedTable,
 } from '../../sheets/policyForecast';
-import { Age, Button, Icon, Region } from '../components/controls';
+import { Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
-import { validateDraft, toDraft, isUnchanged, parseDraft, subjectsOf } from './draft';
-import type { PolicyDraft, PolicySubject } from './draft';
+import { validateDraft, toDraft, isUnchanged, parseDrafts, subjectsOf } from './draft';
+import type { Drafts, PolicyDraft, PolicySubject } from './draft';
 import { PolicyFields } from './fields';
 import { Forecast } from './forecast';
 import { spansFor, timeRangeOf } from './spans';
@@ -35,10 +35,15 @@ const DEBOUNCE_MS = 150;
 const send: (request: PolicyRequest) => void = post;
 const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
 
-/** The form for a cluster's policy, and for a platform's retention with a tab for each kind of environment. */
+/** Lets the editor store the unsaved input of all tabs. */
+function keep(drafts: Drafts): void {
+  send({ type: 'keep', draft: Object.values(drafts).some(Boolean) ? JSON.stringify(drafts) : '' });
+}
+
+/** The form for a cluster's policy. A platform's own limits have a tab for each kind of environment. */
 function PolicyPage() {
   const [shown, setShown] = useState<ShownPolicy>();
-  const [drafts, setDrafts] = useSavedState<Partial<Record<string, PolicyDraft>>>('drafts', {});
+  const [drafts, setDrafts] = useSavedState<Drafts>('drafts', {});
   const [tab, setTab] = useSavedState('tab', '');
   const [focus, setFocus] = useState<{ on: string | undefined }>();
   useLayoutEffect(() => {
@@ -47,15 +52,14 @@ function PolicyPage() {
     element?.focus();
   }, [focus]);
   useMessages(({ shown: next }: { shown: ShownPolicy }) => {
-    const nextDrafts = { ...drafts };
-    if (!shown && next.draft) nextDrafts['cluster'] ??= parseDraft(next.draft);
+    const nextDrafts = { ...(!shown && next.draft ? parseDrafts(next.draft) : {}), ...drafts };
     for (const subject of subjectsOf(next)) {
       const draft = nextDrafts[subject.id];
       if (!draft || (next.saved !== subject.id && !isUnchanged(draft, subject))) continue;
       nextDrafts[subject.id] = undefined;
-      send({ type: 'keep', draft: '' });
+      keep(nextDrafts);
     }
-    if (!nextDrafts['cluster']) delete next.draft;
+    if (!Object.values(nextDrafts).some(Boolean)) delete next.draft;
     if (next.review && next.review.number !== shown?.review?.number) {
       setTab(next.review.kind);
       setFocus({ on: '#review-title' });
@@ -74,8 +78,9 @@ function PolicyPage() {
 
   const onChange = (input: PolicyDraft, on?: string) => {
     const draft = isUnchanged(input, subject) ? undefined : input;
-    setDrafts({ ...drafts, [subject.id]: draft });
-    send({ type: 'keep', draft: draft ? JSON.stringify(draft) : '' });
+    const nextDrafts = { ...drafts, [subject.id]: draft };
+    setDrafts(nextDrafts);
+    keep(nextDrafts);
     // "Saved" and "Not saved yet" were about the input before this change.
     const { saved, draft: restored, ...rest } = shown;
     if (saved ?? restored) setShown(rest);
@@ -97,7 +102,7 @@ function PolicyPage() {
   return (
     <SheetView sheet={policyFormSheet(shown)} onAction={onAction}>
       {shown.settings && (
-        <div role="tablist" aria-label="Kinds of environments" onKeyDown={onKeyDown}>
+        <div role="tablist" aria-label="Parts of the policy" onKeyDown={onKeyDown}>
           {subjects.map(({ id, title }, index) => (
             <button
               role="tab"
@@ -107,7 +112,7 @@ function PolicyPage() {
               tabIndex={id === subject.id ? 0 : -1}
               onClick={() => select(index)}
             >
-              {title}
+              {title ? `${title} limits` : 'Cluster Backup'}
               {drafts[id] && ' · edited'}
             </button>
           ))}
@@ -161,7 +166,8 @@ function Form(props: {
     props.onChange(toDraft(subject), fallbackFocusSelector(shown));
     announceToScreenReader('Your changes were undone.');
   };
-  const locked = settings?.editable === true ? undefined : settings?.editable;
+  const isPlatform = subject.storage === 'platform';
+  const locked = !isPlatform || settings?.editable === true ? undefined : settings?.editable;
   const status = input ? statusText(Object.keys(problems).length) : 'No unsaved changes.';
   const canReview = !!input && !!edited && !busy;
   const save = () => {
@@ -177,13 +183,15 @@ function Form(props: {
     addEventListener('keydown', saveByKey);
     return () => removeEventListener('keydown', saveByKey);
   });
-  const title = subject.title ? `Policy of ${subject.title}` : 'How often, and for how long?';
+  const title = subject.title
+    ? `What the platform keeps for ${subject.title}`
+    : 'Retention and schedule';
   return (
     <>
       {review?.kind === subject.id ? (
         <Review {...review} title={subject.title} busy={busy} />
       ) : (
-        <Region id="policy" title={title} subtitle={settings && ['Read ', <Age time={at} />]}>
+        <Region id="policy" title={title}>
           <PolicyFields
             shown={shown}
             subject={subject}
@@ -271,9 +279,9 @@ function buildPreview(
   const pruned = prunedTable(shown, before, after);
   const view = (
     <>
+      {pruned.rows.length > 0 && <TableView table={pruned} />}
       {forecast}
       <SectionView {...forecastSection(shown, before, after)} />
-      {pruned.rows.length > 0 && <TableView table={pruned} />}
     </>
   );
   return { view, effect: after && policyChangeText(shown, before, after) };
@@ -286,12 +294,12 @@ type ReviewProps = NonNullable<ShownPolicy['review']> & {
 
 function Review({ title, items, request, asks, number, busy }: ReviewProps) {
   const isBlocked = items.some(({ severity }) => severity === 'blocker');
-  const noWarnings = request ? 'No warnings.' : 'No backups will be deleted.';
+  const noWarnings = request ? 'No warnings.' : 'Saving deletes no backup.';
   const actions = [
     {
       id: 'save',
       on: String(number),
-      title: `${request ? 'Send' : 'Save'}${asks ? '…' : ''}`,
+      title: asks ? 'Save…' : 'Save',
       icon: request ? 'cloud-upload' : 'save',
       hint: asks ? 'Asks you to confirm first' : 'Writes the file',
       primary: !isBlocked,

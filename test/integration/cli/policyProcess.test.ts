@@ -30,6 +30,21 @@ describe('The policy commands as a process', function () {
   });
   after(() => folder.remove());
 
+  it('apply keepManual after each backup, without an agent', async () => {
+    const at = new CliWorkspace(join(folder.path, 'manual'));
+    await at.configure({
+      prod: { system: 'consul', address: consul.address, policy: { keepManual: 1 } },
+    });
+    const first = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest;
+    await at.run(['pin', first.id]);
+    assert.doesNotMatch((await at.run(['backup', 'prod'])).err, /Deleted/);
+    assert.match((await at.run(['backup', '--all'])).err, /Deleted 1 backup of cluster "prod"/);
+    assert.equal((await at.backupFolderFiles()).length, 4);
+    assert.equal((await at.run(['verify', first.id])).code, 0);
+    const status = await at.run(['status']);
+    assert.equal(status.code, 0, status.out + status.err);
+  });
+
   it('pin, prune and verify what is due, with the right exit codes', async () => {
     const at = new CliWorkspace(join(folder.path, 'one'));
     at.usesProcesses = true;

@@ -50,6 +50,17 @@ describe('DC/OS: a schedule with the backup service', function () {
     assert.deepEqual(await names(), ['auto-1d-260104020000', 'by-hand']);
   });
 
+  it('prunes its own manual backups only with keepManual, and never those of others', async () => {
+    site.server.addBackup('of-others', { timestamp: '2020-01-01T02:00:00.000000001Z' });
+    const cluster = await site.cluster();
+    for (const label of ['first', 'second'])
+      await site.operations.backup({ cluster, label }, site.context());
+    await site.operations.prune({ cluster, policy: { manualCount: 1 } }, site.context());
+    assert.deepEqual(await names(), ['second', 'first', 'of-others']);
+    await site.operations.prune({ cluster, policy: { keepManual: 1 } }, site.context());
+    assert.deepEqual(await names(), ['second', 'of-others']);
+  });
+
   it('fails when the service fails, and makes a new backup on the next attempt', async () => {
     const since = new Date();
     site.server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });

@@ -30,7 +30,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
   it('lists the backups that an edit would delete before it is saved, and asks for a review', async () => {
     await show();
     await kept(1).fill('10');
-    const gone = screen.page.getByRole('table', { name: 'Backups deleted at the next prune' });
+    const gone = screen.page.getByRole('table', { name: 'Backups that will be deleted' });
     await gone.waitFor();
     assert.equal(await gone.locator('tbody tr').count(), 13);
     assert.match(await gone.innerText(), /limit of 10 for 1h/);
@@ -53,7 +53,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     await show();
     await kept(1).fill('10');
     const told = screen.page.locator('#effect');
-    await told.getByText('13 of 26 backups will be deleted').waitFor();
+    await told.getByText('Saving deletes 13 backups, the oldest from').waitFor();
     for (const one of [kept(1), told, button('Review the Change…')]) {
       const box = await one.boundingBox();
       assert.ok(box !== null && box.y > 0 && box.y + box.height <= 700, JSON.stringify(box));
@@ -137,11 +137,11 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
       .waitFor();
     assert.equal(await screen.page.getByRole('textbox').count(), 0);
     const often = screen.page.getByRole('combobox', { name: 'Back up' });
-    const long = screen.page.getByRole('combobox', { name: 'Keep backups for' });
+    const long = screen.page.getByRole('combobox', { name: 'Keep these for' });
     await often.selectOption('every day');
     assert.equal(await long.inputValue(), 'year');
     await screen.page.getByLabel('Time of day').waitFor();
-    await screen.page.getByText('every day × 7, every week × 4, every month × 12.').waitFor();
+    await screen.page.getByText('Keeps 7 daily, 4 weekly, 12 monthly backups.').waitFor();
     await screen.page.getByText('Edit schedules').click();
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 3);
     await long.selectOption('a month');
@@ -151,10 +151,10 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     await screen.page.getByText('VS Code or an agent must run the schedules.').waitFor();
   });
 
-  it('turns off the file’s schedules for "only by hand"', async () => {
+  it('turns off the file’s schedules for "off"', async () => {
     const { own: _, ...rest } = shownPolicy();
     await show({ ...rest, inherited: { schedules: [{ interval: '1d', count: 7 }] } });
-    await screen.page.getByRole('combobox', { name: 'Back up' }).selectOption('only by hand');
+    await screen.page.getByRole('combobox', { name: 'Back up' }).selectOption('off');
     await button('Review the Change…').click();
     assert.deepEqual(await last(), { type: 'review', kind: 'cluster', edited: { schedules: [] } });
   });
@@ -201,11 +201,27 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     assert.deepEqual(await last(), { type: 'setting' });
   });
 
-  it('leads to the platform’s own settings, and also offers schedules', async () => {
-    await show(shownPolicy({ platform: { settings: true }, own: { schedules: [] } }));
-    await button('Edit Retention on the Platform…').click();
-    assert.deepEqual(await last(), { type: 'platform' });
-    await screen.page.getByText('Edit schedules').waitFor();
+  it('changes the retention of manual backups without a schedule or verification', async () => {
+    const backups = backupsEvery(96, 4).map((backup) => ({ ...backup, scheduled: false }));
+    await show(shownPolicy({ own: {}, inherited: {}, backups }));
+    const often = screen.page.getByRole('combobox', { name: 'Back up' });
+    await often.selectOption('every day');
+    await often.selectOption('off');
+    await screen.page.getByLabel('Keep manual backups').selectOption('for a week');
+    await screen.page.getByText('Saving deletes 2 backups, the oldest from 21 Apr').waitFor();
+    await screen.page.getByRole('cell', { name: 'With the first backup after 6 May' }).waitFor();
+    await button('Save').click();
+    assert.deepEqual(await last(), {
+      type: 'review',
+      kind: 'cluster',
+      edited: { keepManual: '1w' },
+      saves: true,
+    });
+  });
+
+  it('says that a platform does not allow deleting', async () => {
+    await show(shownPolicy({ platform: { settings: false, refusal: 'UCP refuses' } }));
+    await screen.page.getByText('UCP refuses, so only those in the backup folder').waitFor();
   });
 
   it('keeps the edits if the file was changed meanwhile @once', async () => {

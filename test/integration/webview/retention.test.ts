@@ -11,7 +11,9 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
-  beforeEach(async () => (screen = await ScreenPage.open('policy')));
+  beforeEach(
+    async () => (screen = await ScreenPage.open('policy', { kept: { tab: 'production' } })),
+  );
   afterEach(async () => {
     const { browserErrors } = screen;
     await screen.close();
@@ -196,7 +198,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   it('switches environment types with the arrow keys, names the default, and keeps edits', async () => {
     await show();
     await kept(1).fill('3');
-    await screen.page.getByRole('tab', { name: 'Production · edited' }).focus();
+    await screen.page.getByRole('tab', { name: 'Production limits · edited' }).focus();
     await screen.page.keyboard.press('ArrowRight');
     const staging = screen.page.getByRole('tab', { name: 'Staging' });
     assert.equal(await staging.getAttribute('aria-selected'), 'true');
@@ -208,20 +210,24 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     await screen.page.getByText('could not be read').waitFor();
     await drawing().getByText('0 backups').waitFor();
     await screen.page.keyboard.press('ArrowRight');
+    await screen.page.getByText('number of manual backups (Production: 2, Staging: 1,').waitFor();
+    await screen.page.keyboard.press('ArrowRight');
     assert.equal(await kept(1).inputValue(), '3');
     assert.equal(await screen.page.getByText('Default policy of the platform').count(), 0);
 
     const again = await ScreenPage.open('policy', { kept: await screen.kept() });
     await again.reply({ type: 'policy', shown: shownRetention() });
-    await again.page.getByRole('tab', { name: 'Production · edited' }).waitFor();
+    await again.page.getByRole('tab', { name: 'Production limits · edited' }).waitFor();
     await again.close();
   });
 
   it('is read-only if the platform allows no changes, with the reason on top', async () => {
     const reason = 'The plan of this project does not let it be changed.';
     await show({ settings: retentionSettings({ editable: reason }) });
-    await screen.page.getByRole('region', { name: 'These settings are read-only' }).waitFor();
-    assert.equal(await screen.page.locator('#locked').innerText(), reason);
+    assert.equal(
+      await screen.page.locator('#locked').innerText(),
+      `These settings are read-only. ${reason}`,
+    );
     assert.equal(await screen.page.locator('input.text:not([readonly])').count(), 0);
     assert.equal(await screen.page.locator('fieldset select:enabled').count(), 0);
     assert.match((await kept(1).getAttribute('aria-describedby')) ?? '', /\blocked\b/);
@@ -248,7 +254,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     ]);
     await button('Show Difference').click();
     assert.deepEqual(await last(), { type: 'diff' });
-    await button('Send…').click();
+    await button('Save…').click();
     assert.deepEqual(await last(), { type: 'save', on: '4' });
     await button('Back').click();
     assert.deepEqual(await last(), { type: 'back' });
@@ -262,7 +268,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     await show({
       review: { ...retentionPlan({ items: [blocker] }), kind: 'production', asks: true, number: 1 },
     });
-    assert.ok(await button('Send…').isDisabled());
+    assert.ok(await button('Save…').isDisabled());
     await screen.page.getByText('The change can’t be sent:').waitFor();
     assert.ok(await button('Back').isEnabled());
   });
@@ -303,7 +309,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   it('can be cancelled while loading, and shows a failure with its code and next step @once', async () => {
     await screen.reply({
       type: 'policy',
-      shown: { cluster: 'shop', system: 'Upsun', busy: 'reading' },
+      shown: { cluster: 'shop', system: 'Upsun', platform: { settings: true }, busy: 'reading' },
     });
     await button('Cancel').click();
     assert.deepEqual(await last(), { type: 'cancel' });

@@ -67,6 +67,7 @@ export function shownRetention(changes: Partial<ShownPolicy> = {}): ShownPolicy 
   return {
     cluster: 'shop',
     system: 'Upsun / Platform.sh',
+    platform: { settings: true },
     settings: retentionSettings(),
     at: READ_AT,
     ...changes,

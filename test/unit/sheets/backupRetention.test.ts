@@ -5,6 +5,7 @@ import { decideRetention } from '../../../src/core/retention/decide';
 import { factsWithValues } from '../../../src/core/sheet';
 import { retentionSection } from '../../../src/sheets/backupRetention';
 import { sampleBackup } from '../../support/editor/entries';
+import type { PolicyBackup } from '../../../src/core/backups/policyBackup';
 
 describe('The retention on the page of a backup', () => {
   /** A Sunday. */
@@ -12,9 +13,16 @@ describe('The retention on the page of a backup', () => {
   const now = new Date('2026-05-03T13:00:00Z');
   const daily = { interval: '1d', count: 7 };
 
-  function textsOf(policy: ClusterConfig['policy'], fields: Partial<Manifest> = {}): string {
+  function textsOf(
+    policy: ClusterConfig['policy'],
+    fields: Partial<Manifest> = {},
+    more: Partial<PolicyBackup> = {},
+  ): string {
     const verification = { at: created, by: '', result: 'ok' } as const;
-    const backup = sampleBackup({ created, verification, origin: { kind: 'schedule' }, ...fields });
+    const backup = {
+      ...sampleBackup({ created, verification, origin: { kind: 'schedule' }, ...fields }),
+      ...more,
+    };
     const [decision] = decideRetention(policy, [backup], now).decisions;
     const { facts } = retentionSection(
       backup,
@@ -30,7 +38,7 @@ describe('The retention on the page of a backup', () => {
   it('names the day, and the schedule that keeps it longest', () => {
     assert.match(
       textsOf({ at: '12:00', schedules: [daily] }),
-      /^Until about 1[01] May, by the daily schedule; Keeps 7 daily$/,
+      /^Until about 1[01] May, by the daily schedule; Scheduled backups: 7 daily$/,
     );
     assert.match(
       textsOf({ at: '12:00', schedules: [{ interval: '1w', count: 4 }, daily] }),
@@ -43,6 +51,31 @@ describe('The retention on the page of a backup', () => {
     assert.match(textsOf({ schedules: [daily] }, manual), /^Until you delete it/);
     assert.match(textsOf({ maxBackups: 9 }, manual), /^At least until .* more than 9 backups/);
     assert.match(textsOf(undefined), /^Until you delete it/);
-    assert.match(textsOf({ manualCount: 3 }, manual), /^Until newer backups replace it: .*1 of 3/);
+    assert.match(textsOf({ manualCount: 3 }, manual), /^Until 3 more manual backups are made/);
+  });
+
+  it('names whatever ends a manual backup first', () => {
+    const kept = (policy: ClusterConfig['policy'], facts: Partial<PolicyBackup>) =>
+      textsOf(policy, { origin: { kind: 'manual' } }, { hosted: true, ...facts });
+    assert.match(kept({ keepManual: '1w' }, {}), /^Until 1[01] May; Manual backups: for a week$/);
+    assert.match(kept(undefined, { pushedOutAfter: 2 }), /^Until 2 more manual backups are made;/);
+    assert.match(kept({ keepManual: 1 }, { pushedOutAfter: 2 }), /^Until 1 more manual backup is/);
+    assert.match(
+      kept({ keepManual: '1w' }, { pushedOutAfter: 2 }),
+      /^Until 1[01] May, or until 2 more/,
+    );
+    assert.match(
+      kept({ keepManual: '1w' }, { expires: Date.parse('2026-05-05T12:00Z') }),
+      /^Until [56] May;/,
+    );
+    assert.match(kept({ keepManual: 1 }, { pinned: true, pushedOutAfter: 2 }), /^Until 2 more/);
+    assert.match(
+      kept({ keepManual: 1 }, { foreign: true }),
+      /^Until you or the platform delete it/,
+    );
+    assert.match(
+      kept(undefined, { isLimitUnknown: true }),
+      /a limit that the platform does not report/,
+    );
   });
 });

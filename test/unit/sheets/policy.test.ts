@@ -100,7 +100,7 @@ describe('the forecast of a cluster’s policy', () => {
     assert.deepEqual(prunedTable(shown, before).rows, []);
     const { rows } = prunedTable(shown, before, after);
     assert.equal(rows.length, 14);
-    for (const row of rows) assert.match(JSON.stringify(row), /limit of 10 for 1h.*because of the/);
+    for (const row of rows) assert.match(JSON.stringify(row), /When you save.*limit of 10 for 1h/);
     assert.equal(after.next, from.getTime());
     const unscheduled = forecastPolicy(shown, {}, from);
     assert.match(policyChangeText(shown, unscheduled, after), /due at once, and the next one on /);
@@ -198,9 +198,9 @@ describe('the forecast of a cluster’s policy', () => {
       ['agent', false],
     ]);
     assert.deepEqual(buttons(false), [
-      ['next', true],
-      ['agent', false],
+      ['agent', true],
       ['setting', undefined],
+      ['next', false],
     ]);
   });
 

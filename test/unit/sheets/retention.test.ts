@@ -204,10 +204,7 @@ describe('a date on the timeline', () => {
 
 describe('the texts of the retention page', () => {
   it('describe a policy', () => {
-    assert.equal(
-      retentionPolicyText(policy),
-      'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
-    );
+    assert.equal(retentionPolicyText(policy), '7 daily, 3 monthly; 2 manual; 20 in total.');
     assert.equal(retentionPolicyText({ schedules: [] }), 'No automatic backups.');
   });
 
@@ -218,7 +215,7 @@ describe('the texts of the retention page', () => {
     assert.equal(activity(shownRetention()), undefined);
     assert.equal(activity(shownRetention({ problem }))?.title, 'No.');
     const overtaken = activity(shownRetention({ problem, overtaken: true }));
-    assert.match(JSON.stringify(overtaken), /Nothing was sent.*core\.planChanged/);
+    assert.match(JSON.stringify(overtaken), /Nothing was saved.*core\.planChanged/);
     const cancelled = activity(shownRetention({ problem: { ...problem, code: 'core.cancelled' } }));
     assert.deepEqual([cancelled?.tone, cancelled?.text], ['warning', 'No.']);
     assert.equal(activity(shownRetention({ saved: 'staging' }))?.title, 'Changed: Staging');

@@ -26,6 +26,7 @@ import { askingAboutNewCluster } from '../../terminal/confirmNewCluster';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
+import { pruneAfterBackup } from '../../pruneAfterBackup';
 
 interface Options {
   label?: string;
@@ -92,7 +93,9 @@ export function backupCommand(program: Command, withCli: WithCli, commandName = 
         }
         if (options.all) return backUpAllClusters(cli, options);
         const made = await backUpCluster(cli, name ?? (await onlyCluster(cli)), options);
-        if (made !== undefined) await copyNewBackups(cli, [made]);
+        if (made === undefined) return;
+        await copyNewBackups(cli, [made]);
+        await pruneAfterBackup(cli, made.config);
       }),
     );
 }
@@ -148,6 +151,7 @@ async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
   }
   cli.out.document({ results });
   await copyNewBackups(cli, newBackups);
+  for (const { config } of newBackups) await pruneAfterBackup(cli, config);
   if (failed.length === 0) return;
   throw cliErrors.someFailed({
     message: `These clusters were not backed up: ${listText(failed)}.`,

@@ -8,7 +8,6 @@ import { isStoppedByGuard, pruneStoppedError } from '../../../core/operations/pr
 import { forecastCopies } from '../../../core/policy/copyForecast';
 import type { CopyForecast } from '../../../core/policy/copyForecast';
 import { policyKey } from '../../../core/policy/effectivePolicy';
-import { isHostedMode } from '../../../core/backups/hostedPolicy';
 import type { FolderRetention } from '../../../core/config/policy';
 import { policyProblems } from '../../../core/config/retentionPolicy';
 import { pruneResultText, pruneSummary, pruneTable, itemsToDelete } from '../../../sheets/prune';
@@ -17,7 +16,7 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { selectClustersWithPolicy } from '../../lookup/clustersWithPolicy';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
-import { resolveClusterSecrets, resolveDecryptionSecrets } from '../../secrets';
+import { resolveDecryptionSecrets } from '../../secrets';
 import { utcTimeText } from '../../../text/terminal';
 import {
   applyPolicyOptions,
@@ -26,6 +25,9 @@ import {
 } from '../../options/policyOptions';
 import type { PolicyOptions } from '../../options/policyOptions';
 import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
+import { prunedStorages } from '../../../core/policy/prunedStorages';
+import type { PrunedStorage } from '../../../core/policy/prunedStorages';
+import { resolvePruneTarget } from '../../pruneAfterBackup';
 
 interface Options extends PolicyOptions {
   all?: boolean;
@@ -51,7 +53,15 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
         without: hasPolicyOptions(options),
       });
       const prunes = [];
-      for (const cluster of clusters) prunes.push(await pruneCluster(cli, cluster, options));
+      for (const cluster of clusters) {
+        const { modes = [] } = (await cli.services.system(cluster.system))?.capabilities ?? {};
+        const [main, ...others] = prunedStorages(modes, cluster.policy);
+        for (const storage of [
+          { ...main, policy: effectiveRetention(cluster, options) },
+          ...others,
+        ])
+          prunes.push(await pruneStorage(cli, cluster, storage, options));
+      }
       cli.out.document({ prunes });
       const stopped = prunes.find(({ plan }) => isStoppedByGuard(plan))?.plan.stopped;
       if (stopped !== undefined) throw pruneStoppedError(stopped);
@@ -68,10 +78,15 @@ function assertPolicyOptionsAreDryRun(options: Options): void {
   });
 }
 
-async function pruneCluster(cli: Cli, cluster: ClusterConfig, options: Options) {
+async function pruneStorage(
+  cli: Cli,
+  cluster: ClusterConfig,
+  storage: PrunedStorage,
+  options: Options,
+) {
   const operations = await cli.operations();
-  const policy = effectiveRetention(cluster, options);
-  const target = await resolvePruneTarget(cli, cluster);
+  const { policy } = storage;
+  const target = await resolvePruneTarget(cli, cluster, storage);
   const plan = await operations.planPrune({ ...target, policy }, cli.context);
   const copies = await forecastClusterCopies(cli, operations, cluster, { place: target, policy });
   const summary = pruneSummary(plan, utcTimeText);
@@ -118,16 +133,6 @@ async function forecastClusterCopies(
   return forecastCopies(copies, { ...configured, ...policy }, backups, { from, until, key });
 }
 
-/** Secrets are only resolved for backups on a platform. */
-async function resolvePruneTarget(cli: Cli, cluster: ClusterConfig): Promise<PolicyLocation> {
-  const definition = await cli.services.system(cluster.system);
-  const mode = cluster.policy?.mode;
-  if (definition === undefined || !isHostedMode({ definition }, mode)) {
-    return { backupFolder: cluster.backupFolder, cluster: cluster.name };
-  }
-  return { cluster: await resolveClusterSecrets(cli, cluster), mode };
-}
-
 /** @throws `cli.usage` if the resulting policy has a blocker */
 function effectiveRetention(
   { policy = {} }: ClusterConfig,
@@ -142,5 +147,6 @@ function effectiveRetention(
   if (problem !== undefined) {
     throw cliErrors.usage({ message: problem.text, next: 'Correct the policy options.' });
   }
-  return { ...merged, ...defined({ timeZone, smallerBy }) };
+  const keepManual = options.manualCount === undefined ? policy.keepManual : undefined;
+  return { ...merged, ...defined({ keepManual, timeZone, smallerBy }) };
 }

@@ -23,7 +23,8 @@ import { withStorageLock, removeOnPlatform } from './deleteBackup';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
 import { addedBytesOf } from '../../backups/sizes';
 import { baseOf } from '../../retention/storage';
-import { decideHosted } from '../../retention/decideHosted';
+import { platformBackupsOf } from '../../backups/platformBackups';
+import { noPruningReason } from '../../policy/prunedStorages';
 
 /** A row of a prune's plan. */
 export interface PruneItem {
@@ -183,15 +184,19 @@ async function decideOnPlatform(
   policy: FolderRetention,
   context: RunContext,
 ): Promise<PolicyDecisions> {
-  const { backups } = await listHosted(deps, context);
+  const listing = await listHosted(deps, context);
+  const { backups } = listing;
   throwIfCancelled(context.signal);
   const now = context.clock.now();
-  const { decisions, stopped } = decideHosted(deps.definition, policy, backups, now);
-  const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
-    const decision = decisions[at];
-    if (decision === undefined) return [];
-    const { id, keep, keptBy, why } = decision;
-    return [{ id, keep, holds: keptBy, why, file: name, created, bytes }];
+  const refusal = noPruningReason(deps.definition);
+  const { decisions, stopped } = decideRetention(
+    policy,
+    refusal ? [] : platformBackupsOf(listing),
+    now,
+  );
+  const items = backups.map(({ id, name, created = '', bytes = 0 }, at): PruneItem => {
+    const { keep = true, keptBy = ['manual'], why = refusal ?? '' } = decisions[at] ?? {};
+    return { id, keep, holds: keptBy, why, file: name, created, bytes };
   });
   return { now, items, stopped, required: [], refs: backups };
 }

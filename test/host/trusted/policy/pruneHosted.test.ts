@@ -74,8 +74,6 @@ describe('Prune… for backups on a platform @repeatable', function () {
     assert.ok(found, JSON.stringify(services.store.problems));
     return found;
   };
-  const context = (name?: string) =>
-    tree.getTreeItem({ kind: 'cluster', entry: entry(name) }).contextValue ?? '';
   const offersPrune = (name?: string) =>
     commandsOf('manage', [entry(name)]).some(({ command }) => command === commands.pruneCluster);
   const prune = async (answers: Answers, name?: string) => {
@@ -206,7 +204,6 @@ describe('Prune… for backups on a platform @repeatable', function () {
   it('is offered next to the platform’s own retention, but not without a policy', async () => {
     await configure(services, { clusters: { shop, prod: master({}) } });
     assert.ok(offersPrune('shop'));
-    assert.match(context('shop'), /\+retention/);
     assert.ok(!offersPrune('prod'));
   });
 

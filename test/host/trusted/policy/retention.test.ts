@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
-import { systemById } from '../../../../src/systems/registry';
 import { coreErrors } from '../../../../src/core/errors';
 import { commands } from '../../../../src/ids';
-import { retentionPanels } from '../../../../src/vscode/policy/retentionPanel';
-import type { RetentionPanel } from '../../../../src/vscode/policy/retentionPanel';
+import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
+import type { PolicyPanel } from '../../../../src/vscode/policy/policyPanel';
 import type { Services } from '../../../../src/vscode/services';
-import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
-import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
-import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   activatedServices,
   scriptedUi,
@@ -22,7 +18,7 @@ import type { RetentionPlan, RetentionSettings } from '../../../../src/core/port
 
 const warning = { severity: 'warning', code: 'upsun.goes', title: 'Backup a2 goes' } as const;
 
-describe('The panel for retention on a platform @repeatable', () => {
+describe('A platform’s limits in the policy panel @repeatable', () => {
   let services: Services;
   let calls: { method: string; params: Record<string, unknown> }[];
   let settings: RetentionSettings;
@@ -41,15 +37,18 @@ describe('The panel for retention on a platform @repeatable', () => {
     fails = {};
   });
 
-  afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
+  afterEach(async () => {
+    await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+    await unconfigure(services);
+  });
 
   const call = (method: string, params: Record<string, unknown>) => {
+    if (method === 'readConfiguration')
+      return services.machines.local.call(method, params as never);
     calls.push({ method, params });
     const failure = fails[method];
     if (failure !== undefined) return Promise.reject(failure);
     if (method === 'planRetention') return Promise.resolve(plan);
-    if (method === 'status')
-      return Promise.resolve({ health: 'healthy', servers: [], warnings: [] });
     return Promise.resolve(settings);
   };
   const methods = () => calls.map(({ method }) => method);
@@ -58,9 +57,19 @@ describe('The panel for retention on a platform @repeatable', () => {
   async function open(answers: Answers = {}) {
     const ui = scriptedUi(answers);
     const name = `shop${++count}`;
-    const definition = systemById('upsun');
-    const entry = { key: name, config: { name }, definition } as unknown as ClusterEntry;
+    // Without its token, the cluster is never contacted.
+    const shop = {
+      system: 'upsun',
+      token: { env: 'UNSET_TOKEN' },
+      project: 'abc',
+      backupFolder: './vault',
+    };
+    await configure(services, { clusters: { [name]: shop } });
+    const entry = services.store.entries.find(({ config }) => config.name === name);
+    assert.ok(entry);
     const store = {
+      entries: [entry],
+      onDidChange: services.store.onDidChange,
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
       refreshAfter: (_: unknown, operation: Promise<unknown>) => operation,
@@ -71,27 +80,27 @@ describe('The panel for retention on a platform @repeatable', () => {
       machines: { of: () => ({ call }) },
       store,
     } as unknown as Services;
-    const panel = await retentionPanels.show(mine, entry);
+    const panel = await policyPanels.show(mine, entry);
     return { panel, ui, name, entry, mine };
   }
 
-  const review = (panel: RetentionPanel) =>
+  const review = (panel: PolicyPanel) =>
     panel.receive({
       type: 'review',
       kind: 'production',
       edited: { schedules: [{ interval: '1d', count: 3 }] },
     });
-  const send = (panel: RetentionPanel) =>
+  const send = (panel: PolicyPanel) =>
     panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('opens once per cluster, and loads the settings', async () => {
     const { panel, name, entry, mine } = await open();
-    await until('a tab', () => tabs().some(({ label }) => label === `Retention: ${name}`));
+    await until('a tab', () => tabs().some(({ label }) => label === `Policy: ${name}`));
     assert.deepEqual(panel.shown.settings, settings);
     assert.ok(Math.abs(Date.parse(panel.shown.at ?? '') - Date.now()) < 60_000);
-    assert.equal(await retentionPanels.show(mine, entry), panel);
-    assert.equal(tabs().filter(({ label }) => label === `Retention: ${name}`).length, 1);
+    assert.equal(await policyPanels.show(mine, entry), panel);
+    assert.equal(tabs().filter(({ label }) => label === `Policy: ${name}`).length, 1);
     assert.deepEqual(methods(), ['retention', 'retention']);
   });
 
@@ -115,7 +124,7 @@ describe('The panel for retention on a platform @repeatable', () => {
       (await vscode.workspace.openTextDocument(uri)).getText();
     assert.equal(await text(tab.input.original), plan.before);
     assert.equal(await text(tab.input.modified), plan.after);
-    const page = tabs().find(({ label }) => label === `Retention: ${name}`);
+    const page = tabs().find(({ label }) => label === `Policy: ${name}`);
     assert.ok(page?.isActive === true && page.group !== tab.group, 'the page is hidden');
     // A new plan replaces the previous one in the same editor.
     plan = retentionPlan({ after: '{ "count": 4 }' });
@@ -129,11 +138,14 @@ describe('The panel for retention on a platform @repeatable', () => {
   });
 
   it('sends a change only after a confirmation that names the cluster and the warnings', async () => {
-    const { panel, ui, name } = await open({ decisions: [undefined, 'Send'] });
+    const { panel, ui, name } = await open({ decisions: [undefined, 'Change Limits'] });
     await review(panel);
     await send(panel);
     assert.deepEqual(methods(), ['retention', 'planRetention']);
-    assert.match(ui.dialogs.join(), new RegExp(`${name}.*Production[^]*Backup a2 goes[^]*PATCH /`));
+    assert.match(
+      ui.dialogs.join(),
+      new RegExp(`${name}.*Production[^]*3 daily[^]*Backup a2 goes[^]*PATCH /`),
+    );
     assert.equal(panel.shown.problem?.cancelled, true);
     assert.ok(panel.shown.review, 'the review is lost');
     assert.equal(panel.shown.busy, undefined);
@@ -161,7 +173,7 @@ describe('The panel for retention on a platform @repeatable', () => {
   });
 
   it('reloads the settings if they were changed meanwhile, and reports it @once', async () => {
-    const { panel } = await open({ decisions: ['Send'] });
+    const { panel } = await open({ decisions: ['Change Limits'] });
     await review(panel);
     fails = { writeRetention: coreErrors.planChanged({ message: 'It is other.' }) };
     settings = retentionSettings({ kinds: [] });
@@ -207,54 +219,9 @@ describe('The panel for retention on a platform @repeatable', () => {
     assert.deepEqual(methods(), ['retention']);
   });
 
-  describe('its command', () => {
-    afterEach(async () => {
-      services.ui = editorUi;
-      await unconfigure(services);
-    });
-
-    it('is offered on clusters whose platform has such settings, and refused on others', async () => {
-      const real = services.machines.local.call.bind(services.machines.local);
-      services.machines.local.call = ((method: string, params: never, ...rest: never[]) =>
-        method === 'retention' || method === 'status'
-          ? call(method, params)
-          : real(method as never, params, ...rest)) as typeof services.machines.local.call;
-      try {
-        await configure(services, {
-          clusters: {
-            shop: {
-              system: 'upsun',
-              token: { env: 'PATH' },
-              project: 'abc',
-              backupFolder: './vault',
-            },
-            plain: { system: 'consul', backupFolder: './vault' },
-          },
-        });
-        const entryOf = (name: string) => {
-          const entry = services.store.entries.find(({ config }) => config.name === name);
-          assert.ok(entry, name);
-          return entry;
-        };
-        const value = (name: string) =>
-          clusterItem({ kind: 'cluster', entry: entryOf(name) }, new Date(), { lines: [] })
-            .contextValue;
-        assert.match(value('shop') ?? '', /\+retention(\+|$)/);
-        assert.doesNotMatch(value('plain') ?? '', /retention/);
-
-        services.ui = scriptedUi({ picks: ['shop'] });
-        await vscode.commands.executeCommand(commands.editRetention);
-        await until('the page', () => tabs().some(({ label }) => label === 'Retention: shop'));
-        assert.ok(methods().includes('retention'));
-
-        const ui = scriptedUi({});
-        services.ui = ui;
-        await vscode.commands.executeCommand(commands.editRetention, { entry: entryOf('plain') });
-        await until('the refusal', () => ui.told.length > 0);
-        assert.match(ui.details.join(), /Consul.* has no retention settings.*core\.unsupported/);
-      } finally {
-        services.machines.local.call = real;
-      }
-    });
+  it('is also opened by the command of the former retention page', async () => {
+    const { entry } = await open();
+    await vscode.commands.executeCommand(commands.editRetention, { entry });
+    assert.deepEqual(methods(), ['retention', 'retention']);
   });
 });

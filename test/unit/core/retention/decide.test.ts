@@ -78,11 +78,11 @@ describe('Retention: the decision', () => {
     assert.deepEqual(rows({ manualCount: 1 }, given), [
       '+ 2026-11-22T13:00:00Z [future] its date is in the future: kept until then',
       '+ 2026-11-22T11:00:00Z [manual] made by hand (1 of 1)',
-      '- 2026-11-21T11:00:00Z [] limit of 1 for backups made by hand: 1 newer',
+      '- 2026-11-21T11:00:00Z [] limit of 1 for backups made by hand',
       '+ 2026-11-20T11:00:00Z [pin] pinned',
       '+ 2026-11-19T11:00:00Z [damaged] damaged: kept until you delete it',
       '+ 2026-11-18T11:00:00Z [missing] its file is missing: kept until you delete it',
-      '- 2026-11-17T11:00:00Z [] limit of 1 for backups made by hand: 2 newer',
+      '- 2026-11-17T11:00:00Z [] limit of 1 for backups made by hand',
     ]);
     const [, , third, , , , last] = rows({ maxBackups: 2 }, given);
     assert.equal(third, '+ 2026-11-21T11:00:00Z [manual] made by hand');
@@ -103,10 +103,10 @@ describe('Retention: the decision', () => {
       '+ 2026-11-19T11:00:00Z [manual] made by hand, of a part (2 of 2)',
       '+ 2026-11-19T12:00:00Z [manual] made as a safety backup (2 of 2)',
       '+ 2026-11-19T13:00:00Z [manual] made as a safety backup, of a part (2 of 2)',
-      '- 2026-11-18T10:00:00Z [] limit of 2 for backups made by hand: 2 newer',
-      '- 2026-11-18T11:00:00Z [] limit of 2 for backups made by hand, of a part: 2 newer',
-      '- 2026-11-18T12:00:00Z [] limit of 2 for backups made as a safety backup: 2 newer',
-      '- 2026-11-18T13:00:00Z [] limit of 2 for backups made as a safety backup, of a part: 2 newer',
+      '- 2026-11-18T10:00:00Z [] limit of 2 for backups made by hand',
+      '- 2026-11-18T11:00:00Z [] limit of 2 for backups made by hand, of a part',
+      '- 2026-11-18T12:00:00Z [] limit of 2 for backups made as a safety backup',
+      '- 2026-11-18T13:00:00Z [] limit of 2 for backups made as a safety backup, of a part',
     ]);
   });
 
@@ -164,7 +164,7 @@ describe('Retention: the decision', () => {
     assert.deepEqual(rows({ manualCount: 1 }, given), [
       '+ 2026-11-22T11:00:00Z [undated] its time is not known: kept until a verification finds it',
       '+ 2026-11-21T10:00:00Z [manual] made by hand (1 of 1)',
-      '- 2026-11-20T10:00:00Z [] limit of 1 for backups made by hand: 1 newer',
+      '- 2026-11-20T10:00:00Z [] limit of 1 for backups made by hand',
     ]);
   });
 

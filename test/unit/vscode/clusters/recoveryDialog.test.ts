@@ -37,7 +37,7 @@ describe('a recovery in the editor', () => {
       folders: { include: ['/srv/shop'] },
     });
     assert.equal(dialog.unabridged, undefined);
-    assert.match(dialog.detail ?? '', /plan opens next[^]*every day × 7[^]*Host: unix:\/\/\/run/);
+    assert.match(dialog.detail ?? '', /plan opens next[^]*7 daily[^]*Host: unix:\/\/\/run/);
     assert.match(
       dialog.more ?? '',
       /rehearsals[^]*Folders: include \/srv\/shop\nVerify: every 30d/,

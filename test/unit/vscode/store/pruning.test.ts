@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { systemById } from '../../../../src/systems/registry';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { canPrune, prunesOnPlatform } from '../../../../src/vscode/store/pruning';
+import {
+  canPrune,
+  decisionsOf,
+  listedOnPlatform,
+  prunesOnPlatform,
+} from '../../../../src/vscode/store/pruning';
+import { backupsEvery, POLICY_READ_AT } from '../../../support/pages/samplePolicy';
 
 describe('The place where a policy prunes', () => {
   const schedules: PolicyConfig['schedules'] = [{ interval: '1d', count: 7 }];
@@ -31,4 +37,48 @@ describe('The place where a policy prunes', () => {
       assert.deepEqual(of(system, { schedules, mode }), expected);
     });
   }
+});
+
+describe('The editor’s retention decisions', () => {
+  const now = new Date(POLICY_READ_AT);
+  const inFolder = backupsEvery(24, 2).map((backup) => ({ ...backup, scheduled: false }));
+  const onPlatform = inFolder.map((backup) => ({
+    ...backup,
+    id: `hosted ${backup.id}`,
+    hosted: true as const,
+  }));
+  const decide = (system: string, policy: PolicyConfig) =>
+    decisionsOf(
+      { definition: systemById(system), config: { policy } } as never,
+      [...inFolder, ...onPlatform],
+      now,
+    );
+  const deleted = (system: string, policy: PolicyConfig) =>
+    [...decide(system, policy).values()].flatMap(({ id, keep }) => (keep ? [] : id));
+
+  it('apply only keepManual to both the backup folder and the platform', () => {
+    assert.deepEqual(deleted('dcos', { keepManual: 1 }), ['hosted b1', 'b1']);
+    assert.deepEqual(deleted('dcos', { manualCount: 1, maxBackups: 1 }), []);
+    assert.deepEqual(deleted('dcos', { manualCount: 1, mode: 'export' }), ['b1']);
+  });
+
+  it('keep the backups of a platform that does not allow deleting, and say so', () => {
+    assert.deepEqual(deleted('ucp', { keepManual: 1, mode: 'api' }), ['b1']);
+    assert.match(
+      decide('ucp', {}).get('hosted b1')?.why ?? '',
+      /does not let other programs delete/,
+    );
+  });
+
+  it('use no listing that may be outdated', () => {
+    const listed = (minutesAgo: number, more = {}) =>
+      listedOnPlatform(
+        { backups: [], answered: now.getTime() - minutesAgo * 60_000, ...more },
+        now,
+      );
+    assert.deepEqual(listed(10), []);
+    assert.equal(listed(20), undefined);
+    assert.equal(listed(-20), undefined);
+    assert.equal(listed(0, { error: { code: 'dcos.unreachable' } }), undefined);
+  });
 });

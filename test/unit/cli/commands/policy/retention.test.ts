@@ -88,7 +88,7 @@ describe('retention on the command line', () => {
     const argv = ['retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
     const outcome = await run([...argv, '--manual-count', '2'], world());
     assert.equal(outcome.code, 0, outcome.err);
-    assert.match(outcome.out, /^Production: Every day × 7, every month × 12; 2 made by hand\.$/m);
+    assert.match(outcome.out, /^Production: 7 daily, 12 monthly; 2 manual\.$/m);
     // Seven days, the months before, and the one made by hand.
     assert.match(outcome.out, /^2026-11-30 +8 +1 +2026-11-20 +manual 1, 1d 7, 1M 1$/m);
     assert.match(outcome.out, /^2027-02-28 +11 +1 +2026-11-20 +manual 1, 1M 4, 1d 7$/m);

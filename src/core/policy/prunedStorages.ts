@@ -1,0 +1,70 @@
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { FolderRetention, PolicyConfig } from '../config/policy';
+import type { BackupModeInfo, SystemDefinition } from '../ports';
+import { decideRetention } from '../retention/decide';
+import type { RetentionDecisions } from '../retention/decide';
+import { limitsManualBackups } from '../retention/manualRule';
+import { defined } from '../util/defined';
+
+/** The first is the default. */
+type Modes = readonly Pick<BackupModeInfo, 'id' | 'hosted'>[];
+
+/** The backup folder or the platform, with the part of a policy that applies there. */
+export interface PrunedStorage {
+  isHosted: boolean;
+  /** A mode that stores its backups there. */
+  mode: string | undefined;
+  policy: FolderRetention;
+}
+
+/** Returns the storage of the policy's mode, and then a cluster's other one, to which only `keepManual` applies. */
+export function prunedStorages(
+  modes: Modes,
+  policy: PolicyConfig = {},
+): [PrunedStorage, ...PrunedStorage[]] {
+  const { mode, keepManual, timeZone, smallerBy } = policy;
+  const isHosted = (modes.find(({ id }) => id === mode) ?? modes[0])?.hosted === true;
+  const main = { isHosted, mode, policy };
+  const other = modes.find(({ hosted = false }) => hosted !== isHosted);
+  if (other === undefined || !limitsManualBackups(policy)) return [main];
+  const manual = defined({ keepManual, timeZone, smallerBy });
+  return [main, { isHosted: !isHosted, mode: other.id, policy: manual }];
+}
+
+/** Like `prunedStorages`, without a platform that does not let us delete. */
+export function deletableStorages(
+  definition: SystemDefinition,
+  policy: PolicyConfig | undefined,
+): PrunedStorage[] {
+  return prunedStorages(definition.capabilities.modes, policy).filter(
+    ({ isHosted }) => !isHosted || noPruningReason(definition) === undefined,
+  );
+}
+
+/** Returns why we can't delete backups on a platform, or undefined if we can. */
+export function noPruningReason({ title, capabilities }: SystemDefinition): string | undefined {
+  if (capabilities.hosted?.remove !== undefined) return undefined;
+  return `${title} does not let other programs delete its backups`;
+}
+
+export function backupsIn<T extends PolicyBackup>(
+  { isHosted }: PrunedStorage,
+  backups: readonly T[],
+): T[] {
+  return backups.filter(({ hosted = false }) => hosted === isHosted);
+}
+
+/** Decides for each storage separately, as its prune does. Backups that are stored elsewhere get no decision. */
+export function decideInStorages(
+  storages: readonly PrunedStorage[],
+  backups: readonly PolicyBackup[],
+  now: Date,
+): RetentionDecisions {
+  const results = storages.map((storage) =>
+    decideRetention(storage.policy, backupsIn(storage, backups), now),
+  );
+  return {
+    decisions: results.flatMap(({ decisions }) => decisions),
+    ...defined({ stopped: results.find(({ stopped }) => stopped)?.stopped }),
+  };
+}

@@ -1,0 +1,123 @@
+import type { ComponentChild } from 'preact';
+import type { ShownPolicy } from '../../runtime/messages/policyMessages';
+import { platformLimitText } from '../../sheets/policy';
+import { keepManualText, schedulesText } from '../../sheets/retention';
+import { Select } from '../components/controls';
+import {
+  DURATIONS,
+  FREQUENCIES,
+  PRESETS,
+  effectiveRows,
+  presetOf,
+  withoutSchedules,
+  withPreset,
+} from './draft';
+import type { PolicyDraft, PolicySubject, ScheduleRow } from './draft';
+
+export interface QuestionProps {
+  shown: ShownPolicy;
+  subject: PolicySubject;
+  draft: PolicyDraft;
+  /**
+   * @param part the part of the form that was changed
+   * @param focus the selector of the control to focus
+   */
+  onChange: (draft: PolicyDraft, part: string, focus?: string) => void;
+  /** Renders the effect of the change, if this part was changed last. */
+  effectAt: (part: string) => ComponentChild;
+}
+
+const MANUAL_LIMITS = ['all', '3', '10', '30', '1w', '1M', '1y'];
+
+/** Asks how long to keep manual backups. The answer changes no other field. */
+export function ManualQuestion({ shown, subject, draft, onChange, effectAt }: QuestionProps) {
+  const { keepManual, manualCount } = subject.inherited ?? {};
+  const count = draft.lines.manualCount || manualCount;
+  const unset = String(keepManual ?? (count === undefined ? 'all' : 'count'));
+  const value = draft.lines.keepManual || unset;
+  const options = [...new Set([...MANUAL_LIMITS, unset, value])].map((limit) => ({
+    value: limit,
+    label: limit === 'count' ? `the last ${count ?? ''} at a prune` : keepManualText(limit),
+  }));
+  const answer = (limit: string) =>
+    onChange(
+      { ...draft, lines: { ...draft.lines, keepManual: limit === unset ? '' : limit } },
+      'manual',
+    );
+  return (
+    <div class="main-question">
+      <div class="actions">
+        <Select<string>
+          label="Keep manual backups"
+          value={value}
+          options={options}
+          disabled={!!shown.busy}
+          onChange={answer}
+        />
+      </div>
+      <p class="muted">
+        {value === 'count'
+          ? 'Only a prune of the backup folder applies this number.'
+          : value !== 'all' &&
+            'Older ones are deleted when you save, and after each backup. The newest good backup and pinned ones stay.'}{' '}
+        {platformLimitText(shown)}
+      </p>
+      {effectAt('manual')}
+    </div>
+  );
+}
+
+/** Asks how often to back up and how long to keep those backups, and fills in the schedules. */
+export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: QuestionProps) {
+  const rows = effectiveRows(draft, subject);
+  const current = presetOf(rows);
+  const answer = (often: string, long: string) => {
+    const preset = PRESETS.find((choice) => choice.often === often && choice.long === long);
+    onChange(
+      preset ? withPreset(draft, preset.rows, subject) : withoutSchedules(draft, subject),
+      'question',
+    );
+  };
+  const isCustom = rows.length > 0 && !current;
+  const optionsOf = (labels: Record<string, string>) =>
+    Object.entries(labels).map(([value, label]) => ({ value, label }));
+  return (
+    <div class="main-question">
+      <div class="actions">
+        <Select<string>
+          label="Back up on a schedule"
+          value={current?.often ?? (isCustom ? 'custom' : 'off')}
+          options={optionsOf({ off: 'off', ...FREQUENCIES, ...(isCustom && { custom: 'custom' }) })}
+          disabled={!!shown.busy}
+          onChange={(often) => answer(often, current?.long ?? 'year')}
+        />
+        {current && (
+          <Select<string>
+            label="Keep these for"
+            value={current.long}
+            options={optionsOf(DURATIONS)}
+            disabled={!!shown.busy}
+            onChange={(long) => answer(current.often, long)}
+          />
+        )}
+      </div>
+      <p class="muted" aria-live="polite">
+        {shown.platform?.settings && 'The platform also has its own schedules. '}
+        {rows.length > 0
+          ? answerText(rows, draft.rows === undefined)
+          : !shown.platform?.settings && 'No automatic backups yet.'}
+      </p>
+      {effectAt('question')}
+    </div>
+  );
+}
+
+function answerText(rows: readonly ScheduleRow[], isInherited: boolean): string {
+  const source = isInherited ? 'This is the default of the configuration file.' : '';
+  if (!presetOf(rows)) return source;
+  const schedules = rows.map(({ every, unit, kept }) => ({
+    interval: every + unit,
+    count: Number(kept),
+  }));
+  return `Keeps ${schedulesText(schedules)} backups. ${source}`;
+}
