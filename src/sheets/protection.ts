@@ -27,7 +27,9 @@ export function protectionSummary(protection: readonly Protection[], system?: Sy
     ...system?.capabilities.contents?.kindTitles,
   };
   // It stands for all other objects, so it is no figure.
-  const places = protection.filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected');
+  const places = protection
+    .filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected')
+    .filter(({ exportFlaw }) => !exportFlaw);
   const states = ['unprotected', 'protected', 'leftOut'] as const;
   return states
     .flatMap((state) => {
@@ -161,6 +163,7 @@ function leftOutText(id: string): string {
 function detailsOf(one: Protection, rest: string): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
   if (state === 'unprotected') return reason?.label ?? 'new: waits for the next scheduled backup';
+  if (one.exportFlaw) return `by the platform; export: ${one.exportFlaw}`;
   if (cause === 'cleared') return `earlier contents are kept in backup ${backupId}`;
   if (cause === 'unread') return `not read since backup ${backupId}, which is kept for it`;
   if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;

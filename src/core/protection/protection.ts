@@ -30,6 +30,8 @@ export interface Protection {
   isGone?: true;
   /** Set if it is not protected, unless it is new and waits for its scheduled backup. */
   reason?: ProtectionReason;
+  /** A backup on the platform protects it, but the export does not, for this reason. */
+  exportFlaw?: string;
   /** The cause that the user can acknowledge, or has acknowledged permanently. */
   cause?: string;
   isAcknowledged?: true;

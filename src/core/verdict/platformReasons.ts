@@ -3,6 +3,7 @@ import { advise, cliOnly, nextStep, type Advice } from '../advice';
 import type { BackupList } from '../backups/backupList';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { hasIntactFile, newestRestorable } from '../backups/restorable';
+import { protectionOf, type Protection } from '../protection/protection';
 import { AGENT_IS_RUNNING } from '../schedule/scheduleRunner';
 import { addInterval, formatInterval, parseInterval, type StorageKind } from '../time/interval';
 
@@ -18,7 +19,7 @@ export function backupsIn<B extends PolicyBackup>(
   return backups.filter(({ hosted = false }) => hosted === (storage === 'platform'));
 }
 
-function isListed(storage: StorageKind, { unknown }: List): boolean {
+export function isListed(storage: StorageKind, { unknown }: List): boolean {
   return !unknown.some(({ what }) => what === storage);
 }
 
@@ -29,6 +30,20 @@ export function isOnlyOnPlatform(list: List): boolean {
     isListed('backupFolder', list) &&
     !files.some((one) => hasIntactFile(one) && !one.safety && !one.singleObjects)
   );
+}
+
+/** What the newest export lacks while the platform's backups protect it. It is no reason, but can be acknowledged. */
+export function extraExportPlaces(list: List, name: string, now: Date): Protection[] {
+  const files = backupsIn('backupFolder', list.backups);
+  const backup = newestRestorable(files, {}, now);
+  if (backup === undefined) return [];
+  return protectionOf(files, { name }, { backup, backUp: [] })
+    .filter(({ cause }) => cause !== undefined)
+    .map(({ reason, ...place }) => ({
+      ...place,
+      state: 'protected',
+      ...(reason && { exportFlaw: reason.label }),
+    }));
 }
 
 /** Of a platform with its own schedule. Advice names it, because the policy can make an export the default. */

@@ -21,6 +21,8 @@ import { notRunningReason } from './notRunning';
 import { otherClusterReason } from './otherClusterReason';
 import {
   backupsIn,
+  extraExportPlaces,
+  isListed,
   isOnlyOnPlatform,
   noneScheduledReason,
   platformOverdueReason,
@@ -113,11 +115,13 @@ export function verdictOf<B extends PolicyBackup>(
   now: Date,
 ): Verdict<B> {
   const best = newestRestorable(list.backups, cluster, now);
-  // A recent backup in the other storage must not hide what is wrong with the scheduled ones.
-  const storage = cluster.policy?.schedules?.length ? cluster.storage : undefined;
-  const inStorage = storage && backupsIn(storage, list.backups);
-  const scheduled = inStorage && newestRestorable(inStorage, cluster, now);
-  const backups = inStorage && scheduled ? inStorage : list.backups;
+  // Backups in the other storage are extra: they neither hide what is wrong with the policy's, nor add to it.
+  const { storage } = cluster;
+  const inStorage = storage ? backupsIn(storage, list.backups) : [];
+  const mayBeLost = storage === 'platform' && !isListed(storage, list);
+  const ofPolicy =
+    mayBeLost && !best?.hosted ? undefined : newestRestorable(inStorage, cluster, now);
+  const backups = ofPolicy ? inStorage : list.backups;
   const mode = cluster.policy?.mode === undefined ? '' : ` --mode ${cluster.policy.mode}`;
   const backUp = advise`Make a backup: run ${commandPart('backUp', `backup ${cluster.name}${mode}`)}.`;
   const newest = backups.find(
@@ -139,15 +143,16 @@ export function verdictOf<B extends PolicyBackup>(
     reasons.push(...undeliveredReasons(list, cluster.name));
     return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
   }
-  const backup = scheduled ?? best;
+  const backup = ofPolicy ?? best;
   const newer = newest === backup || newest?.undated ? undefined : newest;
   const { observed = {} } = list;
   const judged: JudgedCluster = { existing: observed.existing, ...cluster };
   const hasUnlisted = list.unknown.length > 0;
   const protection = protectionOf(backups, judged, { backup, newer, backUp, hasUnlisted });
   const unprotected = reasonsOf(protection);
+  if (ofPolicy?.hosted) protection.push(...extraExportPlaces(list, cluster.name, now));
   const age =
-    storage && !scheduled
+    storage && !ofPolicy && cluster.policy?.schedules?.length
       ? noneScheduledReason(list, storage, backUp)
       : ageReason(backup, cluster, now, backUp);
   // Once its backups are overdue, that machine may be lost after all.
@@ -182,7 +187,7 @@ export function verdictOf<B extends PolicyBackup>(
   const state = reasons.length === 0 ? 'restorable' : 'atRisk';
   return {
     state,
-    backup: best,
+    backup: backup.hosted ? backup : best,
     reasons,
     protection,
     ...(best.hosted && isOnlyOnPlatform(list) && { onlyOnPlatform: true }),

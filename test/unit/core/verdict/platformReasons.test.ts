@@ -48,6 +48,28 @@ describe('The verdict of backups on a platform and in the backup folder', () => 
     assert.equal(judge([], unknown).state, 'unknown');
   });
 
+  describe('with a dump that no rehearsal has proved', () => {
+    const inventory = { stored: {}, lacking: [{ id: 'dump/db/main', cause: 'dumpOnly' }] };
+    const exported = { ...file(2), inventory };
+    const judgeFor = (storage: 'platform' | 'backupFolder', backups: PolicyBackup[]) =>
+      verdictOf(
+        { backups, vanished: [], unknown: [] },
+        { name: 'shop', key: 'shop', storage },
+        NOW,
+      );
+
+    it('rests on the platform if the export is an extra', () => {
+      const { state, backup, protection = [] } = judgeFor('platform', [exported, hosted(3)]);
+      assert.deepEqual([state, backup?.id], ['restorable', '3h']);
+      assert.equal(protection.at(-1)?.exportFlaw, 'dump not rehearsed');
+    });
+
+    it('is at risk if the policy makes exports, or the platform has no backup', () => {
+      assert.equal(judgeFor('backupFolder', [hosted(1), exported]).state, 'atRisk');
+      assert.equal(judgeFor('platform', [exported]).state, 'atRisk');
+    });
+  });
+
   it('says if no intact file is outside the platform', () => {
     assert.equal(judge([hosted(1), { ...file(2), missing: true }]).onlyOnPlatform, true);
     assert.equal(judge([hosted(1), file(2)]).onlyOnPlatform, undefined);
