@@ -128,7 +128,7 @@ export const upsun: SystemDefinition = {
   manualRestoreSteps: manualExportSteps,
   loadRehearsal: async () => (await import('./load/rehearsal')).startExportRehearsal,
   rehearsalCost:
-    'The rehearsal creates a temporary environment in the project, which may cost money.',
+    'The rehearsal creates a temporary environment, or replaces the data of cluster-backup-rehearsal if that exists. It may cost money.',
   credentialErrors: ['upsun.badToken', 'upsun.notOffered'],
   setup: upsunSetup,
   // The auth server gets the API token. The API gets only the access tokens from that server.

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { makeEnvironment } from '../../mocks/upsun/factories';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { UpsunFixture } from './fixture';
@@ -71,6 +72,39 @@ describe('Upsun: a rehearsal', function () {
     } finally {
       await folder.remove();
     }
+  });
+
+  it('uses the branch for rehearsals with a Git integration, unless that is production', async () => {
+    const { operations, mockServer } = site;
+    const cluster = await site.cluster();
+    const place = 'cluster-backup-rehearsal';
+    const main = mockServer.environment('main');
+    main.has_remote = true;
+    const branch = makeEnvironment({
+      id: place,
+      project: main.project,
+      parent: 'main',
+      status: 'inactive',
+      type: 'production',
+      is_main: false,
+      has_remote: true,
+    });
+    mockServer.project().environments.push(branch);
+    await site.refused(
+      operations.planHostedRehearsal({ cluster }, site.context()),
+      'upsun.refused',
+    );
+    await site.refused(
+      operations.removeRehearsal({ cluster, place }, site.context()),
+      'upsun.refused',
+    );
+
+    branch.type = 'development';
+    const plan = await operations.planHostedRehearsal({ cluster }, site.context());
+    const source = { kind: 'hosted' as const, id: plan.backup.id };
+    await operations.restore({ source, cluster, plan }, site.context());
+    await operations.removeRehearsal({ cluster, place: plan.rehearsedIn }, site.context());
+    assert.deepEqual(changes(), ['POST activate', 'POST restore', 'POST deactivate']);
   });
 
   it('never removes an environment that no rehearsal made', async () => {

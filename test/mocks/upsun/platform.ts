@@ -50,7 +50,9 @@ export class Platform {
     const isBusy = this.isDirty(state, environment);
     return [
       'edit',
-      ...(status === 'active' && !isBusy ? ['backup', 'deactivate', 'branch', 'redeploy'] : []),
+      ...(status === 'active' && !isBusy ? ['backup', 'deactivate', 'redeploy'] : []),
+      // A source integration manages the branches by default (`prune_branches`).
+      ...(status === 'active' && !isBusy && !environment.has_remote ? ['branch'] : []),
       ...(status === 'inactive' && !isBusy ? ['activate'] : []),
       ...(status === 'paused' && !isBusy ? ['resume'] : []),
     ];

@@ -17,13 +17,21 @@ import { counted, truncatedListText } from '../../../text/figures';
 import { lackingTables } from '../../shared/databases/lackingTables';
 import type { Table } from '../../shared/databases/record';
 import { runActivity } from '../api/activities';
+import type { Environment } from '../api/apiSchemas';
 import { UpsunConnections } from '../api/connections';
+import type { UpsunApi } from '../api/upsunApi';
 import type { ExportHead } from '../archive/layout';
 import { ExportCursor } from '../archive/reader';
 import { ensureEnvironmentReady } from '../environments/activate';
 import { isActive, resolveEnvironment } from '../environments/environments';
 import { dumpDatabase, surveyEnvironment, type Survey } from '../export/survey';
-import { rehearsalName, removeUpsunRehearsal } from '../restore/rehearsal';
+import {
+  integrationError,
+  REHEARSAL_BRANCH,
+  rehearsalEnvironment,
+  removeUpsunRehearsal,
+  START_ANSWERS,
+} from '../restore/rehearsal';
 import { loadContent, type Load } from './loadContent';
 import { drain } from './mountEntries';
 import { readHead } from './planChanges';
@@ -33,7 +41,7 @@ type Options = Parameters<StartRehearsalSystem>[0];
 
 const ACTIVITY_TIMEOUT_MS = 1_800_000;
 
-/** Rehearses an export in a new environment of the cluster's project. */
+/** Rehearses an export in a temporary environment of the cluster's project. */
 export async function startExportRehearsal(
   options: Options,
   context: RunContext,
@@ -48,7 +56,12 @@ export async function startExportRehearsal(
   }
   const head = await readHead(open);
   const upsun = new UpsunConnections(connected, env);
-  const name = rehearsalName(context.clock.now());
+  const { parent, name } = await chooseEnvironments(upsun, head, context).catch(
+    async (error: unknown) => {
+      await upsun.close();
+      throw error;
+    },
+  );
   const removal = `run "cluster-backup verify ${connected.name} --restore --remove ${name}".`;
   let mayExist = false;
   // The environment costs money, so it is deleted also after a cancel. That is possible only when it has been created.
@@ -62,23 +75,18 @@ export async function startExportRehearsal(
     title: `the temporary environment ${name}`,
     async restoreAndCompare() {
       const api = await upsun.api();
-      const all = await api.environments(context.signal);
-      const parent =
-        all.find((one) => one.id === head.environment && isActive(one)) ??
-        resolveEnvironment(all, undefined, upsun.connection.environments);
       context.log.info(`If this process is killed, ${removal}`);
       throwIfCancelled(context.signal);
       context.signal.addEventListener('abort', announceDeletion);
       mayExist = true;
-      await runActivity(api, uncancelled(), {
-        subject: `the creation of ${name}`,
-        path: `${api.environment(parent.id)}/branch`,
-        // Deploy hooks often fail without data. Each load first deletes that of the parent.
-        body: { name, title: name, clone_parent: true, type: 'development' },
-        type: 'environment.branch',
-        affectedEnvironment: name,
-      });
+      if (name === REHEARSAL_BRANCH)
+        await ensureEnvironmentReady(api, name, START_ANSWERS, uncancelled());
+      else await branch(api, parent, name, uncancelled());
       const environment = await ensureEnvironmentReady(api, name, undefined, context);
+      if (environment.head_commit !== parent.head_commit)
+        context.log.warn(
+          `${name} has other code than ${parent.id}. If its services or mounts differ, update its branch.`,
+        );
       return loadAndCompare(
         await surveyEnvironment(upsun, environment, context),
         head,
@@ -101,6 +109,28 @@ export async function startExportRehearsal(
       }
     },
   };
+}
+
+async function chooseEnvironments(upsun: UpsunConnections, head: ExportHead, context: RunContext) {
+  const api = await upsun.api();
+  const all = await api.environments(context.signal);
+  const parent =
+    all.filter(isActive).find(({ id }) => id === head.environment) ??
+    resolveEnvironment(all, undefined, upsun.connection.environments);
+  return { parent, name: await rehearsalEnvironment(api, all, parent, context) };
+}
+
+async function branch(api: UpsunApi, parent: Environment, name: string, context: RunContext) {
+  await runActivity(api, context, {
+    subject: `the creation of ${name}`,
+    path: `${api.environment(parent.id)}/branch`,
+    // Deploy hooks often fail without data. Each load first deletes that of the parent.
+    body: { name, title: name, clone_parent: true, type: 'development' },
+    type: 'environment.branch',
+    affectedEnvironment: name,
+  }).catch((error: unknown) => {
+    throw parent.has_remote && hasCode(error, 'upsun.denied') ? integrationError(parent) : error;
+  });
 }
 
 async function loadAndCompare(
