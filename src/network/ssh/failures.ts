@@ -1,6 +1,10 @@
 /** The exit code of ssh for its own errors. */
 export const SSH_FAILED = 255;
 
+/** The last two are those of Upsun's gateway (SshDiagnostics.php in platformsh/legacy-cli). */
+const DENIED =
+  /Permission denied \(|authentication failures|Error: Access denied|access requires MFA/;
+
 type SshFailure = 'changedHostKey' | 'unknownHostKey' | 'denied' | 'link';
 
 export class SshError extends Error {
@@ -21,7 +25,7 @@ export class SshError extends Error {
 export function sshFailureOf(errorOutput: string): SshFailure {
   if (errorOutput.includes('HOST IDENTIFICATION HAS CHANGED')) return 'changedHostKey';
   if (errorOutput.includes('Host key verification failed')) return 'unknownHostKey';
-  return /Permission denied \(|authentication failures/.test(errorOutput) ? 'denied' : 'link';
+  return DENIED.test(errorOutput) ? 'denied' : 'link';
 }
 
 /** @param code the exit code, or the name of a signal */

@@ -105,8 +105,8 @@ describe('The databases of an Upsun export', () => {
       /run "cluster-backup (restore.*?)", and then "cluster-backup (.*?)"/.exec(failure) ??
       assert.fail(failure);
     for (const command of commands) await shop.run(`${command} --yes`);
-    assert.doesNotMatch(await shop.run('repair shop'), /unfinished/);
-    assert.match(await shop.run('status shop'), /Restorable/);
+    assert.doesNotMatch(await shop.run('repair shop', 4), /unfinished/);
+    assert.match(await shop.run('status shop', 4), /no rehearsal has proved/);
     const listed = await shop.run('list shop --platform');
     assert.equal(listed.match(/HALF RESTORED/g)?.length, 1, listed);
     assert.ok(listed.includes(`${named} ready`), listed);
@@ -154,8 +154,77 @@ describe('The databases of an Upsun export', () => {
     await sql(`SELECT format('CREATE TABLE t%s (i int)', generate_series(1, 300)) \\gexec
       CREATE FUNCTION fits() RETURNS bool RETURN true; CREATE TABLE a (i int CHECK (fits())); INSERT INTO a VALUES (1);
       CREATE OR REPLACE FUNCTION fits() RETURNS bool RETURN false;`);
-    await shop.run(`restore ${await shop.backUp()} --yes`, 1);
+    assert.doesNotMatch(await shop.run(`restore ${await shop.backUp()} --yes`, 1), /Half restored/);
     assert.equal(await sql('TABLE a'), '1');
+  });
+
+  for (const name of ['postgresql', 'mariadb', 'mysql'] as const)
+    it(`are those that any login to ${name} can use, whatever the deployment says`, async () => {
+      await start(name);
+      const { main } = platform;
+      const password = main.password(name);
+      await sql('CREATE TABLE t AS SELECT 1 AS i');
+      await sql(
+        name === 'postgresql'
+          ? `CREATE USER reader PASSWORD '${password}'; GRANT SELECT ON t TO reader; CREATE DATABASE extra OWNER main; CREATE DATABASE internal;`
+          : `CREATE USER reader IDENTIFIED BY '${password}'; GRANT SELECT, EVENT ON main.* TO reader; CREATE DATABASE extra; GRANT ALL ON extra.* TO user; CREATE DATABASE internal;`,
+        superuser,
+      );
+      await sql('CREATE TABLE t AS SELECT 1 AS i', { schema: 'extra' });
+      const app = main.deployment.webapps['app'] ?? assert.fail();
+      app.relationships = { first: { service: name, endpoint: 'reader' }, ...app.relationships };
+      await main.redeploy();
+      const id = await shop.backUp();
+      assert.doesNotMatch(await shop.run(`ls ${id} dump/${name}`), /internal/);
+      for (const schema of ['main', 'extra']) await sql('DROP TABLE t', { schema });
+      await shop.run(`restore ${id} --yes --no-safety-backup`);
+      for (const schema of ['main', 'extra'])
+        assert.equal(await sql('SELECT i FROM t', { schema }), '1');
+
+      app.relationships['first'] = { service: name, endpoint: 'unknown' };
+      await main.redeploy();
+      assert.match(await shop.run('backup shop', 4), /a login has failed/);
+
+      delete app.relationships['first'];
+      Object.assign(main.deployment.services[name]?.configuration ?? {}, {
+        schemas: ['main', 'internal'],
+      });
+      await sql('CREATE TABLE t (i int)', { ...superuser, schema: 'internal' });
+      await main.redeploy();
+      assert.match(await shop.run('backup shop', 4), /internal \(no relationship can dump it/);
+    });
+
+  it('name another database of a MongoDB user', async () => {
+    await start('mongodb');
+    await sql(
+      'db.command({ grantRolesToUser: "main", roles: [{ role: "readWrite", db: "extra" }] })',
+      superuser,
+    );
+    await sql('db.collection("carts").insertOne({})', { schema: 'extra' });
+    assert.match(await shop.run('backup shop', 4), /dump\/mongodb\/extra/);
+  });
+
+  it('skip the tables of an extension that the app may not write, and name those with rows', async () => {
+    await start('postgresql');
+    // What pg_extension_config_dump does in the script of an extension such as PostGIS.
+    await sql(
+      `CREATE EXTENSION citext; CREATE TABLE "Fixed" (i int); CREATE TABLE open (i int PRIMARY KEY); CREATE SEQUENCE counter;
+      INSERT INTO "Fixed" VALUES (1); INSERT INTO open VALUES (1), (2); GRANT SELECT ON "Fixed", counter TO main; GRANT ALL ON open TO main;
+      ALTER EXTENSION citext ADD TABLE "Fixed"; ALTER EXTENSION citext ADD TABLE open; ALTER EXTENSION citext ADD SEQUENCE counter;
+      UPDATE pg_extension SET extconfig = '{\\"Fixed\\", open, counter}'::regclass[]::oid[], extcondition = ARRAY['WHERE i > 1', 'WHERE i > 1', ''] WHERE extname = 'citext'`,
+      superuser,
+    );
+    await sql('CREATE TABLE t (i serial); INSERT INTO t DEFAULT VALUES');
+    const id = await shop.backUp();
+    await sql('DELETE FROM t; INSERT INTO open VALUES (3)');
+    assert.doesNotMatch(await shop.run(`restore ${id} --yes`), /are not restored/);
+    assert.equal(await sql('INSERT INTO t DEFAULT VALUES; TABLE t; TABLE open'), '1\n2\n1\n2');
+    await sql('INSERT INTO "Fixed" VALUES (2)', superuser);
+    const withRows = await shop.backUp('', 4);
+    assert.match(
+      await shop.run(`restore ${withRows} --yes`),
+      /rows of public.Fixed .* not restored/,
+    );
   });
 
   it('name the rows that row-level security hides, and do not delete them unasked', async () => {

@@ -39,7 +39,6 @@ describe('An Upsun export', () => {
       databases: ['postgresql'],
       schemas: ['main', 'legacy'],
       apps: { app: { files } },
-      workers: { 'app--queue': { files } },
     });
     ({ main } = platform);
     await main.shell('mkdir -p files/deep/cache; head -c 3000000 /dev/urandom > files/large');
@@ -62,7 +61,7 @@ describe('An Upsun export', () => {
     await shop.remove();
   });
 
-  it('opens with the steps of the recovery sheet, and has a shared mount once', async () => {
+  it('opens with the steps of the recovery sheet', async () => {
     const cwd = shop.cli.folder;
     const plain = (await run('find', [shop.cli.backupFolder, '-name', '*.upsun.tar'])).trim();
     for (const { commands } of manualExportSteps({ plain, connection: {}, env: {} }))
@@ -265,6 +264,22 @@ describe('An Upsun export', () => {
     assert.equal(await read(), 'new new new new');
   });
 
+  it('is rehearsed in the branch for rehearsals if a Git integration manages the branches', async () => {
+    const rehearse = `verify ${id} --restore --yes`;
+    const project = platform.mock.project(main.project);
+    main.resource.has_remote = true;
+    assert.match(await shop.run(rehearse, 3), /Git integration.*cluster-backup-rehearsal/);
+    await shop.run('status shop');
+    const { resource } = await platform.addEnvironment('cluster-backup-rehearsal');
+    for (const status of ['active', 'inactive']) {
+      assert.equal(resource.status, status);
+      assert.match(await shop.run(rehearse), /OK .* 2 databases, 1 mount/);
+    }
+    assert.equal(await read(), 'new new new new');
+    main.resource.has_remote = false;
+    project.environments = project.environments.filter((other) => other !== resource);
+  });
+
   it('renews an expired certificate, and skips the text of a login', async () => {
     platform.faults.expiredCertificates(1);
     platform.faults.loginText('Welcome ^');
@@ -316,7 +331,8 @@ describe('An Upsun export', () => {
   });
 
   it('names what it lacks, until that is acknowledged', async () => {
-    main.deployment.services['cache'] = { type: 'redis:7.2', configuration: {} };
+    main.deployment.services['pages'] = { type: 'redis:7.2', configuration: {} };
+    main.deployment.services['cache'] = { type: 'redis-persistent:7.2', configuration: {} };
     await main.setVariable({ name: 'env:STRIPE', value: 'sk-hidden', is_sensitive: true });
     await shop.backUp('', 4);
     assert.match(await shop.run('status shop', 4), /service\/cache.*env:STRIPE/);

@@ -122,8 +122,7 @@ export class UpsunEnvironment {
   }
 
   #sourceOf(app: App, { source, source_path, service }: Mount): string {
-    const owner = service ?? (source === 'storage' ? applicationOf(app) : app.name);
-    return this.#at('mounts', source, owner, source_path);
+    return this.#at('mounts', source, service ?? app.name, source_path);
   }
 
   #enter(container: string): [string, ...string[]] {
@@ -145,7 +144,10 @@ export class UpsunEnvironment {
     for (const part of ['app', 'tmp']) await mkdir(join(folder, part), { recursive: true });
     await chmod(join(folder, 'tmp'), 0o1777);
     const all = Object.entries({ PATH, HOME: '/app', LANG: 'C.UTF-8', ...variables });
+    const sources = mounts.filter((_, at) => at % 2 === 0);
+    const deployed = await run('stat', ['-c', '%i %w %n', folder, ...sources]);
     const settings = [
+      `deployed=${shellWords([deployed])}`,
       `root=${shellWords([this.host.root])} user=${user}`,
       `mounts=(${shellWords(mounts)})`,
       `variables=(${shellWords(all.map((pair) => pair.join('=')))})`,
@@ -188,7 +190,9 @@ export class UpsunEnvironment {
     if (!isUpsunDatabase(service)) {
       return { ...common, scheme: rel, port: 6379, username: null, password: null, path: null };
     }
-    const { scheme, port, username } = DATABASE_SERVICES[service];
+    const { scheme, port, endpoint, username: defaultUser } = DATABASE_SERVICES[service];
+    // A test creates the user of any other endpoint itself.
+    const username = rel === endpoint ? defaultUser : rel;
     const [path] = schemasOf(this.deployment, service);
     const password = this.password(service);
     return { ...common, scheme, port, username, password, path, query: { is_master: true } };

@@ -18,6 +18,8 @@ export interface SshFaults {
   cutAfter(bytes: number, direction?: 'download' | 'upload'): void;
   /** Each session first prints this on standard output. */
   loginText(text: string): void;
+  /** The gateway accepts the certificate, but then prints this text and ends. */
+  refuseLogin(user: string, text: string): void;
   clear(): void;
 }
 
@@ -84,6 +86,7 @@ export async function createSshGateway(folder: string): Promise<SshGateway> {
       expiredCertificates: (times = Infinity) => void (expired = times),
       cutAfter: (bytes, direction = 'download') =>
         writeFileSync(at('faults', direction), String(bytes)),
+      refuseLogin: (user, text) => writeFileSync(at('faults', `refuse-${user}`), text),
       loginText: (text) => writeFileSync(at('faults', 'text'), text),
       clear: () => {
         expired = 0;

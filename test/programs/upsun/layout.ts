@@ -11,7 +11,7 @@ export interface UpsunLayout {
   schemas?: readonly string[];
   /** The mounts of each application. Default: `app`, with `public/uploads` and `private`. */
   apps?: Record<string, Mounts>;
-  /** The mounts of each worker, by `APP--WORKER`. Mounts of the source `storage` are shared with the application. */
+  /** The mounts of each worker, by `APP--WORKER`. Only those with a `service` are shared. */
   workers?: Record<string, Mounts>;
   /** The types of services that are only declared, by name: `{ cache: 'redis:7.2' }`. */
   otherServices?: Record<string, string>;

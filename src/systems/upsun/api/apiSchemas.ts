@@ -180,7 +180,11 @@ export const deploymentSchema = z.object({
   webapps: z.record(z.string(), containerSchema),
   workers: byName(containerSchema),
   services: byName(
-    z.object({ type: z.string(), configuration: maybe(configurationSchema).catch(undefined) }),
+    z.object({
+      type: z.string(),
+      disk: count,
+      configuration: maybe(configurationSchema).catch(undefined),
+    }),
   ),
 });
 export type Deployment = z.infer<typeof deploymentSchema>;

@@ -75,9 +75,10 @@ export async function exportEnvironment(
   await request.standstill?.begin();
 
   const only = request.scope?.only?.map(selectorPath);
-  const places = survey.places.filter(
-    (place) => only?.some((path) => isWithin(path, place.id) || isWithin(place.id, path)) ?? true,
-  );
+  const isSelected = (place: { id: string }) =>
+    only?.some((path) => isWithin(path, place.id) || isWithin(place.id, path)) ?? true;
+  const places = survey.places.filter(isSelected);
+  const unreached = survey.unreached.filter(isSelected);
   const marked = markedPlaces(await listRecords(api, context.signal));
   const halfRestored = places.flatMap((place) =>
     marked.has(markId(place.id, environment)) ? place.id : [],
@@ -95,13 +96,16 @@ export async function exportEnvironment(
     isDefault || only || lacking.length === 0
       ? []
       : [`Not exported: ${truncatedListText(lacking.map((lack) => lack.id))}.`];
+  for (const problem of new Set(unreached.map((place) => place.problem)))
+    notes.push(`${problem} Fix that, and export again.`);
 
   const closed = new AbortController();
   const signal = AbortSignal.any([context.signal, closed.signal]);
-  const incomplete =
+  const gone =
     request.standstill?.places.filter(
       (wanted) => !places.some((place) => isWithin(wanted, place.id)),
     ) ?? [];
+  const incomplete = [...new Set([...gone, ...unreached.map((place) => place.id)])];
   const contents: ContentSource[] = [];
   for (const place of places) {
     const reader = await placeReader(
@@ -145,7 +149,9 @@ export async function exportEnvironment(
         excluded: survey.excluded,
         lacking,
         isExcluded: () => false,
-        isUnread: (place) => !(place in amounts) && lacking.some((lack) => lack.id === place),
+        isUnread: (place) =>
+          !(place in amounts) &&
+          (unreached.length > 0 || lacking.some((lack) => lack.id === place)),
       }),
   };
 }

@@ -1,5 +1,6 @@
 import type { LackCause } from '../../../core/inventory';
 import { truncatedListText } from '../../../text/figures';
+import type { Table } from '../../shared/databases/record';
 import { gapSchema, type DatabaseFacts, type Gap } from '../archive/layout';
 import type { Database, Places } from './places';
 import { databaseScript } from './placeScripts';
@@ -13,6 +14,8 @@ export interface Inspection {
   offers: string[];
   /** How many objects one transaction can create and delete. Only PostgreSQL has such transactions. */
   locks: number;
+  /** The tables of extensions that the login may not write: as a summary names them, and as SQL does. */
+  readOnly: { names: string[]; quoted: string[] };
 }
 
 const MAX_NAMES_CHARS = 1000;
@@ -69,9 +72,17 @@ export async function inspectDatabase(
       objects: Number(all('objects')[0] ?? 0),
     },
     isEmpty: all('empty').length > 0,
+    readOnly: { names: all('readOnly'), quoted: all('readOnlyQuoted') },
     offers: all('offers'),
     locks: Number(all('locks')[0] ?? 0),
   };
+}
+
+/** Returns the names of a dump's tables whose rows a load into this database skips. */
+export function skippedTables({ readOnly }: Inspection, tables: readonly Table[] = []): string[] {
+  return tables.flatMap(({ name, rows }) =>
+    rows > 0 && readOnly.names.includes(name) ? name : [],
+  );
 }
 
 export function gapsText(gaps: readonly Gap[]): string {

@@ -4,8 +4,10 @@ import { shellScript, withoutComments } from '../../../text/script';
 import { LAST_LINE } from '../../shared/databases/mysqlScanner';
 import { DATABASE_LINE } from '../../shared/databases/postgres';
 import type { Database, Mount } from './places';
+import accessPostgres from './scripts/accessPostgres.sql';
 import emptyMysql from './scripts/emptyMysql.sql';
 import floats from './scripts/floats.sql';
+import inodes from './scripts/inodes.sh';
 import inspectPostgres from './scripts/inspectPostgres.sql';
 import mongo from './scripts/mongo.sh';
 import mount from './scripts/mount.sh';
@@ -14,14 +16,14 @@ import postgres from './scripts/postgres.sh';
 
 /** The script contains the password, so it is only for `ContainerShell`. */
 export function databaseScript(
-  database: Database,
-  call: 'inspect' | 'dump' | 'load' | 'drop',
+  database: Omit<Database, 'id'>,
+  call: 'list' | 'inspect' | 'dump' | 'load' | 'drop',
   args: readonly string[] = [],
 ): string {
   return `${databaseFunctions(database)}\n${[call, ...args].map(shellWord).join(' ')}`;
 }
 
-function databaseFunctions({ type, name, login, isAdmin }: Database): string {
+function databaseFunctions({ type, name, login, isAdmin }: Omit<Database, 'id'>): string {
   const { host, port, username: user, password = '' } = login;
   const common = { host, port, user, password, database: name };
   if (type === 'mongodb')
@@ -31,6 +33,7 @@ function databaseFunctions({ type, name, login, isAdmin }: Database): string {
     return shellScript([postgres], {
       ...sql,
       database_line: DATABASE_LINE,
+      access_sql: withoutComments(accessPostgres, '--'),
       inspect_sql: withoutComments(inspectPostgres, '--'),
     });
   return shellScript([mysql], {
@@ -41,6 +44,10 @@ function databaseFunctions({ type, name, login, isAdmin }: Database): string {
   });
 }
 
+export function inodesScript(folders: readonly string[]): string {
+  return shellScript([inodes], { folders: folders.join('\n') });
+}
+
 /** Prints nothing if the mount has no files. */
 export function firstFileScript(place: Mount): string {
   return `${mountScript(place, 'existing')}\nfind . -path ./lost+found -prune -o ! -type d -print -quit || echo unreadable`;
@@ -48,7 +55,7 @@ export function firstFileScript(place: Mount): string {
 
 /** @param paths in the mount, as `ls` prints them */
 export function mountScript(
-  { name, inner }: Mount,
+  { name, inner, keptFolders }: Mount,
   call: 'dump' | 'load' | 'existing',
   paths: readonly string[] = [],
 ): string {
@@ -57,6 +64,7 @@ export function mountScript(
   );
   return shellScript([mount, [call, ...encoded].join(' ')], {
     folder: name,
+    kept_folders: keptFolders.join('\n'),
     inner: ['lost+found', ...inner].join('\n'),
   });
 }

@@ -1,8 +1,8 @@
 import { isClusterBackupError, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
-
+import type { DumpContents } from '../../shared/databases/record';
 import type { ContentSource } from '../archive/writer';
-import { gapLacks, gapsText, inspectDatabase } from './inspection';
+import { gapLacks, gapsText, inspectDatabase, skippedTables } from './inspection';
 import { mountLacks } from './mountRemarks';
 import type { LivePlace, Places } from './places';
 import { mountScript } from './placeScripts';
@@ -37,8 +37,9 @@ export async function placeReader(
     const call = { host, script: mountScript(place, 'dump'), purpose: `read ${id}`, onRemarks };
     return { onError, read: () => survey.shell.output(call, signal) };
   }
-  const { facts, isEmpty } = (await inspectDatabase(survey, place, signal).catch(onError)) ?? {};
-  if (facts === undefined) return undefined;
+  const inspection = await inspectDatabase(survey, place, signal).catch(onError);
+  if (inspection === undefined) return undefined;
+  const { facts, isEmpty } = inspection;
   if (facts.gaps.length > 0) log.warn(`The export of ${id} lacks ${gapsText(facts.gaps)}.`);
   lacking.push(...gapLacks(id, facts.gaps));
   if (!isEmpty) lacking.push({ id, cause: 'dumpOnly' });
@@ -50,9 +51,16 @@ export async function placeReader(
         detail: 'tables without transactions, such as MyISAM',
       });
   };
+  const checked = (dump: DumpContents) => {
+    const detail = 'it has rows in tables of an extension, which the app may not write back';
+    if (skippedTables(inspection, dump.tables).length > 0)
+      lacking.push({ id, cause: 'notExported', detail });
+    return dump;
+  };
   return {
     facts,
     onError,
-    read: (onDump) => dumpDatabase(survey, place, onDump, signal, { onRemarks }),
+    read: (onDump) =>
+      dumpDatabase(survey, place, (dump) => onDump(checked(dump)), signal, { onRemarks }),
   };
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { scannedDump } from '../../shared/databases/dumpContents';
 import type { DumpContents } from '../../shared/databases/record';
@@ -7,8 +8,10 @@ import type { UpsunConnections } from '../api/connections';
 import type { UpsunApi } from '../api/upsunApi';
 import type { Variable } from '../archive/layout';
 import { ContainerShell, type ShellCall } from '../ssh/containerShell';
-import { readContainers } from './containers';
-import { findPlaces, type Database, type Places } from './places';
+import { readContainers, type Ask } from './containers';
+import { findDatabases } from './findDatabases';
+import { findMounts } from './findMounts';
+import type { Database, Places } from './places';
 import { databaseScript } from './placeScripts';
 import { readVariables } from './variables';
 
@@ -30,9 +33,18 @@ export async function surveyEnvironment(
   const api = await upsun.api();
   const shell = new ContainerShell(api, upsun.env);
   const deployment = await api.deployment(environment.id, context.signal);
-  const containers = await readContainers(shell, environment, deployment, context);
+  const ask: Ask = (call) => shell.text(call, context.signal);
+  const containers = await readContainers(environment, deployment, ask);
   const variables = await readVariables(api, environment.id, containers, context.signal);
-  return { upsun, api, shell, environment, variables, ...findPlaces(deployment, containers) };
+  // Such a container may have the only login to a database.
+  const unreached = containers.flatMap(({ name, host, error }) =>
+    host ? [] : { id: `container/${name}`, problem: messageOf(error) },
+  );
+  const found: Places = { places: [], excluded: [], lacking: [], unreached };
+  // Databases come first: a row that names a new file is then never without it.
+  await findDatabases(found, deployment, containers, ask);
+  await findMounts(found, containers, ask);
+  return { upsun, api, shell, environment, variables, ...found };
 }
 
 export function dumpDatabase(

@@ -48,7 +48,9 @@ function runtimeValue(
   containers: readonly Container[],
 ): string | undefined {
   const { application_scope: apps = [], visible_runtime: isVisible, is_json: isJson } = settings;
-  const container = containers.find(({ app }) => apps.length === 0 || apps.includes(app));
+  const container = containers.find(
+    ({ app, host }) => host && (apps.length === 0 || apps.includes(app)),
+  );
   if (container === undefined || isVisible === false) return undefined;
   if (name.startsWith('env:')) return container.variables.get(name.slice('env:'.length));
   const value = decodeVariable(container.variables.get('PLATFORM_VARIABLES'), z.unknown())[name];

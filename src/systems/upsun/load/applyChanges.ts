@@ -10,6 +10,7 @@ import { ensureEnvironmentReady } from '../environments/activate';
 import { markId } from '../export/records';
 import { surveyEnvironment } from '../export/survey';
 import { loadContent } from './loadContent';
+import { sparedMounts } from './nestedMounts';
 import { withPlatformBackup } from './platformBackup';
 import { targetOf } from './targets';
 import { writeVariable } from './variableChanges';
@@ -74,12 +75,14 @@ export async function applyExportChanges(
       const linkedContents = changes.flatMap((change) =>
         ids.includes(change.id) ? (change.linkedContents ?? []) : [],
       );
-      writes.push(await replacement?.begin(markId(target.id, environment), IN_USE));
+      const spared = sparedMounts(content, changes, { head, survey, choices });
+      const write = await replacement?.begin(markId(target.id, environment), IN_USE);
+      writes.push(write);
       await record(
         ids,
         loadContent(
           survey,
-          { content, target, paths, linkedContents },
+          { content, target, paths, linkedContents, spared, onUnchanged: () => write?.revert() },
           { bytes: cursor.nextContent(), report },
           context,
         ),

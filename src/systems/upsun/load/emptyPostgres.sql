@@ -14,3 +14,7 @@ SELECT format('DROP SCHEMA %I', nspname) FROM pg_namespace n
   WHERE nspname !~ '^(pg_|information_schema$|public$)' AND pg_has_role(nspowner, 'USAGE')
     AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = n.tableoid AND refobjid = n.oid OR classid = n.tableoid AND objid = n.oid) \gexec
 SELECT format('SELECT lo_unlink(%s)', oid) FROM pg_largeobject_metadata \gexec
+-- The dump has the rows that were added to the tables of extensions. One statement needs no order for foreign keys.
+SELECT 'WITH ' || string_agg(format('t%s AS (DELETE FROM %s %s)', id, id::regclass, condition), ', ') || ' SELECT'
+  FROM pg_extension, unnest(extconfig, extcondition) AS config (id, condition) JOIN pg_class c ON c.oid = id
+  WHERE relkind = 'r' AND has_table_privilege(id, 'INSERT') AND has_table_privilege(id, 'DELETE') \gexec

@@ -11,6 +11,7 @@ import type { Table } from '../../shared/databases/record';
 import { dumpDatabase, type Survey } from '../export/survey';
 import emptyPostgres from './emptyPostgres.sql';
 import { drain, pickEntries } from './mountEntries';
+import { isSpared, type SparedMount } from './nestedMounts';
 import resetDefaultPrivileges from './resetDefaultPrivileges.sql';
 
 export interface Load extends Pick<PlannedChange, 'linkedContents'> {
@@ -18,6 +19,9 @@ export interface Load extends Pick<PlannedChange, 'linkedContents'> {
   target: LivePlace;
   /** In a mount. Without any, all of it is replaced. */
   paths: string[];
+  spared?: SparedMount[];
+  /** Called if the load fails, and the server has undone all of it. */
+  onUnchanged?: () => void;
 }
 
 /** Whether a failed load leaves the database as it was. */
@@ -28,29 +32,40 @@ export function fitsOneTransaction({ facts }: Content, target: Inspection): bool
 /** Replaces the data of a place. */
 export async function loadContent(
   survey: Survey,
-  { content, target, paths, linkedContents }: Load,
+  { content, target, paths, linkedContents, spared = [], onUnchanged }: Load,
   { bytes, report }: { bytes: AsyncIterable<Buffer>; report: SnapshotReport },
   { signal, log }: RunContext,
 ): Promise<void> {
   log.info(`Writing ${target.id}.`);
+  const call = { host: target.host, purpose: `write ${target.id}` };
   const run = (script: string, input: AsyncIterable<Buffer>) =>
-    survey.shell.text({ host: target.host, script, input, purpose: `write ${target.id}` }, signal);
+    survey.shell.text({ ...call, script, input }, signal);
   if (target.type === 'mount') {
     const isChosen = (path: string) =>
-      paths.length === 0 || paths.some((chosen) => isWithin(path, chosen));
+      !isSpared(path, spared) &&
+      (paths.length === 0 || paths.some((chosen) => isWithin(path, chosen)));
+    const inner = [...target.inner, ...spared.map(({ path }) => path)];
     const outermost = paths.filter((path) => !paths.some((one) => path.startsWith(`${one}/`)));
     await run(
-      mountScript(target, 'load', outermost),
+      mountScript({ ...target, inner }, 'load', outermost),
       pickEntries(content.id, bytes, isChosen, linkedContents),
     );
     return;
   }
   if (target.type === 'postgres') {
     const now = await inspectDatabase(survey, target, signal);
-    await run(
-      databaseScript(target, 'load', [content.facts?.user ?? '']),
-      postgresInput(bytes, content, now),
-    );
+    const script = databaseScript(target, 'load', [
+      content.facts?.user ?? '',
+      ...now.readOnly.quoted,
+    ]);
+    const input = postgresInput(bytes, content, now);
+    let output = '';
+    try {
+      for await (const chunk of survey.shell.output({ ...call, script, input }, signal))
+        output += chunk.toString();
+    } finally {
+      if (output === 'refused\n' && fitsOneTransaction(content, now)) onUnchanged?.();
+    }
     return;
   }
   const tables = report.tables?.[content.id]?.tables.map(({ name }) => name) ?? [];
@@ -100,5 +115,5 @@ async function* postgresInput(
     `\\set grantees ${grantees}\n${withoutComments(resetDefaultPrivileges, '--')}\n`,
   );
   yield* dump;
-  yield Buffer.from('COMMIT;\nSET client_min_messages = error;\nANALYZE;\n');
+  yield Buffer.from('COMMIT;\n\\set ON_ERROR_STOP 0\nSET client_min_messages = error;\nANALYZE;\n');
 }

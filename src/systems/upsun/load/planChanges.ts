@@ -27,6 +27,7 @@ import {
 } from '../environments/environments';
 import { listRecords } from '../export/records';
 import { surveyEnvironment } from '../export/survey';
+import { sparedLine, sparedMounts } from './nestedMounts';
 import { planContent, type ContentPlan } from './planData';
 import { planVariable, variableLines } from './variableChanges';
 
@@ -102,6 +103,9 @@ export async function planExportRestore(
       places.length > 0 && commitLine(head, environment),
       // Several databases can need the same answer.
       ...new Map(contents.flatMap(({ items }) => items).map((line) => [line.title, line])).values(),
+      ...head.contents.flatMap((content) =>
+        sparedMounts(content, changes, planning).map((mount) => sparedLine(mount, content)),
+      ),
       twice &&
         blocker(
           'upsun.samePlace',

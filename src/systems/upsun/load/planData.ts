@@ -162,12 +162,14 @@ function targetLine(content: Content, target: LivePlace | undefined, survey: Sur
     ...defined({ value: target?.id }),
   };
   const more = options.length > 0 ? { questions: [question] } : {};
+  const problem = survey.unreached.find(({ id }) => id === content.id)?.problem;
+  const fix = problem === undefined ? 'Deploy code that defines it' : `${problem} Fix that`;
   return target
     ? warning('upsun.otherPlace', `${content.id} is restored into ${target.id}`, undefined, more)
     : blocker(
         'upsun.noPlace',
         `${survey.environment.id} has no ${content.id} that an app can reach`,
-        'Deploy code that defines it, select another place for it, or leave it out.',
+        `${fix}, select another place for it, or leave it out.`,
         more,
       );
 }

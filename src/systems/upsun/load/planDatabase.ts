@@ -4,7 +4,7 @@ import type { RunContext } from '../../../core/ports';
 import { markedPlaces } from '../../../core/restoreRecord';
 import { truncatedListText } from '../../../text/figures';
 import type { Content } from '../archive/layout';
-import { gapsText, inspectDatabase, type Inspection } from '../export/inspection';
+import { gapsText, inspectDatabase, skippedTables, type Inspection } from '../export/inspection';
 import type { Database } from '../export/places';
 import { listRecords, markId } from '../export/records';
 import { fitsOneTransaction } from './loadContent';
@@ -22,11 +22,20 @@ export interface TargetPlan {
 export async function planDatabase(
   content: Content,
   target: Database,
-  { survey, choices, safetyBackup }: Planning,
+  { survey, choices, safetyBackup, content: report }: Planning,
   { signal }: RunContext,
 ): Promise<TargetPlan> {
   const now = await inspectDatabase(survey, target, signal);
   const plan = { items: dumpLines(content, target, now, choices.accept), isEmpty: now.isEmpty };
+  const skipped = skippedTables(now, report.tables?.[content.id]?.tables);
+  if (skipped.length > 0)
+    plan.items.push(
+      warning(
+        'upsun.extensionRows',
+        `The rows of ${truncatedListText(skipped)} in ${target.id} are not restored`,
+        "The app may not write these tables of an extension. If rows are missing, ask the vendor's support to add them from the dump.",
+      ),
+    );
   const { gaps } = now.facts;
   if (now.isEmpty || (gaps.length === 0 && fitsOneTransaction(content, now))) return plan;
   // A backup of half-restored data could push out the one from before.

@@ -124,7 +124,8 @@ function explained(error: unknown, { host, purpose }: ShellCall): unknown {
   if (!(error instanceof SshError)) return error;
   const message = `Could not ${purpose} over ssh at ${host.host}: ${error.message}`;
   if (error.reason === 'denied') {
-    const next = 'Use the API token of a user who may log in to this environment with ssh.';
+    const next =
+      'Use the API token of a user who may log in to this environment with ssh. If the organisation requires multifactor authentication, turn it on for that user.';
     return upsunErrors.denied({ message, next });
   }
   return error.reason?.endsWith('HostKey')

@@ -26,3 +26,8 @@ SELECT 'hiddenRows', c.oid::regclass FROM pg_class c WHERE relkind = 'r' AND rel
     OR EXISTS (SELECT FROM policies WHERE polrelid = c.oid AND NOT polpermissive AND NOT shows_all));
 SELECT 'otherOwner', c.oid::regclass FROM pg_class c
   WHERE :'is_admin' <> '' AND relkind IN ('r', 'p', 'v', 'm') AND relpersistence <> 't' AND NOT pg_has_role(relowner, current_user, 'USAGE');
+
+-- A dump has the rows that were added to these tables of extensions, such as spatial_ref_sys of PostGIS.
+SELECT unnest(ARRAY['readOnly', 'readOnlyQuoted']), unnest(ARRAY[nspname || '.' || relname, format('%I.%I', nspname, relname)])
+  FROM pg_extension JOIN pg_class c ON c.oid = ANY (extconfig) JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind = 'r' AND NOT (has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'DELETE'));

@@ -15,6 +15,13 @@ refused_series() {
     if { archive --collection="$name" </dev/null | head -c 1000000 >/dev/null; } 2>&1 | grep -q '(Unauthorized)'; then printf '%s\n' "$name"; fi
   done
 }
+# The tools can't report privileges, and print the names of the user's other databases only in their log.
+list() {
+  definitions >/dev/null || return
+  printf 'admin\t0\t%s\n' "$database"
+  { connect mongodump --archive -vvvv | head -c 1 >/dev/null; } 2>&1 | sed -n 's/.*found databases: //p' | tr -s ', ' '\n' |
+    sed -E '/^(admin|config|local)$/d; s/^/other\t0\t/'
+}
 inspect() {
   found=$(definitions) || return
   case $found in *'"indexes":'*) ;; *) echo empty ;; esac

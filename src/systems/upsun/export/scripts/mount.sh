@@ -1,7 +1,8 @@
 #!/bin/sh
 # Reads and writes the mount at $folder with GNU tar. $inner has a line for each path in it that is not its own.
+# The folders in $kept_folders are emptied, but never deleted.
 # The functions that take paths get them as printf's %b reads them, because a name can have any bytes.
-: "${folder:?}" "${inner:?}"
+: "${folder:?}" "${inner:?}" "${kept_folders=}"
 
 export LC_ALL=C
 unset TAR_OPTIONS CDPATH
@@ -35,12 +36,13 @@ existing() {
     else echo no; fi
   done
 }
+pattern() { printf ./%s "$1" | sed 's/[][*?\\]/\\&/g'; }
 delete() {
   [ -e "$1" ] || [ -L "$1" ] || return 0
   set -- "$1" ! -path .
-  for kept in $inner; do
-    kept=./$(printf %s "$kept" | sed 's/[][*?\\]/\\&/g')
-    set -- "$@" ! -path "$kept/*"
+  for kept in $inner; do set -- "$@" ! -path "$(pattern "$kept")/*"; done
+  for kept in $inner $kept_folders; do
+    kept=$(pattern "$kept")
     while [ "$kept" != . ]; do set -- "$@" ! -path "$kept"; kept=${kept%/*}; done
   done
   find "$@" -type d ! -perm -700 -exec chmod u+rwx {} \; 2>/dev/null

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Dumps and loads one database of MariaDB or MySQL over the network, without a superuser.
-: "${host:?}" "${port:?}" "${user=}" "${password=}" "${database:?}" "${type:?}" "${is_admin=}" "${last_line:?}" "${empty_sql:?}"
+: "${host:?}" "${port:?}" "${user=}" "${password=}" "${database=}" "${type:?}" "${is_admin=}" "${last_line:?}" "${empty_sql:?}"
 : "${floats_sql:?}"
 
 export MYSQL_PWD="$password"
@@ -22,6 +22,18 @@ sql() { printf '%s\n' "$@" | run_sql; }
 tables='information_schema.tables WHERE table_schema = DATABASE()'
 broken_views="$tables AND table_type = 'VIEW' AND (table_comment <> 'VIEW' OR table_name NOT IN (SELECT table_name FROM information_schema.columns WHERE table_schema = DATABASE()))"
 
+# The server checks the privileges for a prepared statement, also those from roles, without running it.
+list() {
+  database=information_schema
+  names=$(sql 'SHOW DATABASES') || return
+  printf '%s\n' "$names" | while IFS= read -r database; do
+    case $database in information_schema | performance_schema | mysql | sys) continue ;; esac
+    level=admin
+    sql "PREPARE probe FROM 'CREATE TABLE cluster_backup_probe (i int)';" 'SHOW EVENTS' >/dev/null || level=reader
+    count=$(sql "SELECT COUNT(*) FROM $tables") || level=failed
+    printf '%s\t%s\t%s\n' "$level" "$count" "$database"
+  done
+}
 # $1 is "check" or "repair". An old server can't cast to FLOAT, so more values count as rounded.
 float_queries() {
   parsed='CAST(CAST(# AS CHAR) AS FLOAT)'
