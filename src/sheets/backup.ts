@@ -12,6 +12,7 @@ import type { BackupFile, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
 import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
+import { formatIntervalText } from '../core/time/interval';
 import { ageText, counted, countText } from '../text/figures';
 import { contentsSummaryText, encryptionText, shortIdText, utcTimeText } from '../text/terminal';
 import { missingObjectsOf } from '../core/backups/halfRestored';
@@ -162,18 +163,23 @@ function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
     .map(({ at }) => ({ tone: 'warning', title: `The copy at ${locationText(at)} is damaged.` }));
 }
 
-/** The names of the facts on a page's first screen: what a backup is, and whether it is good. */
-export const IDENTITY_FACTS = [
-  'Created',
-  'Snapshot',
-  'Source',
-  'Size',
-  'Unpacked',
-  'Raft index',
-  'Raft term',
-  'Format version',
-];
-export const CONDITION_FACTS = ['Verified', 'File verified', 'Rehearsal', 'Copy', 'Encryption'];
+export const ORIGIN_TEXTS = {
+  manual: 'manual',
+  schedule: 'scheduled',
+  safety: 'safety backup',
+  adopted: 'imported file',
+};
+
+/** The facts about a backup's retention, wherever it is stored. */
+export function retentionFacts(
+  isPinned: boolean | undefined,
+  { policy = {} }: BackupContext,
+): Fact[] {
+  return [
+    ['Pinned', isPinned && 'yes', { row: 'pinned' }],
+    policy.keep ? ['Kept', policy.why] : ['To be deleted', policy.why, { row: TO_BE_PRUNED }],
+  ];
+}
 
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
 function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
@@ -184,12 +190,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const state = backupState(backup);
   const unverifiedText =
     (state === 'unverified' || state === 'stored') && STATES[state].title.toLowerCase();
-  const originTexts = {
-    manual: 'hand',
-    schedule: origin.schedule === undefined ? 'a schedule' : `schedule ${origin.schedule}`,
-    safety: 'a restore or an undo, as a safety backup',
-    adopted: 'import of a file',
-  };
+  const interval = origin.schedule && formatIntervalText(origin.schedule).toLowerCase();
   const okText =
     manifest.incremental && verification ? `ok: ${dataReadText(verification, time)}` : 'ok';
   const successText = verification?.of === 'stored' ? 'checksum ok (contents not read)' : okText;
@@ -203,9 +204,8 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
       ? ['Verified', 'never', { row: unverifiedText }]
       : ['Verified', verification.at, { as: 'time', detail: result, row: unverifiedText }],
     ['Verification', policy.checkOverdue && 'OVERDUE'],
-    ['Pinned', manifest.pin && 'yes', { row: 'pinned' }],
-    ['Made by', originTexts[origin.kind], { row: origin.kind === 'schedule' }],
-    policy.keep ? ['Kept', policy.why] : ['To be deleted', policy.why, { row: TO_BE_PRUNED }],
+    ['Origin', ORIGIN_TEXTS[origin.kind], { detail: interval, row: origin.kind === 'schedule' }],
+    ...retentionFacts(manifest.pin, context),
     takenAt === undefined
       ? [
           'Created',

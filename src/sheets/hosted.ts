@@ -1,24 +1,16 @@
 import { halfRestoredText } from '../core/backups/halfRestored';
-import { SAFETY_LABEL } from '../core/backups/hostedPolicy';
 import { SAFETY_BACKUP } from '../core/backups/safetyName';
 import type { ErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedPart, HostedState } from '../core/model';
-import { parseScheduledLabel } from '../core/backups/hostedPolicy';
-import type { SystemDefinition } from '../core/ports';
-import type { RetentionDecision } from '../core/retention/decide';
+import { originOf, parseScheduledLabel } from '../core/backups/hostedPolicy';
+import { isRefused } from '../core/backups/platformBackups';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
-import { ageText, bytesText } from '../text/figures';
+import { ageText, bytesText, capitalised } from '../text/figures';
 import { timeText } from '../text/localTime';
 import { utcTimeText } from '../text/terminal';
-
-/** A backup on a platform, and its cluster. */
-export interface HostedSubject {
-  entry: { definition: SystemDefinition; config: { name: string } };
-  hosted: HostedBackup;
-  /** What the policy decided, if it prunes on the platform. */
-  decision?: RetentionDecision | undefined;
-}
+import { ORIGIN_TEXTS, retentionFacts } from './backup';
+import type { BackupContext } from './backup';
 
 /** A backup, a component or a restore. */
 type WithState = Omit<HostedPart, 'name'>;
@@ -33,7 +25,7 @@ export const HOSTED_STATES: Record<HostedState, { word: string; icon: string; to
 };
 
 /**
- * Returns how a state is shown. `text` adds the platform's own term.
+ * Returns how a state is shown.
  *
  * @param successLabel the word for the state `ready`
  */
@@ -41,97 +33,62 @@ export function hostedStateDisplay({ state, stateText, error }: WithState, succe
   const display = HOSTED_STATES[state];
   const word =
     state === 'ready' ? successLabel : (state === 'unknown' && stateText) || display.word;
-  const text = stateText === '' || stateText === word ? word : `${word} (${stateText})`;
   const noReason = state === 'failed' ? 'The platform does not say why it failed.' : undefined;
-  return { ...display, word, text, reason: error ?? noReason };
+  return { ...display, word, reason: error ?? noReason };
 }
 
 const booleanText = (value: boolean | undefined, yes = 'yes', no = 'no') =>
   value === undefined ? undefined : value ? yes : no;
 
-const hostedOriginText = ({ automated, scheduledAt }: HostedBackup) =>
-  scheduledAt !== undefined ? 'scheduled' : booleanText(automated, 'automated', 'manual');
-
-/** A platform that reports whether a backup can be restored may not report when it finished. */
-export const isUnfinished = ({ finished, restore }: HostedBackup) =>
-  finished === undefined && restore === undefined;
-
-export const isUnusable = ({ state, restore }: HostedBackup) =>
-  state === 'ready' && typeof restore === 'string';
+function originText(backup: HostedBackup): string {
+  const origin = originOf(backup);
+  if (origin !== undefined) return ORIGIN_TEXTS[origin];
+  return booleanText(backup.automated, 'platform’s schedule', 'manual') ?? 'not recorded';
+}
 
 /** The end of a name that was generated for a backup: its time, and perhaps its label. */
 const GENERATED_NAME = /-\d{8}T\d{6}Z(?:-(?<label>.+?))?(?:\.tar)?$/;
 
 /** Returns the label, else the time, which is a better title than an ID or a generated name. */
-export function hostedLabel({ entry, hosted }: HostedSubject): string {
-  const { created, name } = hosted;
-  if (name === SAFETY_LABEL) return SAFETY_BACKUP;
+export function hostedLabel(
+  backup: HostedBackup,
+  time: (iso: string) => string = timeText,
+): string {
+  const { id, created, name } = backup;
+  if (originOf(backup) === 'safety') return SAFETY_BACKUP;
   if (created === undefined) return name;
-  const isNameless = entry.definition.capabilities.modes.every(
-    (mode) => !mode.hosted || mode.unlabelled,
-  );
-  if (isNameless || parseScheduledLabel(hosted)) return timeText(created);
+  if (name === id || parseScheduledLabel(backup)) return time(created);
   const generated = GENERATED_NAME.exec(name);
-  return generated ? (generated.groups?.['label'] ?? timeText(created)) : name;
+  return generated ? (generated.groups?.['label'] ?? time(created)) : name;
 }
 
-/**
- * Returns everything that the platform reports.
- *
- * @param options.group the platform's term for its groups
- */
-export function hostedFacts(
-  backup: HostedBackup,
-  { group, decision }: Pick<HostedSubject, 'decision'> & { group?: string | undefined },
-): Fact[] {
-  const { id, name, finished, encrypted, where, restore, expires } = backup;
-  const { text } = hostedStateDisplay(backup);
-  const reported = new Map(backup.facts);
-  const possibilityText = (can?: true | string) =>
-    can === true ? 'possible' : can && `not possible: ${can}`;
+/** Returns enough facts to recognize a backup on a platform, under the names that those of any backup have. */
+export function hostedFacts(backup: HostedBackup): Fact[] {
   return [
-    ['ID', id, { as: 'code' }],
-    ['Name', name !== id && name],
-    [group ?? 'Group', backup.group],
-    ['State', text],
-    ['Finished', isUnfinished(backup) && 'not finished'],
-    decision?.keep === false ? ['To be deleted', decision.why] : ['Kept', decision?.why],
-    ['Created', backup.created, { as: 'time' }],
-    ['Finished', finished, { as: 'time' }],
-    ['Size', backup.bytes, { as: 'bytes' }],
-    ['Encrypted', booleanText(encrypted)],
-    ['Origin', hostedOriginText(backup)],
-    ['Mode', reported.get('Mode') ?? backup.mode],
-    ['Expires', reported.get('Expires') ?? expires],
-    ['Location', where],
-    ['Restore', possibilityText(restore)],
-    ['Download', possibilityText(backup.fetch)],
-    ...backup.facts.filter(([fact]) => fact !== 'Mode' && fact !== 'Expires'),
+    ['ID', backup.id, { as: 'code' }],
+    ['Source', backup.group],
+    ['Origin', originText(backup), { row: originOf(backup) !== 'safety' }],
+    ['Created', backup.created, { as: 'time', row: true }],
+    ['Size', backup.bytes, { as: 'bytes', row: true }],
   ];
 }
 
-export function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
-  const { state, restore } = hosted;
-  const { tone, icon, word, reason } = hostedStateDisplay(hosted);
-  const restores = entry.definition.capabilities.hosted?.restore !== undefined;
-  if (state === 'failed') return { tone, title: 'This backup failed', text: reason };
-  if (tone === 'info') return { tone, icon, title: `This backup is ${word}`, text: reason };
-  if (restores && restore !== true) {
-    const text = restore ?? 'The platform does not report whether this backup can be restored.';
-    return { tone: 'warning', title: 'This backup can’t be restored now', text, next: reason };
-  }
-  if (state === 'unknown') {
-    return { tone, icon, title: `Unknown state: the platform reports “${word}”`, text: reason };
-  }
-  if (hosted.halfRestored)
-    return {
-      tone: 'warning',
-      title: 'Half-restored data',
-      text: halfRestoredText(hosted.halfRestored),
-      next: 'Restore another backup, unless you need exactly this data.',
-    };
-  const text = `This backup ${restores ? 'can be restored' : 'is stored on the platform'}.`;
-  return { tone, title: 'Ready', text, next: reason };
+function hostedVerdict(backup: HostedBackup): Notice & { icon: string } {
+  const { state, restore, halfRestored } = backup;
+  const { tone, icon, word, reason } = hostedStateDisplay(backup);
+  const warning = { tone: 'warning', icon: 'warning' } as const;
+  if (state === 'unknown')
+    return { tone, icon, title: 'State not known', text: `The platform reports “${word}”.` };
+  if (state !== 'ready') return { tone, icon, title: capitalised(word), text: reason };
+  if (isRefused(backup)) return { ...warning, title: 'Not restorable', text: String(restore) };
+  const next = 'Restore another backup, unless you need exactly this data.';
+  if (halfRestored)
+    return { ...warning, title: 'Half-restored data', text: halfRestoredText(halfRestored), next };
+  const text =
+    originOf(backup) === 'safety'
+      ? 'It has the state from before a restore. Restore it only to go back.'
+      : `The platform reports that this backup ${restore === true ? 'can be restored' : 'is complete'}.`;
+  return { tone, icon, title: 'Ready', text, next: reason };
 }
 
 /** The state of the last request to the platform. */
@@ -140,8 +97,6 @@ export interface ListingState {
   gone?: boolean;
   asking?: boolean;
   error?: ErrorInfo | undefined;
-  /** The sheet is shown on a page that polls the platform. */
-  updates?: boolean;
 }
 
 export function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefined {
@@ -154,64 +109,40 @@ export function outdatedNotice({ gone, asking, error }: ListingState): Notice | 
   return error && { ...outdated, title, text: `${error.message} ${error.next}`, code: error.code };
 }
 
-/** Builds the sheet of a backup on a platform, for its page and for `show`. */
-export function hostedSheet(subject: HostedSubject & ListingState): Sheet {
-  const { entry, hosted, gone = false } = subject;
-  const { parts = [], restores = [], restore } = hosted;
-  const platform = entry.definition.capabilities.hosted;
-  const platformTitle = platform?.title.toLowerCase() ?? '';
-  const restorable = !gone && restore === true;
+/** Like `backupSheet`, from what a platform reports instead of a manifest. */
+export function hostedSheet(
+  backup: HostedBackup,
+  context: BackupContext,
+): Sheet & { verdict: Notice & { icon: string } } {
+  const { id, name, parts = [], restores = [], fetch, encrypted } = backup;
+  const platform = context.system?.capabilities.hosted;
   const partFact = (part: HostedPart): Fact => {
-    const { text, reason, tone } = hostedStateDisplay(part);
-    return [part.name, text, { detail: reason, tone }];
+    const { word, reason, tone } = hostedStateDisplay(part);
+    return [part.name, word, { detail: reason, tone }];
   };
-  const restoreNotices = restores.map((one, at): Notice => {
-    const { tone, icon, text, reason } = hostedStateDisplay(one, 'done');
-    const facts: Fact[] = [['Time', one.at, { as: 'time' }], ...one.parts.map(partFact)];
-    return { tone, icon, title: `Restore ${restores.length - at}: ${text}`, text: reason, facts };
+  const restoreNotices = restores.map((restore, at): Notice => {
+    const { tone, icon, word, reason } = hostedStateDisplay(restore, 'done');
+    const facts: Fact[] = [['Time', restore.at, { as: 'time' }], ...restore.parts.map(partFact)];
+    return { tone, icon, title: `Restore ${restores.length - at}: ${word}`, text: reason, facts };
   });
-  const verdict = outdatedNotice(subject) ?? hostedVerdict(subject);
-  const isUpdating = subject.updates === true && verdict.tone === 'info';
+  const noDownload = platform?.download ? fetch : 'The platform offers no download.';
   return {
-    title: hostedLabel(subject),
-    subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${platformTitle}`,
-    verdict: isUpdating ? { ...verdict, next: 'This page updates automatically.' } : verdict,
-    facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {})],
+    title: hostedLabel(backup, context.time),
+    verdict: hostedVerdict(backup),
+    facts: [
+      ...hostedFacts(backup),
+      ['Name', !id.startsWith(name) && name, { as: 'code' }],
+      ...retentionFacts(backup.pinned, context),
+      ['Stored', platform?.title.toLowerCase(), { detail: backup.where }],
+      ['Copy', typeof noDownload === 'string' && `Not possible. ${noDownload}`],
+      ['Encryption', booleanText(encrypted, 'With a passphrase', 'Not encrypted')],
+      ['Covers', platform?.covers],
+      ['Mode', backup.mode, { row: true }],
+      ...backup.facts.filter(([fact]) => platform?.shownFacts?.includes(fact)),
+    ],
     sections: [
       { id: 'parts', title: 'Components', facts: parts.map(partFact) },
       { id: 'restores', title: 'Restores of this backup', notices: restoreNotices },
-    ],
-    actions: [
-      platform?.restore && {
-        id: 'restore',
-        title: 'Restore…',
-        icon: 'history',
-        primary: restorable && !hosted.halfRestored,
-        disabled: !restorable,
-        hint: restore === true ? 'Shows a plan and asks before anything is changed' : restore,
-      },
-      platform?.restore && {
-        id: 'plan',
-        title: 'Show Plan',
-        icon: 'beaker',
-        disabled: gone,
-        hint: 'Shows what a restore would do. Nothing is changed',
-      },
-      platform?.download && {
-        id: 'fetch',
-        title: 'Download to Backup Folder…',
-        icon: 'desktop-download',
-        disabled: gone || hosted.fetch !== true,
-      },
-      { id: 'copyId', title: 'Copy ID', icon: 'copy' },
-      { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: subject.asking },
-      platform?.remove && {
-        id: 'remove',
-        title: 'Delete…',
-        icon: 'trash',
-        disabled: gone || hosted.state === 'deleting',
-        hint: 'Deletes the backup permanently from the platform, after you confirm',
-      },
     ],
   };
 }
@@ -243,7 +174,8 @@ export function hostedTable(
         'Restores',
         last && stateLabel(last) + (earlier.length > 0 ? `, ${earlier.length} before` : ''),
       ],
-      ['Origin', hostedOriginText(backup)],
+      ['Origin', originText(backup)],
+      ['Pinned', backup.pinned && 'yes'],
       ['Created', created ? utcTimeText(created) : '-'],
       ['Age', created ? ageText(created, now) : '-'],
       ['Size', bytes === undefined ? '-' : bytesText(bytes)],

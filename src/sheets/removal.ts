@@ -6,15 +6,12 @@ import { bytesText, truncatedListText } from '../text/figures';
 import { backupSheet } from './backup';
 import { hostedFacts } from './hosted';
 import { planNotices } from './planLines';
-import { mainHostedFacts } from './restore';
 
 export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
 /** The context for a terminal, which has room for all facts about a backup, and has no trash. */
 interface TerminalContext {
   backupFolder: string;
-  /** The platform's term for its groups. */
-  group?: string | undefined;
   now: Date;
 }
 
@@ -64,7 +61,7 @@ function backupDetails(
 ): Partial<Sheet> {
   if (terminal === undefined) {
     return {
-      facts: isInBackupFolder(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup),
+      facts: isInBackupFolder(backup) ? [['File', backup.manifest.file]] : hostedFacts(backup),
     };
   }
   if (isInBackupFolder(backup)) {
@@ -75,5 +72,5 @@ function backupDetails(
   }
   // The title is not a question, because this is also the result of a dry run.
   const title = `Plan: delete a backup on the platform of cluster "${cluster}"`;
-  return { title, facts: hostedFacts(backup, terminal) };
+  return { title, facts: hostedFacts(backup) };
 }

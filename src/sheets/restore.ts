@@ -1,4 +1,4 @@
-import type { HostedBackup, RestoreChoices } from '../core/model';
+import type { RestoreChoices } from '../core/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type {
@@ -38,7 +38,10 @@ const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, ti
 export function restoreFacts(plan: AnyPlan, backupName?: string): Fact[] {
   if (isUndoPlan(plan)) return undoFacts(plan);
   if (isHostedPlan(plan))
-    return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
+    return [
+      ['Backup', `${backupName ?? plan.source}, on the platform`],
+      ...hostedFacts(plan.backup),
+    ];
   const { identity, stats = [], counts, totalSize, contentBytes } = plan.content;
   const records = stats.reduce((sum, { count }) => sum + count, 0);
   const size = bytesText(totalSize);
@@ -56,12 +59,6 @@ export function restoreFacts(plan: AnyPlan, backupName?: string): Fact[] {
     ['Cluster index', plan.current.index],
     ['Objects', plan.changes && statusCountsText(plan.changes)],
   ];
-}
-
-/** Returns enough facts to recognize a backup on a platform, and few enough for a dialog. */
-export function mainHostedFacts(backup: HostedBackup): Fact[] {
-  const names = ['ID', 'Group', 'State', 'Created', 'Size', 'Origin', 'Location'];
-  return hostedFacts(backup, {}).filter(([name]) => names.includes(name));
 }
 
 /** Converts a line of the plan to a notice, with its questions and any follow-up restore. */

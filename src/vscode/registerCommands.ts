@@ -10,7 +10,7 @@ import type { Services } from './services';
 import type { ActivityNode } from './activity/activityTree';
 import type { ProblemNode } from './tree/nodes';
 import { FOCUSED } from './tree/focusedRows';
-import type { BackupArgument, ClusterArgument } from './commands/choose';
+import type { ClusterArgument } from './commands/choose';
 import type { COMMAND_GROUPS } from './commands/commandGroups';
 import type { SearchRow } from './history/searchRows';
 
@@ -51,7 +51,6 @@ const loadVerify = () => import('./backup/verifyBackup');
 const loadManageBackup = () => import('./backup/manageBackup');
 const loadManageCluster = () => import('./clusters/manageCluster');
 const loadManageServer = () => import('./servers/manageServer');
-const loadHosted = () => import('./backup/manageBackup');
 const loadSearch = () => import('./history/searchBackups');
 const loadActivities = () => import('./activity/activities');
 
@@ -172,7 +171,9 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./contents/browseContents')).browseContents(s, a),
   ),
   [commands.compareBackup]: async (s, a, selected) => {
-    const [first = a, second] = selected as ClusterArgument[];
+    const [first = a, second] = (selected as ClusterArgument[]).filter(
+      (row) => !row.backup?.hosted,
+    );
     const { compareBackup } = await import('./contents/compareBackups');
     await compareBackup(s, first as ClusterArgument | undefined, second);
   },
@@ -251,11 +252,11 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./backup/manageBackup')).pinBackup(s, a, false),
   ),
   [commands.deleteBackup]: async (s, argument, selected) => {
-    const rows = (argument === FOCUSED ? s.focusedRows() : selected) as BackupArgument[];
-    const row = argument === FOCUSED ? rows[0] : (argument as BackupArgument | undefined);
+    const rows = (argument === FOCUSED ? s.focusedRows() : selected) as ClusterArgument[];
+    const row = argument === FOCUSED ? rows[0] : (argument as ClusterArgument | undefined);
     const { deleteBackup } = await import('./backup/deleteBackup');
     if (argument !== FOCUSED) return deleteBackup(s, row, rows);
-    const backups = rows.filter(({ backup, hosted: loadHosted }) => backup ?? loadHosted);
+    const backups = rows.filter(({ backup }) => backup);
     if (backups.length > 0) await deleteBackup(s, backups[0], backups);
     else if (row !== undefined && 'kind' in row && row.kind === 'cluster') {
       await (await loadManageCluster()).removeCluster(s, row);
@@ -270,8 +271,12 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.exportBackup]: clusterCommand(async (s, a) =>
     (await loadManageBackup()).exportBackup(s, a),
   ),
-  [commands.fetchHosted]: clusterCommand(async (s, a) => (await loadHosted()).downloadHosted(s, a)),
-  [commands.copyHostedId]: clusterCommand(async (s, a) => (await loadHosted()).copyHostedId(s, a)),
+  [commands.fetchHosted]: clusterCommand(async (s, a) =>
+    (await import('./backup/downloadBackup')).downloadBackup(s, a),
+  ),
+  [commands.copyHostedId]: clusterCommand(async (s, a) =>
+    (await loadManageBackup()).copyBackupId(s, a),
+  ),
   [commands.cancelActivity]: activityCommand(async (s, n) =>
     (await loadActivities()).cancelActivity(s, n),
   ),

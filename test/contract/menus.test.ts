@@ -7,10 +7,11 @@ import { views } from '../../src/ids';
 import { commandsOf } from '../../src/vscode/commands/commandGroups';
 import { paletteCapabilitiesOf } from '../../src/vscode/commands/paletteCapabilities';
 import { systems } from '../../src/systems/registry';
-import { backupMenu, backupsMenu, clusterMenu, hostedMenu } from '../../src/vscode/tree/menus';
+import { backupMenu, backupsMenu, clusterMenu } from '../../src/vscode/tree/menus';
 import { remedyFor } from '../../src/vscode/ui/remedies';
 import { sampleBackup, sampleEntry } from '../support/editor/entries';
 import { sampleVerdict } from '../support/editor/verdicts';
+import { platformBackup } from '../support/editor/platformBackup';
 
 interface MenuEntry {
   command?: string;
@@ -153,10 +154,16 @@ describe('The menus of the Clusters view', () => {
 
   it('offer for a backup on a platform what the platform allows', () => {
     const of = (system: string, fields: Partial<HostedBackup>) =>
-      menuOf(hostedMenu(sampleEntry(system), { ...ready, ...fields }));
-    assert.equal(of('ucp', { fetch: true }), 'fetch open copyId');
-    assert.equal(of('dcos', { restore: true }), 'restore planRestore open copyId delete');
-    assert.equal(of('upsun', { restore: true }), 'restore planRestore rehearse open copyId delete');
+      menuOf(backupMenu(sampleEntry(system), platformBackup({ ...ready, ...fields })));
+    assert.equal(of('ucp', { fetch: true }), 'restore planRestore fetch open manage(pin) copyId');
+    assert.equal(
+      of('dcos', { restore: true }),
+      'restore planRestore open manage(pin) copyId delete',
+    );
+    assert.equal(
+      of('upsun', { restore: true }),
+      'restore planRestore rehearse open manage(pin) copyId delete',
+    );
     assert.equal(of('upsun', { state: 'deleting' }), 'open copyId');
   });
 
@@ -172,7 +179,7 @@ describe('The menus of the Clusters view', () => {
       const rows = [
         clusterMenu(entry),
         backupsMenu(entry),
-        hostedMenu(entry, { ...ready, restore: true, fetch: true }),
+        backupMenu(entry, platformBackup({ ...ready, restore: true, fetch: true })),
         ...stored.map((one) => backupMenu(entry, one)),
       ];
       for (const row of rows) {

@@ -25,10 +25,16 @@ export interface StoredBackup extends PolicyBackup {
 /** A state that the cluster's platform stores. */
 export interface PlatformBackup extends PolicyBackup {
   onPlatform: HostedBackup;
+  sharesMinute?: true;
 }
 
 export function isStored(backup: Backup): backup is StoredBackup {
   return 'files' in backup;
+}
+
+/** Returns what the platform reports about a backup, if the platform stores it. */
+export function platformPartOf(backup: Backup): HostedBackup | undefined {
+  return isStored(backup) ? undefined : backup.onPlatform;
 }
 
 /** Returns a backup without its manifests, which is cheap to send to another process. */

@@ -1,8 +1,9 @@
-import type { HostedBackup, HostedListing } from '../model';
+import type { BackupFile, HostedBackup, HostedListing } from '../model';
 import type { RecordedBackup } from '../ports/backupFolder';
 import { defined } from '../util/defined';
 import { hostedPolicyBackup, originOf } from './hostedPolicy';
-import type { PlatformBackup } from './backup';
+import { isUsableFile } from './backup';
+import type { PlatformBackup, StoredBackup } from './backup';
 
 /** Adds what the backup folder has recorded about a backup. */
 export function withRecord(backup: HostedBackup, record: readonly RecordedBackup[]): HostedBackup {
@@ -28,6 +29,16 @@ export function platformBackupsOf({
       onPlatform,
     };
   });
+}
+
+/** Returns the file that an earlier download of a backup has left. */
+export function earlierDownload(
+  backups: readonly StoredBackup[],
+  { id }: HostedBackup,
+): BackupFile | undefined {
+  return backups
+    .flatMap(({ files }) => files)
+    .find((file) => isUsableFile(file) && file.manifest.source?.['hostedId'] === id);
 }
 
 /** Whether a backup has a state to restore its group to. */

@@ -18,6 +18,8 @@ export interface HostedBackups {
   group?: string;
   /** What a restore of such a backup replaces and what it does not touch, in a sentence, for the tree and the pages. */
   covers?: string;
+  /** The names of the `HostedBackup.facts` that say something new to people. The others are for `--json` and `--wide`. */
+  shownFacts?: readonly string[];
   list(connections: unknown, context: RunContext): Promise<HostedListing>;
   /**
    * Makes a backup and waits until it has finished.

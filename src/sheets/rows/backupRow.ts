@@ -1,4 +1,6 @@
-import type { StoredBackup } from '../../core/backups/backup';
+import { isStored } from '../../core/backups/backup';
+import type { Backup, PlatformBackup, StoredBackup } from '../../core/backups/backup';
+import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
 import type { Manifest } from '../../core/model';
 import { flawsOf } from '../../core/protection/flaws';
@@ -6,6 +8,8 @@ import { applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';
 import { backupSheet, shortChangesText, stateTexts } from '../backup';
 import type { BackupContext } from '../backup';
+import { hostedSheet } from '../hosted';
+import { spanText } from '../../text/figures';
 import { rowFacts, rowTitle } from '../row';
 import type { RowSheet } from '../row';
 import { backupTimeText } from './backupTime';
@@ -17,7 +21,7 @@ export const NEWEST_RESTORABLE = 'newest good';
 
 /** The facts that are alike for most backups. A quick pick has room for them, a row of the tree has not. */
 const ROUTINE_FACTS = new Set([
-  'Made by',
+  'Origin',
   'Created',
   'Size',
   'Added',
@@ -27,22 +31,55 @@ const ROUTINE_FACTS = new Set([
 ]);
 
 /** A tooltip has these facts, and those that a row can show. */
-const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal']);
+const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal', 'Stored']);
 
 /** Returns the texts that the tree and quick picks share. */
-export function backupRow(backup: StoredBackup, now: Date, context: BackupContext = {}) {
+export function backupRow(backup: Backup, now: Date, given: BackupContext = {}) {
+  const context = { ...given, time: (time: string) => backupTimeText(backup, time, now) };
+  const row = isStored(backup) ? fileRow(backup, context) : platformRow(backup, now, context);
+  const { sheet, problem, name, words } = row;
+  const time = backupTimeText(backup, backup.created, now);
+  return {
+    ...row,
+    label: rowTitle(problem, name),
+    facts: rowFacts({ ...sheet, words }, now),
+    time: sheet.title === time || backup.undated ? undefined : time,
+  };
+}
+
+function platformRow(
+  { onPlatform, created, undated, expires }: PlatformBackup,
+  now: Date,
+  context: BackupContext,
+) {
+  // A row shows the time of the schedule, which can differ from the platform's by a second.
+  const dated = undated ? onPlatform : { ...onPlatform, created: new Date(created).toISOString() };
+  const sheet = hostedSheet(dated, context);
+  const { system } = context;
+  const secondsLeft = ((expires ?? 0) - now.getTime()) / 1000;
+  const expiry = secondsLeft > 0 ? `expires in ${spanText(secondsLeft)}` : 'expired';
+  return {
+    sheet,
+    problem: sheet.verdict.tone !== 'good' && sheet.verdict.title,
+    name: sheet.title,
+    noun: 'Backup',
+    words: applicableEntries([
+      !isHostedByDefault(system) && system?.capabilities.hosted?.title.toLowerCase(),
+    ]),
+    lastWord: expires !== undefined && expiry,
+    isEncrypted: onPlatform.encrypted,
+  };
+}
+
+function fileRow(backup: StoredBackup, context: BackupContext) {
   const [file] = backup.files;
-  const sheet = backupSheet(file, {
-    ...context,
-    time: (time) => backupTimeText(backup, time, now),
-  });
+  const sheet = backupSheet(file, context);
   const { title, verdict } = sheet;
   const { tone } = file.hidden ? verdict : stateTexts(file);
   const isFaulty = tone === 'bad' || tone === 'warning';
   const problem = isFaulty
     ? verdict.title
     : context.policy?.checkOverdue === true && 'Verification overdue';
-  const time = backupTimeText(backup, backup.created, now);
   const isSafety = file.manifest.origin.kind === 'safety';
   const exported = context.system?.capabilities.exports?.title;
   const name = isSafety ? SAFETY_BACKUP : applicableEntries([exported, title]).join(' ');
@@ -59,10 +96,11 @@ export function backupRow(backup: StoredBackup, now: Date, context: BackupContex
   return {
     sheet,
     problem,
-    label: rowTitle(problem, name),
+    name,
+    noun: exported ?? 'Backup',
     words,
-    facts: rowFacts({ ...sheet, words }, now),
-    time: title === time || backup.undated ? undefined : time,
+    lastWord: incrementalSizeText(file.manifest),
+    isEncrypted: file.manifest.encryption.kind !== 'none',
   };
 }
 
@@ -78,12 +116,13 @@ function sourceOf({ mode = 'backup', source, scope }: Manifest, { system }: Back
 
 /** Builds a backup's row of the tree: its problem, its label or time, what changed, and what is special about it. */
 export function backupTreeRow(
-  backup: StoredBackup,
+  backup: Backup,
   now: Date,
   { isNewestRestorable, ...context }: BackupContext & { isNewestRestorable?: boolean | undefined },
 ): RowSheet {
-  const { changes, system } = context;
-  const { sheet, problem, label, words, time } = backupRow(backup, now, context);
+  const { changes } = context;
+  const row = backupRow(backup, now, context);
+  const { sheet, problem, label, noun, words, time, isEncrypted } = row;
   const facts = factsWithValues(sheet.facts);
   const special = facts.filter(([name]) => !ROUTINE_FACTS.has(name));
   const shown = rowFacts(
@@ -92,30 +131,28 @@ export function backupTreeRow(
         // A narrow view cuts off the end, so states come first. Safety backups differ only in their time.
         ...words,
         backup.safety && time,
-        backup.undated && 'age not known',
+        backup.undated && !backup.busy && 'age not known',
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
         !backup.safety && time,
         !backup.safety && changes && shortChangesText(changes),
-        incrementalSizeText(backup.files[0].manifest),
+        row.lastWord,
       ],
     },
     now,
   );
-  const noun = system?.capabilities.exports?.title ?? 'Backup';
-  const isEncrypted = backup.files[0].manifest.encryption.kind !== 'none';
   return {
     title: label,
     words: shown,
     spoken: [
       backup.safety ? label : rowTitle(problem, `${noun} ${sheet.title}`),
       ...shown,
-      isEncrypted ? 'encrypted' : 'not encrypted',
-      stateTexts(backup.files[0]).title === 'Verified' && 'verified',
+      isEncrypted !== undefined && (isEncrypted ? 'encrypted' : 'not encrypted'),
+      isStored(backup) && stateTexts(backup.files[0]).title === 'Verified' && 'verified',
     ],
     ...backupIcon(backup, sheet.verdict, { problem, isEncrypted, isNewestRestorable }),
     verdict: sheet.verdict,
-    facts: [...facts.flatMap(tooltipFact), ['Copies', copiesText(backup)]],
+    facts: [...facts.flatMap(tooltipFact), ['Copies', isStored(backup) && copiesText(backup)]],
   };
 }
 
@@ -135,11 +172,15 @@ function copiesText({ files: [{ manifest }] }: StoredBackup): string | undefined
 }
 
 function backupIcon(
-  { copyOnly, pinned }: StoredBackup,
+  { copyOnly, pinned, busy }: Backup,
   { tone, icon }: Required<Pick<RowSheet, 'tone' | 'icon'>>,
-  is: { problem: string | false; isEncrypted: boolean; isNewestRestorable: boolean | undefined },
+  is: {
+    problem: string | false;
+    isEncrypted: boolean | undefined;
+    isNewestRestorable: boolean | undefined;
+  },
 ): Pick<RowSheet, 'tone' | 'icon'> {
-  if (tone === 'bad' || tone === 'warning') return { tone, icon };
+  if (tone === 'bad' || tone === 'warning' || busy) return { tone, icon };
   if (is.problem) return { tone: 'warning', icon: 'history' };
   if (copyOnly) return { tone, icon: 'cloud' };
   if (pinned) return { tone, icon: 'pinned' };

@@ -1,9 +1,9 @@
-import type { StoredBackup } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
 import { timeText } from '../../text/localTime';
 
 /** Sets `sharesMinute` in the backups of one cluster. */
-export function markSharedMinutes(backups: StoredBackup[]): StoredBackup[] {
-  const minuteOf = ({ created }: StoredBackup) => Math.floor(created / 60_000);
+export function markSharedMinutes<B extends Backup>(backups: B[]): B[] {
+  const minuteOf = ({ created }: Backup) => Math.floor(created / 60_000);
   const counts = new Map<number, number>();
   for (const minute of backups.map(minuteOf)) counts.set(minute, (counts.get(minute) ?? 0) + 1);
   return backups.map((one) =>
@@ -13,7 +13,7 @@ export function markSharedMinutes(backups: StoredBackup[]): StoredBackup[] {
 
 /** Formats a time of a backup: with seconds, if only they tell it from another backup. */
 export function backupTimeText(
-  { sharesMinute }: StoredBackup,
+  { sharesMinute }: Backup,
   time: string | number,
   now?: Date,
 ): string {

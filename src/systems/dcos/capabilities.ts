@@ -36,6 +36,7 @@ export const dcosCapabilities: Capabilities = {
   },
   hosted: {
     title: 'On the Master',
+    shownFacts: ['DC/OS version'],
     covers: 'Only Marathon’s state: not the tasks’ data, not Mesos, not other services.',
     list: lazy(async () => (await import('./hosted/hostedBackups')).listDcosBackups),
     create: lazy(async () => (await import('./hosted/hostedBackups')).createDcosBackup),

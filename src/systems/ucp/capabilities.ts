@@ -40,6 +40,7 @@ export const ucpCapabilities: Capabilities = {
   },
   hosted: {
     title: 'On the Managers',
+    shownFacts: ['Log'],
     list: lazy(async () => (await import('./hosted/hostedBackups')).listOnManagers),
     create: lazy(async () => (await import('./hosted/hostedBackups')).createOnManager),
     download: {

@@ -50,6 +50,7 @@ export const upsunCapabilities: Capabilities = {
   hosted: {
     title: 'On the Platform',
     group: 'Environment',
+    shownFacts: ['Commit', 'Done'],
     covers:
       'Code and data of one environment, and its resources unless you leave them out. Git does not change.',
     list: lazy(async () => (await import('./hosted/listBackups')).listUpsunBackups),

@@ -5,6 +5,7 @@ import { isCancellation, toErrorInfo } from '../../core/errors';
 import { clusterNameProblem } from '../../core/model';
 import type { ContentsItem } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
+import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { systemById } from '../../systems/registry';
 import { runCommand, showCommandError, withCurrentEntry } from '../commands/runCommand';
@@ -32,11 +33,10 @@ export async function createBackup(
   // A backup in the other storage would not replace an overdue one.
   const { storage, policy } = entry.judged;
   const mode = options.quick && storage && policy?.schedules?.length ? policy.mode : undefined;
-  await askAndRunBackup(
-    services,
-    { entry, subject: entry.config.name, modes, ...(mode && { choices: { mode } }) },
-    options,
-  );
+  const on = argument?.group;
+  const subject = on === undefined ? entry.config.name : `${on} of ${entry.config.name}`;
+  const choices = defined({ mode, on });
+  await askAndRunBackup(services, { entry, subject, modes, choices }, options);
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */

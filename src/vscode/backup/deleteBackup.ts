@@ -19,8 +19,10 @@ import { dialogText } from '../ui/renderSheet';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseAnyBackup } from '../commands/choose';
-import type { BackupArgument, ChosenBackup } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { backupOfRow, chooseAnyBackup } from '../commands/chooseAnyBackup';
+import type { ClusterBackup } from '../store/allBackups';
+import { isStored, platformPartOf } from '../../core/backups/backup';
 import { fitDialog } from '../ui/messages/dialog';
 import { flashStatusMessage } from '../ui/progress';
 
@@ -39,14 +41,15 @@ interface Removal {
  */
 export async function deleteBackup(
   services: Services,
-  argument?: BackupArgument,
-  selected: readonly BackupArgument[] = [],
+  argument?: ClusterArgument,
+  selected: readonly ClusterArgument[] = [],
 ): Promise<void> {
+  const question = { placeHolder: 'Select a backup to delete', action: 'removable' } as const;
   const rows =
     selected.length > 1
-      ? selected.flatMap((row) => resolveRow(services, row))
-      : [(await chooseBackupToDelete(services, argument)) ?? []].flat();
-  const copy = rows.find(({ backup }) => backup?.copyOnly)?.backup;
+      ? selected.flatMap((row) => backupOfRow(services, row) ?? [])
+      : [(await chooseAnyBackup(services, argument, question)) ?? []].flat();
+  const copy = rows.find(({ backup }) => backup.copyOnly)?.backup;
   if (copy !== undefined) {
     throw editorErrors.deleteBlocked({
       message: `Backup "${backupName(copy)}" exists only as a copy, and this command keeps copies.`,
@@ -63,12 +66,12 @@ export async function deleteBackup(
     removals.flatMap(({ entry, plans }) =>
       plans.map((plan) => ({
         ...plan,
-        name: backupLabel(entry, plan.backup),
+        name: backupLabel(plan.backup),
         cluster: entryTitle(entry),
       })),
     ),
   );
-  const singleLabel = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
+  const singleLabel = rows[0]?.backup.hosted ? 'Delete Permanently' : 'Delete Backup';
   const accept = rows.length === 1 ? singleLabel : `Delete ${rows.length} Backups`;
   const notices = applicableEntries(sheet.notices);
   const warnings = notices.filter(({ tone }) => tone === 'warning');
@@ -92,37 +95,20 @@ export async function deleteBackup(
   }
 }
 
-function chooseBackupToDelete(
-  services: Services,
-  argument: BackupArgument | undefined,
-): Promise<ChosenBackup | undefined> {
-  return chooseAnyBackup(services, argument, 'Select a backup to delete', {
-    cluster: ({ hosted }) => hosted?.remove !== undefined,
-    backup: ({ state }) => state !== 'deleting',
-  });
-}
-
-/** Looks a selected row up again, because the tree may be out of date. */
-function resolveRow(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
-  if (entry !== undefined && backup !== undefined)
-    return [services.store.entryOfBackup(entry, backup.id)];
-  return entry === undefined || hosted === undefined ? [] : [{ entry, hosted }];
-}
-
 /** Plans the deletion. For backups on a platform, the plan comes from the platform. */
 async function planDeletion(
   services: Services,
   entry: ClusterEntry,
-  rows: readonly ChosenBackup[],
+  rows: readonly ClusterBackup[],
 ): Promise<Removal> {
-  const stored = rows.flatMap(({ backup }) => backup ?? []);
-  const hostedBackups = rows.flatMap(({ hosted }) => hosted ?? []);
+  const stored = rows.map(({ backup }) => backup).filter(isStored);
+  const hostedBackups = rows.flatMap(({ backup }) => platformPartOf(backup) ?? []);
   const plans: RemovePlan[] = planRemoval(stored, entry.backups, entry.config, new Date());
   if (hostedBackups.length === 0) return { entry, plans };
   const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   for (const hosted of hostedBackups) {
     const { id, group } = hosted;
-    const name = backupLabel(entry, hosted);
+    const name = backupLabel(hosted);
     const params = { cluster, ref: { id, group } };
     const plan = await runOperation(services, entry, `Delete ${name}`, 'planHostedRemove', params);
     const blockers = plan.items.filter(({ severity }) => severity === 'blocker');
@@ -135,15 +121,15 @@ async function planDeletion(
   return { entry, plans, cluster };
 }
 
-function backupLabel(entry: ClusterEntry, backup: BackupFile | HostedBackup): string {
+function backupLabel(backup: BackupFile | HostedBackup): string {
   return isInBackupFolder(backup)
     ? backupDisplayName(backup.manifest, timeText)
-    : hostedLabel({ entry, hosted: backup });
+    : hostedLabel(backup);
 }
 
 async function runDeletion(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
   const { name: clusterName, backupFolder } = entry.config;
-  const names = plans.map(({ backup }) => backupLabel(entry, backup));
+  const names = plans.map(({ backup }) => backupLabel(backup));
   const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
   try {
     await runOperation(services, entry, `Delete ${subject}`, 'remove', {
@@ -157,7 +143,7 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
     if (cluster !== undefined) flashStatusMessage('trash', `Deleted ${subject} of ${clusterName}`);
   } finally {
     if (cluster !== undefined) {
-      void services.hosted.refresh(entry);
+      void services.hosted.reload(entry);
       void services.store.refreshHealth(entry);
     }
   }

@@ -3,22 +3,18 @@ import type { WriteBytes } from '../../runtime/calls/sendBytes';
 import { backupSourceOf, isInFolder } from '../../runtime/cluster/clusterEntry';
 import { askWhereToSave, receiveFile } from '../commands/download';
 import { backupName } from '../tree/backupItem';
-import { filesInFolder } from '../../core/backups/backup';
-import type { StoredBackup } from '../../core/backups/backup';
+import { filesInFolder, isStored } from '../../core/backups/backup';
 import { labelProblem } from '../../core/model';
 import { commands } from '../../ids';
-import { newBackupSheet } from '../../sheets/result';
-import { spanText } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
-import { editorErrors } from '../editorErrors';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
-import { chooseBackup, chooseHosted } from '../commands/choose';
-import type { BackupArgument, ClusterArgument } from '../commands/choose';
-import { filterOf } from '../commands/filters';
+import type { ClusterBackup } from '../store/allBackups';
+import { chooseBackup } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { chooseAnyBackup } from '../commands/chooseAnyBackup';
 import { flashStatusMessage } from '../ui/progress';
 import { notify } from '../ui/messages/notify';
-import { resultMessage } from '../ui/messages/resultMessage';
 
 /** Changes or removes a backup's label. */
 export async function labelBackup(services: Services, argument?: ClusterArgument): Promise<void> {
@@ -117,24 +113,13 @@ export async function pinBackup(
   argument: ClusterArgument | undefined,
   pin: boolean,
 ): Promise<void> {
-  const question = pin ? 'Select a backup to pin' : 'Select a backup to unpin';
-  const chosen = await chooseBackup(
-    services,
-    argument,
-    question,
-    filterOf((backup: StoredBackup) => isInFolder(backup) && backup.pinned !== pin, {
-      text: pin ? 'Every backup is already pinned.' : 'No backup is pinned.',
-    }),
-  );
+  const chosen = await chooseAnyBackup(services, argument, {
+    placeHolder: pin ? 'Select a backup to pin' : 'Select a backup to unpin',
+    action: pin ? 'unpinned' : 'pinned',
+    whenNone: pin ? 'Every backup is already pinned.' : 'No backup is pinned.',
+  });
   if (chosen === undefined) return;
-  const { config } = chosen.entry;
-  const { backupFolder, name: cluster } = config;
-  for (const { manifest } of filesInFolder(chosen.backup)) {
-    await services.machines
-      .of(chosen.entry)
-      .call('pin', { backupFolder, cluster, id: manifest.id, pin });
-  }
-  await services.store.refreshBackups(chosen.entry);
+  await savePin(services, chosen, pin);
   const name = backupName(chosen.backup);
   if (pin) {
     const text = `Pinned "${name}", so no policy will delete it.`;
@@ -154,52 +139,30 @@ export async function pinBackup(
   notify(services.ui.info, message, ['Pin Again', commands.pinBackup, chosen]);
 }
 
-/** Downloads a backup from the platform into the backup folder, where it is verified and encrypted like any other. */
-export async function downloadHosted(services: Services, argument?: BackupArgument): Promise<void> {
-  const chosen = await chooseHosted(
-    services,
-    argument,
-    'Select a backup to download to the backup folder',
-    {
-      cluster: ({ hosted }) => hosted?.download !== undefined,
-    },
-  );
-  if (chosen === undefined) return;
-  const { entry, hosted } = chosen;
-  const { ui, store } = services;
-  const { name } = hosted;
-  if (hosted.fetch !== true) {
-    const reason = hosted.fetch ?? `${entry.definition.title} does not allow it to be downloaded.`;
-    throw editorErrors.notFetchable({ message: `${name} can't be downloaded: ${reason}` });
+async function savePin(
+  { machines, store, hosted }: Services,
+  { entry, backup }: ClusterBackup,
+  pin: boolean,
+): Promise<void> {
+  const machine = machines.of(entry);
+  if (!isStored(backup)) {
+    const cluster = await store.resolve(entry, 'storedOrPrompt');
+    await machine.call('pinOnPlatform', { cluster, id: backup.id, pin });
+    await hosted.reload(entry);
+    return;
   }
-  const title = `Download ${name}`;
-  const label = await ui.input({
-    title,
-    prompt: 'Enter a label for the backup, or press Enter to skip.',
-    validateInput: (value) => labelProblem(value),
-  });
-  if (label === undefined) return;
-  const cluster = await store.resolve(entry, 'storedOrPrompt');
-  const start = performance.now();
-  const common = { cluster, id: hosted.id, label: label === '' ? undefined : label };
-  const backup = await withDecryption(services, chosen.entry, name, {}, (decryption) =>
-    // The cluster's own passphrase is tried first.
-    runOperation(services, chosen.entry, title, 'fetchHosted', {
-      ...common,
-      ...(Object.keys(decryption).length > 0 && { decryption }),
-    }),
-  );
-  if (backup === undefined) return;
-  const took = spanText((performance.now() - start) / 1000);
-  const done = `Downloaded ${name} to the backup folder of ${entry.config.name}`;
-  const [level, message] = resultMessage(newBackupSheet(done, backup, took));
-  notify(ui[level], message, ['Open', commands.openBackup, { entry, backup: backup.manifest }]);
+  const { backupFolder, name: cluster } = entry.config;
+  for (const { manifest } of filesInFolder(backup))
+    await machine.call('pin', { backupFolder, cluster, id: manifest.id, pin });
+  await store.refreshBackups(entry);
 }
 
-/** Copies the platform's ID of a backup to the clipboard. */
-export async function copyHostedId(services: Services, argument?: BackupArgument): Promise<void> {
-  const chosen = await chooseHosted(services, argument, 'Select a backup to copy its ID');
+/** Copies the ID of a backup to the clipboard. */
+export async function copyBackupId(services: Services, argument?: ClusterArgument): Promise<void> {
+  const chosen = await chooseAnyBackup(services, argument, {
+    placeHolder: 'Select a backup to copy its ID',
+  });
   if (chosen === undefined) return;
-  await vscode.env.clipboard.writeText(chosen.hosted.id);
+  await vscode.env.clipboard.writeText(chosen.backup.id);
   flashStatusMessage('check', 'ID copied', 3);
 }

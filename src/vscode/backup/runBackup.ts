@@ -3,6 +3,7 @@ import { backupFolderErrorOf, withServer } from '../../runtime/cluster/clusterEn
 import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { commands } from '../../ids';
 import { applicableEntries } from '../../core/sheet';
 import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
@@ -94,7 +95,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     return;
   } finally {
     // The platform also lists backups that failed or are still running.
-    if (isHosted) void services.hosted.refresh(entry);
+    if (isHosted) void services.hosted.reload(entry);
     void services.store.refreshHealth(entry);
   }
   void finishWalkthroughStep('backUp');
@@ -154,11 +155,11 @@ function notifyHostedBackupDone(
 ): void {
   const downloads = entry.definition.capabilities.hosted?.download !== undefined;
   const context = { cluster: entry.config.name, downloads, took };
-  const title = backedUpTitle(`${subject} as ${hosted.name} on the platform`);
+  const title = backedUpTitle(`${subject} on the platform`);
   const sheet = newHostedSheet(title, hosted, context);
   const [level, message] = resultMessage(sheet);
   const [download] = applicableEntries(sheet.actions);
-  const row = { entry, hosted };
+  const row = { entry, backup: platformBackupsOf({ backups: [hosted] })[0] };
   notify(
     services.ui[level],
     message,

@@ -41,7 +41,7 @@ export async function verifyBackups(
 ): Promise<void> {
   let intactCount = 0;
   for (const { entry, backup: row } of selected) {
-    if (entry === undefined || row === undefined) continue;
+    if (entry === undefined || row === undefined || row.hosted) continue;
     const chosen = services.store.entryOfBackup(entry, row.id);
     const result = await verifyStored(services, chosen);
     if (result === undefined) return;

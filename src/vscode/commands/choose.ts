@@ -1,8 +1,8 @@
 import { applicableEntries } from '../../core/sheet';
 import { newestRestorable } from '../../core/backups/restorable';
-import type { StoredBackup } from '../../core/backups/backup';
-import type { ContentsItem, HostedBackup } from '../../core/model';
-import { fromErrorInfo, toErrorInfo } from '../../core/errors';
+import type { Backup, StoredBackup } from '../../core/backups/backup';
+import type { ContentsItem } from '../../core/model';
+import { fromErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { machineTitle } from '../../sheets/silence';
@@ -14,14 +14,11 @@ import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { NEWEST_RESTORABLE, backupRow } from '../../sheets/rows/backupRow';
 import { healthText } from '../../sheets/cluster';
 import { verdictDisplay } from '../../sheets/clusterState';
-import { hostedRow } from '../../sheets/rows/hostedRow';
-import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
 import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './filters';
 import type { Advice, Filter } from './filters';
-import { hostedLabel } from '../../sheets/hosted';
 
-const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
+export const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 
 function assertNotEmpty(items: readonly unknown[], message: string): void {
   if (items.length === 0) throw editorErrors.noItems({ message });
@@ -32,7 +29,9 @@ export interface ClusterArgument {
   entry?: ClusterEntry;
   /** Set in the rows of a server. */
   server?: string | undefined;
-  backup?: Pick<StoredBackup, 'id'>;
+  backup?: Backup | Pick<Backup, 'id' | 'hosted'>;
+  /** Set in the row of an environment. */
+  group?: string | undefined;
 }
 
 /**
@@ -161,123 +160,26 @@ export async function chooseItem(
   return picked && { entry, item: picked.item };
 }
 
-/** The argument that the tree passes to a command for a backup in the backup folder or on a platform. */
-export type BackupArgument = ClusterArgument & { hosted?: HostedBackup | undefined };
-
-/** A backup in the backup folder or on the platform. */
-export type ChosenBackup =
-  | { entry: ClusterEntry; backup: StoredBackup; hosted?: undefined }
-  | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
-
-/** Selects the backups on a platform to offer; all by default. */
-export interface HostedFilter {
-  cluster?: (capabilities: Capabilities) => boolean;
-  backup?: (backup: HostedBackup) => boolean;
-}
-
-/**
- * Returns the backup that a command was run on, or lets the user pick one from the backup folder or the platform. The
- * platform's backups are added to the list when they have loaded.
- */
-export async function chooseAnyBackup(
-  services: Services,
-  argument: BackupArgument | undefined,
-  placeHolder: string,
-  filter: HostedFilter = {},
-): Promise<ChosenBackup | undefined> {
-  if (argument?.entry !== undefined && argument.hosted !== undefined) {
-    return { entry: argument.entry, hosted: argument.hosted };
-  }
-  if (argument?.backup !== undefined) return chooseBackup(services, argument, placeHolder);
-  const hasAny = filterOf(
-    (one: ClusterEntry) =>
-      one.backups.length > 0 || one.unknown.length > 0 || hasHostedBackups(one, filter),
-    { text: 'There is no backup yet.', next: BACK_UP },
-  );
-  const entry = await chooseCluster(services, argument, 'Select a cluster', hasAny);
-  if (entry === undefined) return undefined;
-  if (!hasHostedBackups(entry, filter)) return chooseBackup(services, { entry }, placeHolder);
-  if (entry.backups.length === 0) return chooseHosted(services, { entry }, placeHolder, filter);
-  type Pick = PickItem & { chosen?: ChosenBackup };
-  const stored = backupPicks(entry).map(({ backup, ...pick }): Pick => ({
-    ...pick,
-    chosen: { entry, backup },
-  }));
-  const hostedItems = loadHostedPicks(services, entry, filter).then(
-    (picks) => picks.map(({ hosted, ...pick }): Pick => ({ ...pick, chosen: { entry, hosted } })),
-    (error: unknown): Pick[] => [{ icon: 'info', label: toErrorInfo(error).message }],
-  );
-  return (await services.ui.pick(stored, { placeHolder, ...MATCH_ALL }, hostedItems))?.chosen;
-}
-
-/** Returns the backup on a platform that a command was run on, or lets the user pick a cluster and then a backup. */
-export async function chooseHosted(
-  services: Services,
-  argument: BackupArgument | undefined,
-  placeHolder: string,
-  filter: HostedFilter = {},
-): Promise<{ entry: ClusterEntry; hosted: HostedBackup } | undefined> {
-  if (argument?.entry !== undefined && argument.hosted !== undefined) {
-    return { entry: argument.entry, hosted: argument.hosted };
-  }
-  const clusterFilter = (entry: ClusterEntry) => hasHostedBackups(entry, filter);
-  const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
-  if (entry === undefined) return undefined;
-  const picks = loadHostedPicks(services, entry, filter);
-  const picked = await services.ui.pick(picks, { placeHolder, matchOnDescription: true });
-  return picked && { entry, hosted: picked.hosted };
-}
-
-function hasHostedBackups(
-  { definition: { capabilities } }: ClusterEntry,
-  filter: HostedFilter,
-): boolean {
-  return capabilities.hosted !== undefined && filter.cluster?.(capabilities) !== false;
-}
-
-/**
- * Loads the platform's backups as quick pick items.
- *
- * @throws if none matches, or the request fails
- */
-async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: HostedFilter) {
-  await services.hosted.refresh(entry);
-  const { backups = [], error } = services.hosted.of(entry);
-  if (error !== undefined) throw fromErrorInfo(error);
-  const { name } = entry.config;
-  if (backups.length === 0) {
-    throw editorErrors.noBackups({ message: `There are no backups on the platform of "${name}".` });
-  }
-  const matching = backups.filter((backup) => filter.backup?.(backup) !== false);
-  assertNotEmpty(
-    matching,
-    `None of the ${backups.length} backups on the platform of "${name}" can be used for this.`,
-  );
-  const now = new Date();
-  return matching.map((hosted) => {
-    const { title, words = [], icon = 'warning' } = hostedRow({ entry, hosted }, now);
-    const name = hostedLabel({ entry, hosted }) !== hosted.name && hosted.name;
-    const description = rowFacts({ words: [hosted.group, ...words, name] }, now).join(' · ');
-    return { icon, label: title, description, hosted };
-  });
-}
-
 /** Returns the quick pick items for a cluster's backups, and marks the newest restorable one. */
 export function backupPicks(
-  { backups, config, definition }: ClusterEntry,
+  entry: ClusterEntry,
   filter: (backup: StoredBackup) => boolean = () => true,
-): (PickItem & { backup: StoredBackup })[] {
-  const now = new Date();
-  const newest = newestRestorable(backups, config, now);
-  return backups.filter(filter).map((backup) => {
-    const { sheet, label, facts, time } = backupRow(backup, now, { system: definition });
-    const { icon, title } = sheet.verdict;
-    const description = applicableEntries([time, backup === newest && NEWEST_RESTORABLE]).join(
-      ' · ',
-    );
-    const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
-    return { icon, label, description, detail: detail.join(' · '), backup };
-  });
+) {
+  const newest = newestRestorable(entry.backups, entry.config, new Date());
+  return entry.backups.filter(filter).map((backup) => backupPick(entry, backup, newest?.id));
+}
+
+/** @param newestGood the ID of the backup to mark */
+export function backupPick<B extends Backup>(
+  { definition }: ClusterEntry,
+  backup: B,
+  newestGood: string | undefined,
+): PickItem & { backup: B } {
+  const { sheet, label, facts, time } = backupRow(backup, new Date(), { system: definition });
+  const { icon, title } = sheet.verdict;
+  const words = applicableEntries([time, backup.id === newestGood && NEWEST_RESTORABLE]);
+  const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
+  return { icon, label, description: words.join(' · '), detail: detail.join(' · '), backup };
 }
 
 /** Returns the server that a command was run on, or lets the user pick a machine if there are servers. */

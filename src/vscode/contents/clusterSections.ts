@@ -1,17 +1,19 @@
+import { isStored } from '../../core/backups/backup';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { Section } from '../../core/sheet';
-import type { ListedBackup } from '../../runtime/cluster/clusterEntry';
 import { changesText } from '../../sheets/backup';
 import { retentionSection } from '../../sheets/backupRetention';
 import type { Services } from '../services';
+import { allBackups, type ClusterBackup } from '../store/allBackups';
 import { backupName } from '../tree/backupItem';
 
 /** What a backup's page says about its place among the cluster's backups. */
 export function clusterSections(
-  { policyStatus, changes }: Services,
-  { entry, backup }: ListedBackup,
+  { policyStatus, changes, hosted }: Services,
+  { entry, backup }: ClusterBackup,
 ): Section[] {
-  const { config, backups } = entry;
+  const { config } = entry;
+  const backups = allBackups(entry, hosted.of(entry));
   const cluster = { policy: config.policy, backups, key: policyKey(config) };
   const retention = retentionSection(
     backup,
@@ -19,6 +21,7 @@ export function clusterSections(
     cluster,
     new Date(),
   );
+  if (!isStored(backup)) return [retention];
   const previous = changes.previousOf(entry, backup);
   if (previous === undefined) return [retention];
   const counts = changes.of(entry, backup);

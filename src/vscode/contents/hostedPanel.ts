@@ -1,44 +1,35 @@
 import { randomUUID } from 'node:crypto';
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
-import type { HostedBackup } from '../../core/model';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { commands } from '../../ids';
-import { hostedLabel, hostedSheet } from '../../sheets/hosted';
-import type { ListingState } from '../../sheets/hosted';
-import { timeText } from '../../text/localTime';
-import { pageUri } from '../documents/pageUri';
+import { backupName } from '../tree/backupItem';
+import { hostedPage, type ShownBackup } from './hostedPage';
+import { clusterSections } from './clusterSections';
 import type { PageTarget } from '../documents/pageUri';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from '../pages/statefulPage';
 import type { PageStatus } from '../pages/statefulPage';
 import type { SheetRequest } from '../ui/webviewPage';
 
-type HostedPageState = PageStatus & ListingState & { entry: ClusterEntry; hosted: HostedBackup };
+type HostedPageState = PageStatus & ShownBackup;
 
 const COMMANDS = new Map([
   ['restore', commands.restoreBackup],
-  ['plan', commands.planRestore],
-  ['remove', commands.deleteBackup],
   ['fetch', commands.fetchHosted],
-  ['copyId', commands.copyHostedId],
+  ['pin', commands.pinBackup],
+  ['unpin', commands.unpinBackup],
+  ['editPolicy', commands.editPolicy],
 ]);
 
 /** A backup on a platform, as the document of an editor. Only editors can be preview tabs. */
-export interface HostedDocument extends vscode.CustomDocument {
-  entry: ClusterEntry;
-  hosted: HostedBackup;
-}
+export type HostedDocument = vscode.CustomDocument & ShownBackup;
 
-/** The backup that is being opened, which need not be in the last listing. */
-let requested: HostedDocument | undefined;
+let requested: ShownBackup | undefined;
 
-/** Returns the URI that opens a backup's page. */
-export function hostedPageUri(entry: ClusterEntry, hosted: HostedBackup): vscode.Uri {
-  const name = hosted.created === undefined ? hosted.name : timeText(hosted.created);
-  const uri = pageUri(entry, name, { id: hosted.id, isHosted: true });
-  requested = { uri, entry, hosted, dispose: () => undefined };
-  return uri;
+/** Announces the backup that is being opened, which need not be in the last listing. */
+export function expectPageOf(shown: ShownBackup): void {
+  requested = shown;
 }
 
 /** Asks the platform for the backup of a tab that VS Code has restored. @throws `core.unknownBackup` */
@@ -47,22 +38,24 @@ export async function openHostedDocument(
   uri: vscode.Uri,
   { server, cluster, id }: PageTarget,
 ): Promise<HostedDocument> {
-  if (requested?.entry.key === cluster && requested.hosted.id === id) return { ...requested, uri };
+  if (requested?.entry.key === cluster && requested.backup.id === id)
+    return { ...requested, uri, dispose: () => undefined };
   await store.reload({ server });
   const entry = store.entries.find(({ key }) => key === cluster);
   if (entry) await listings.refresh(entry);
-  const { backups, error } = entry ? listings.of(entry) : {};
-  const hosted = backups?.find((one) => one.id === id);
-  if (entry && hosted) return { uri, entry, hosted, dispose: () => undefined };
+  const listing = entry && listings.of(entry);
+  const backup = platformBackupsOf(listing ?? {}).find((listed) => listed.id === id);
+  if (entry && backup) return { uri, entry, backup, dispose: () => undefined };
   throw coreErrors.unknownBackup({
-    message: error?.message ?? 'This backup was not found. Select a backup in the Clusters view.',
+    message:
+      listing?.error?.message ?? 'This backup was not found. Select a backup in the Clusters view.',
   });
 }
 
-/** Shows everything that a platform reports about a backup, and keeps the page up to date. */
+/** Shows the page of a backup that has no file to read, and keeps it up to date. */
 export function showHostedBackup(
   services: Services,
-  { entry, hosted }: HostedDocument,
+  { entry, backup }: HostedDocument,
   panel: vscode.WebviewPanel,
 ): StatefulPage<HostedPageState> {
   // A split editor shows the same backup twice.
@@ -72,27 +65,30 @@ export function showHostedBackup(
     // Each reload of the configuration replaces the entries.
     entry = services.store.entries.find((other) => other.key === entry.key) ?? entry;
     const { backups, warnings = [], asking, error } = listings.of(entry);
-    const found = backups?.find(({ id }) => id === hosted.id);
-    hosted = found ?? hosted;
+    const found = platformBackupsOf(listings.of(entry)).find(({ id }) => id === backup.id);
+    backup = found ?? backup;
     // Only a complete listing proves that the backup is gone.
     const gone = !found && backups !== undefined && !error && warnings.length === 0;
-    page.update({ entry, hosted, gone, asking, error });
+    page.update({ entry, backup, gone, asking, error });
   };
-  const subscription = listings.onDidChange(update);
-  const title = `Backup ${hostedLabel({ entry, hosted })}: ${entry.config.name}`;
+  const subscription = vscode.Disposable.from(
+    listings.onDidChange(update),
+    services.store.onDidChange(update),
+  );
+  const title = `Backup ${backupName(backup)}: ${entry.config.name}`;
   const page = new StatefulPage<HostedPageState>(services, {
     screen: 'sheet',
     title,
     logPrefix: title,
     panel,
-    shown: { entry, hosted },
-    sheet: (shown) => hostedSheet({ ...shown, updates: true }),
+    shown: { entry, backup },
+    sheet: (shown) => hostedPage(shown, clusterSections(services, shown)),
     transientKeys: [],
     receive(request) {
       const { type } = request as SheetRequest;
       update();
       const command = COMMANDS.get(type);
-      if (command) void vscode.commands.executeCommand(command, { entry, hosted });
+      if (command) void vscode.commands.executeCommand(command, { entry, backup });
       if (type !== 'refresh') return;
       void listings.refresh(entry);
       update();

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { isStored } from '../../core/backups/backup';
 import type { BackupFile } from '../../core/model';
 import { backupEditor } from '../../ids';
 import { backupTimeText } from '../../sheets/rows/backupTime';
@@ -6,33 +7,32 @@ import { isTextFormat } from '../../systems/formats';
 import { timeText } from '../../text/localTime';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
 import { pageUri } from '../documents/pageUri';
-import { hostedPageUri } from './hostedPanel';
+import { expectPageOf } from './hostedPanel';
 import type { Services } from '../services';
-import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import type { ClusterEntry } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
-import { chooseAnyBackup } from '../commands/choose';
-import type { BackupArgument } from '../commands/choose';
+import { chooseAnyBackup } from '../commands/chooseAnyBackup';
+import type { ClusterArgument } from '../commands/choose';
 
 /** Opens a backup's page in the preview tab. After a click on a row, the focus stays in the tree. */
-export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {
-  const chosen = await chooseAnyBackup(services, argument, 'Select a backup to open');
+export async function openBackup(services: Services, argument?: ClusterArgument): Promise<void> {
+  const chosen = await chooseAnyBackup(services, argument, {
+    placeHolder: 'Select a backup to open',
+  });
   if (chosen === undefined) return;
   const options = { preview: true, preserveFocus: argument !== undefined && 'kind' in argument };
-  const show = (uri: vscode.Uri) =>
-    vscode.commands.executeCommand('vscode.openWith', uri, backupEditor, options);
-  if (chosen.hosted !== undefined) {
-    await show(hostedPageUri(chosen.entry, chosen.hosted));
+  const { entry, backup } = chosen;
+  if (!isStored(backup)) expectPageOf({ entry, backup });
+  else if (isTextFormat(backup.files[0].manifest.format)) {
+    await vscode.window.showTextDocument(
+      await exportUri(services, entry, backup.files[0]),
+      options,
+    );
     return;
   }
-  const [file] = chosen.backup.files;
-  if (isTextFormat(file.manifest.format))
-    await vscode.window.showTextDocument(await exportUri(services, chosen.entry, file), options);
-  else await show(storedPageUri(chosen));
-}
-
-function storedPageUri({ entry, backup }: ListedBackup): vscode.Uri {
   const name = backup.undated ? backupName(backup) : backupTimeText(backup, backup.created);
-  return pageUri(entry, name, { id: backup.id, isHosted: false });
+  const uri = pageUri(entry, name, { id: backup.id, isHosted: !isStored(backup) });
+  await vscode.commands.executeCommand('vscode.openWith', uri, backupEditor, options);
 }
 
 /** Reads an export as a text document, whose title says that it is not a backup. */

@@ -50,7 +50,7 @@ function createEditorProvider(
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
       panel.iconPath = tabIcon(extensionUri, 'backup');
-      if ('hosted' in document) {
+      if ('backup' in document) {
         (await import('./hostedPanel')).showHostedBackup(services, document, panel);
         return;
       }

@@ -7,7 +7,7 @@ import {
 } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { RowButton, ShownCluster } from '../../runtime/messages/overviewMessages';
-import { filesInFolder, isStored } from '../../core/backups/backup';
+import { filesInFolder } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import type { ErrorInfo } from '../../core/errors';
@@ -151,10 +151,6 @@ function lastSeenFacts(entry: ClusterEntry, now: Date): Fact[] {
       text: `Location: ${locationText(to)}`,
     })),
   ]);
-}
-
-export function backupArgument(entry: ClusterEntry, backup: Backup): object {
-  return isStored(backup) ? { entry, backup } : { entry, hosted: backup.onPlatform };
 }
 
 function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {

@@ -16,7 +16,7 @@ import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupMarks } from './backupMarks';
-import { backupArgument, clusterSummary, machineSummary } from './clusterSummary';
+import { clusterSummary, machineSummary } from './clusterSummary';
 import type { ClusterFindings } from './clusterSummary';
 
 const TITLE = 'Backup Overview';
@@ -181,7 +181,7 @@ class OverviewPanel {
     const argumentOf = ({ cluster, id }: BackupKey) => {
       const findings = findingsOf(cluster);
       const backup = findings?.backups.find((one) => one.id === id);
-      return findings && backup && backupArgument(findings.entry, backup);
+      return findings && backup && { entry: findings.entry, backup };
     };
     switch (request?.type) {
       case 'ready':

@@ -1,8 +1,7 @@
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { newestRestorable } from '../../core/backups/restorable';
-import { isUsableFile } from '../../core/backups/backup';
+import { isUsableFile, platformPartOf, type Backup } from '../../core/backups/backup';
 import { toErrorInfo } from '../../core/errors';
-import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
 import { startedText } from '../../sheets/databases';
 import { spanText } from '../../text/figures';
@@ -15,7 +14,8 @@ import type { Services } from '../services';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from '../commands/choose';
-import type { BackupArgument } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { backupOfRow } from '../commands/chooseAnyBackup';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
@@ -23,18 +23,14 @@ import { messageFrom } from '../ui/messages/message';
 import { flashStatusMessage } from '../ui/progress';
 import { backupName } from '../tree/backupItem';
 
-const rehearsesOnPlatform = (
-  entry: ClusterEntry,
-  { backup, hosted }: BackupArgument = {},
-): boolean =>
+const rehearsesOnPlatform = (entry: ClusterEntry, { backup }: ClusterArgument = {}): boolean =>
   entry.definition.capabilities.hosted?.rehearse !== undefined &&
-  backup === undefined &&
-  (hosted !== undefined || isHostedMode(entry, entry.config.policy?.mode));
+  (backup ? backup.hosted === true : isHostedMode(entry, entry.config.policy?.mode));
 
 /** *Test Restore (Rehearse)…*: rehearses the selected backup, or a cluster's newest one. */
 export async function rehearseRestore(
   services: Services,
-  argument?: BackupArgument,
+  argument?: ClusterArgument,
 ): Promise<void> {
   const cluster = await chooseCluster(
     services,
@@ -44,7 +40,7 @@ export async function rehearseRestore(
   );
   if (cluster === undefined) return;
   if (rehearsesOnPlatform(cluster, argument)) {
-    await rehearseHosted(services, cluster, argument?.hosted);
+    await rehearseHosted(services, cluster, backupOfRow(services, argument)?.backup);
     return;
   }
   // On a cluster's row, use its newest restorable backup. From the palette, ask.
@@ -102,12 +98,12 @@ export async function rehearseRestore(
 async function rehearseHosted(
   services: Services,
   entry: ClusterEntry,
-  hosted: HostedBackup | undefined,
+  chosen: Backup | undefined,
 ): Promise<void> {
   const { name } = entry.config;
   const title = `Rehearse a restore of ${name}`;
   const cluster = await services.store.resolve(entry, 'storedOrPrompt');
-  const ref = hosted && { id: hosted.id, group: hosted.group };
+  const ref = chosen && { id: chosen.id, group: platformPartOf(chosen)?.group };
   const plan = await runOperation(services, entry, title, 'planHostedRehearsal', { cluster, ref });
   const { rehearsedIn: place, source: backup } = plan;
   const linesOf = (severity: PlanLine['severity']) =>
@@ -117,7 +113,7 @@ async function rehearseHosted(
     notify(services.ui.error, messageFrom(blocked), [
       TRY_AGAIN,
       commands.rehearseRestore,
-      { entry, hosted },
+      { entry, backup: chosen },
     ]);
     return;
   }

@@ -1,17 +1,12 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import type { StoredBackup } from '../../core/backups/backup';
-import { restoresOnPlatform, isHostedByDefault } from '../../core/backups/hostedPolicy';
+import { isStored } from '../../core/backups/backup';
+import { originOf } from '../../core/backups/hostedPolicy';
 import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
-import {
-  backupSourceOf,
-  type OnMachine,
-  withServer,
-  entryTitle,
-} from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
-import type { ContentsItem, RestoreChoices } from '../../core/model';
+import type { ContentsItem, HostedBackup, RestoreChoices } from '../../core/model';
 import { rememberKeys } from '../../core/operations/restore/rememberKeys';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';
@@ -35,11 +30,12 @@ import type { Services } from '../services';
 import { isSafetyBackupEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
 import { findBackupByPath } from '../store/findByPath';
-import { backupName, hasFile } from '../tree/backupItem';
-import type { PickItem } from '../ui/quickPickItems';
+import { backupName } from '../tree/backupItem';
+import { downloadedBackup } from '../backup/downloadBackup';
+import { backupOfRow, pickBackup } from '../commands/chooseAnyBackup';
 import { askSecretValue } from '../commands/askQuestion';
-import { backupPicks, chooseCluster, chooseHosted, chooseItem } from '../commands/choose';
-import type { BackupArgument, ClusterArgument, KindsOf } from '../commands/choose';
+import { chooseCluster, chooseItem } from '../commands/choose';
+import type { ClusterArgument, KindsOf } from '../commands/choose';
 import { selectorOf } from '../backup/createBackup';
 import { runWhenStarted } from './planRun';
 import { confirmAndRestore } from './runRestore';
@@ -57,7 +53,7 @@ export interface ChosenSource {
 }
 
 /** `decryption`: secrets that the user has already entered. */
-type RestoreArgument = BackupArgument & { decryption?: DecryptionSecrets };
+type RestoreArgument = ClusterArgument & { decryption?: DecryptionSecrets };
 
 interface RestoreOptions {
   /** Returns as soon as the plan is shown. */
@@ -78,12 +74,7 @@ export async function restoreBackup(
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
   if (entry === undefined) return;
-  const hasOnlyHosted =
-    entry.backups.length === 0 && restoresOnPlatform(entry.definition, entry.config.policy?.mode);
-  const source =
-    argument?.hosted === undefined && restoresFromBackupFolder(entry.definition) && !hasOnlyHosted
-      ? await chooseSource(services, entry, argument)
-      : await chooseHostedSource(services, { ...argument, entry });
+  const source = await chooseSource(services, entry, argument);
   if (source !== undefined) await restoreFrom(services, entry, source, options);
 }
 
@@ -246,7 +237,7 @@ export async function restoreFrom(
   const opened = { ...source, configured: target.decryption };
   const chooseOther = (reverts ?? way) ? undefined : otherTargetChooser(services, entry, opened);
   const name = isHostedPlan(plan)
-    ? hostedLabel({ entry, hosted: plan.backup })
+    ? platformName(plan.backup)
     : shortNameOf(services, entry, source);
   const planRevert = (revert: Revert) =>
     runInBackground(services, () =>
@@ -301,6 +292,14 @@ export async function restoreFrom(
   return false;
 }
 
+/** Safety backups share their name. */
+const safetyName = (created: string | number) => `the safety backup of ${timeText(created)}`;
+
+function platformName(backup: HostedBackup): string {
+  const { created } = backup;
+  return created && originOf(backup) === 'safety' ? safetyName(created) : hostedLabel(backup);
+}
+
 function shortNameOf(
   { store }: Services,
   entry: ClusterEntry,
@@ -309,8 +308,7 @@ function shortNameOf(
   const listed = ref.kind === 'backup' ? store.findBackup(entry, ref.id) : undefined;
   if (listed === undefined) return basename(name);
   const { backup } = listed;
-  // Safety backups share their name.
-  return backup.safety ? `the safety backup of ${timeText(backup.created)}` : backupName(backup);
+  return backup.safety ? safetyName(backup.created) : backupName(backup);
 }
 
 /** Returns a function that opens the diff or the history of an object, if this plan names objects. */
@@ -370,53 +368,41 @@ async function showRevertPlan(
   });
 }
 
-/** Chooses a backup that the platform stores and restores itself. */
-async function chooseHostedSource(
-  services: Services,
-  argument: BackupArgument,
-): Promise<ChosenSource | undefined> {
-  const chosen = await chooseHosted(services, argument, 'Select a backup to restore', {
-    backup: ({ restore }) => restore === true,
-  });
-  if (chosen === undefined) return undefined;
-  const { id, group, name } = chosen.hosted;
-  return { ref: { kind: 'hosted', id, group }, name, configured: {} };
-}
+const CHOOSE_FILE = {
+  icon: 'folder-opened',
+  label: 'Choose File…',
+  detail: 'Any snapshot file, including one outside the backup folder',
+};
 
 async function chooseSource(
   services: Services,
   entry: ClusterEntry,
   argument: RestoreArgument | undefined,
 ): Promise<ChosenSource | undefined> {
-  const configured = argument?.decryption ?? (await configuredDecryption(services, entry));
-  const ref = (id: string) => backupSourceOf(entry, id);
-  if (argument?.backup !== undefined) {
-    const { backup } = services.store.entryOfBackup(entry, argument.backup.id);
-    return { ref: ref(backup.id), name: backup.files[0].path, configured };
+  const picked =
+    backupOfRow(services, argument) ??
+    (await pickBackup(services, entry, argument?.group, {
+      placeHolder: 'Select a backup to restore',
+      action: 'restorable',
+      whenNone: 'No backup can be restored now.',
+      other: restoresFromBackupFolder(entry.definition) ? CHOOSE_FILE : undefined,
+    }));
+  const secrets = async () => argument?.decryption ?? configuredDecryption(services, entry);
+  if (picked === CHOOSE_FILE) {
+    const path = await askFilePath(services.ui, entry, 'Restore from file');
+    if (path === undefined) return undefined;
+    return { ref: { kind: 'file', path }, name: path, configured: await secrets() };
   }
-  const file: PickItem & { backup?: undefined } = {
-    icon: 'folder-opened',
-    label: 'Choose File…',
-    detail: 'Any snapshot file, including one outside the backup folder',
-  };
-  // A safety backup has a state that someone has rejected, so Enter must not select it.
-  const isSafety = ({ backup }: { backup: StoredBackup }) =>
-    Number(backup.files[0].manifest.origin.kind === 'safety');
-  const items = [...backupPicks(entry, hasFile).sort((a, b) => isSafety(a) - isSafety(b)), file];
-  const onPlatform: typeof file = { icon: 'cloud', label: 'Select a Backup on the Platform…' };
-  if (entry.definition.capabilities.hosted?.restore && isHostedByDefault(entry.definition))
-    items.push(onPlatform);
-  const picked = await services.ui.pick(items, {
-    title: `Restore ${entryTitle(entry)}`,
-    placeHolder: 'Select a backup to restore (newest first, safety backups last)',
-    matchOnDescription: true,
-    matchOnDetail: true,
-  });
-  if (picked === undefined) return undefined;
-  if (picked.label === onPlatform.label) return chooseHostedSource(services, { entry });
-  if (picked.backup !== undefined) {
-    return { ref: ref(picked.backup.id), name: picked.backup.files[0].path, configured };
+  const backup = picked?.backup;
+  if (backup === undefined) return undefined;
+  if (!isStored(backup) && entry.definition.capabilities.hosted?.restore) {
+    const { id, group, name } = backup.onPlatform;
+    return { ref: { kind: 'hosted', id, group }, name, configured: {} };
   }
-  const path = await askFilePath(services.ui, entry, 'Restore from file');
-  return path === undefined ? undefined : { ref: { kind: 'file', path }, name: path, configured };
+  const file = isStored(backup)
+    ? backup.files[0]
+    : await downloadedBackup(services, entry, backup.onPlatform);
+  if (file === undefined) return undefined;
+  const ref = backupSourceOf(entry, file.manifest.id);
+  return { ref, name: file.path, configured: await secrets() };
 }

@@ -1,11 +1,11 @@
 import type { Services } from '../services';
 import { chooseCluster } from '../commands/choose';
-import type { BackupArgument } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { restoreBackup } from './restoreBackup';
 
 /** *Select a Secret to Restore…*: a restore whose plan has only the secret that the user names. */
-export async function restoreSecret(services: Services, argument?: BackupArgument): Promise<void> {
+export async function restoreSecret(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster', CAN.byName);
   const question = entry?.definition.capabilities.secretByName;
   if (entry === undefined || question === undefined) return;

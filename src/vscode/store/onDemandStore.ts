@@ -72,6 +72,12 @@ export class OnDemandStore<T extends object> extends Observable<ClusterEntry> {
     return cached.running;
   }
 
+  /** Like `refresh`, after a change that a running request may have missed. */
+  async reload(entry: ClusterEntry): Promise<void> {
+    await this.#cacheEntryFor(entry).running;
+    await this.refresh(entry);
+  }
+
   async #load(entry: ClusterEntry, cached: CacheEntry<T>, part?: string): Promise<void> {
     const { state } = cached;
     state.asking = true;

@@ -1,10 +1,12 @@
 import type * as vscode from 'vscode';
-import type { StoredBackup } from '../../core/backups/backup';
+import { isStored, type Backup } from '../../core/backups/backup';
+import type { ErrorInfo } from '../../core/errors';
 import type { Differences } from '../../core/model';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import { commands } from '../../ids';
 import { backupDisplayName } from '../../sheets/backup';
+import { hostedLabel, outdatedNotice } from '../../sheets/hosted';
 import { backupTreeRow } from '../../sheets/rows/backupRow';
 import { backupTimeText } from '../../sheets/rows/backupTime';
 import { sheetTreeItem } from '../ui/renderSheet';
@@ -13,8 +15,12 @@ import type { BackupNode } from './nodes';
 
 export { hasFile } from './menus';
 
-export const backupName = (backup: StoredBackup): string =>
-  backupDisplayName(backup.files[0].manifest, (time) => backupTimeText(backup, time));
+export function backupName(backup: Backup): string {
+  const time = (iso: string) => backupTimeText(backup, iso);
+  return isStored(backup)
+    ? backupDisplayName(backup.files[0].manifest, time)
+    : hostedLabel(backup.onPlatform, time);
+}
 
 interface RowContext {
   /** The policy's decision, if there is a policy. */
@@ -22,15 +28,17 @@ interface RowContext {
   /** The changes since the previous backup, if known. */
   changes?: Differences | undefined;
   isNewestRestorable?: boolean;
+  /** Why the backups on the platform are only known from an earlier listing. */
+  platformError?: ErrorInfo | undefined;
 }
 
 export function backupItem(
   node: BackupNode,
   now: Date,
-  { decision, ...context }: RowContext = {},
+  { decision, platformError, ...context }: RowContext = {},
 ): vscode.TreeItem {
   const { backup, entry } = node;
-  const isInFolder = backup.copyOnly === undefined;
+  const isInFolder = isStored(backup) && backup.copyOnly === undefined;
   const { verify } = entry.config.policy ?? {};
   const overdue = isInFolder && verify !== undefined && isVerificationOverdue(verify, backup, now);
   const policy = { ...decision, checkOverdue: overdue };
@@ -40,8 +48,12 @@ export function backupItem(
     selection: entry.judged.selection,
     system: entry.definition,
   });
-  // The file may be lost with its machine.
-  if (entry.silence) Object.assign(sheet, { tone: 'info', icon: 'question' });
+  const outdated = backup.hosted && outdatedNotice({ error: platformError });
+  if (outdated)
+    Object.assign(sheet, { verdict: outdated, words: ['as last seen', ...(sheet.words ?? [])] });
+  // The backup may be lost with its machine or its platform.
+  if (entry.silence ?? (outdated && sheet.tone === 'good'))
+    Object.assign(sheet, { tone: 'info', icon: 'question' });
   const isMissing = isInFolder && backup.files[0].state !== 'present';
   const command = isMissing ? commands.showState : commands.openBackup;
   return sheetTreeItem(sheet, now, {

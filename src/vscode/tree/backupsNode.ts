@@ -1,12 +1,19 @@
+import type { Backup } from '../../core/backups/backup';
 import { applicableEntries } from '../../core/sheet';
 import { isBackupCountUnknown, restoresFromBackupFolder } from '../../sheets/backupFolder';
-import { counted } from '../../text/figures';
+import { ageText, counted } from '../../text/figures';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { HostedListingState, HostedStore } from '../store/onDemandStore';
-import { hostedNodes, isUnavailable } from './hostedNodes';
+import {
+  allBackups,
+  groupBackups,
+  isUnavailable,
+  newestOfGroup,
+  platformErrorOf,
+} from '../store/allBackups';
 import { backupsMenu } from './menus';
-import { errorNode, noteNode } from './nodes';
-import type { BackupNode, ClusterTreeNode, SheetNode } from './nodes';
+import { contextValue, errorNode, noteNode } from './nodes';
+import type { ClusterTreeNode, SheetNode } from './nodes';
 import { newestAndOlder, problemCounts } from './olderBackups';
 import { BACK_UP } from '../ui/remedies';
 
@@ -58,7 +65,6 @@ export function backupsNode(
 /** The heading of the backups that a silent machine last reported. It loads nothing. */
 export function rememberedBackupsNode(entry: ClusterEntry): SheetNode {
   const id = `backups:${entry.key}`;
-  const rows = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
   return {
     kind: 'info',
     id,
@@ -66,7 +72,9 @@ export function rememberedBackupsNode(entry: ClusterEntry): SheetNode {
     expanded: true,
     sheet: () => ({ title: 'Backups', icon: 'archive', words: ['as last seen'] }),
     children: () =>
-      rows.length > 0 ? newestAndOlder(id, rows) : [noteNode(id, 'empty', 'Backups not known')],
+      entry.backups.length > 0
+        ? newestAndOlder(id, entry, entry.backups)
+        : [noteNode(id, 'empty', 'Backups not known')],
   };
 }
 
@@ -78,7 +86,8 @@ export function listsBackups(
   return entry.backups.length + backups.length + groups.length > 0;
 }
 
-function countWords(entry: ClusterEntry, { backups, error }: HostedListingState) {
+function countWords(entry: ClusterEntry, listing: HostedListingState) {
+  const { backups, error } = listing;
   const { exports } = entry.definition.capabilities;
   const inFolder = entry.backups.length;
   const count = (backups?.length ?? 0) + (exports ? 0 : inFolder);
@@ -86,7 +95,7 @@ function countWords(entry: ClusterEntry, { backups, error }: HostedListingState)
   const isUnknown = isBackupCountUnknown(entry) || (hasFailed && backups === undefined);
   return [
     count > 0 ? String(count) : isUnknown && 'unknown',
-    ...problemCounts(entry.backups, backups ?? []),
+    ...problemCounts(allBackups(entry, listing)),
     hasFailed && count > 0 && (backups ? 'not up to date' : 'not all'),
     exports && inFolder > 0 && counted(inFolder, exports.title.toLowerCase()),
   ];
@@ -95,8 +104,7 @@ function countWords(entry: ClusterEntry, { backups, error }: HostedListingState)
 function backupRows(entry: ClusterEntry, id: string, listing: HostedListingState) {
   const { warnings = [], error } = listing;
   const { definition } = entry;
-  const stored = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
-  const { groups, ungrouped } = hostedNodes(entry, id, listing);
+  const groups = groupBackups(entry, allBackups(entry, listing), listing);
   const isLoading = definition.capabilities.hosted !== undefined && !listing.backups && !error;
   const rows = applicableEntries<ClusterTreeNode>([
     error && !isUnavailable(error) && errorNode(entry, 'Backups not listed', error, id),
@@ -106,12 +114,50 @@ function backupRows(entry: ClusterEntry, id: string, listing: HostedListingState
       !restoresFromBackupFolder(definition) &&
       noteNode(id, 'empty', `${error.message} ${error.next}`),
     ...warnings.map((text) => noteNode(id, 'warning', text)),
-    ...groups,
-    ...newestAndOlder(id, [...stored, ...ungrouped]),
+    ...[...groups].flatMap(([group, backups]) =>
+      group === undefined
+        ? newestAndOlder(id, entry, backups)
+        : groupNode(entry, group, backups, listing),
+    ),
     isLoading && noteNode(id, 'loading', 'Loading…'),
   ]);
   // After an error or a warning, an empty list does not prove that there are no backups.
   return rows.length > 0 ? rows : [emptyNode(entry, id)];
+}
+
+/** The row of an environment, which is backed up and restored like a cluster. */
+function groupNode(
+  entry: ClusterEntry,
+  group: string,
+  backups: readonly Backup[],
+  listing: HostedListingState,
+): SheetNode {
+  const id = `backups:${entry.key}:${group}`;
+  const newestText = (now: Date) => {
+    if (platformErrorOf(entry, listing)) return 'as last seen';
+    const newest = newestOfGroup(entry, backups, now);
+    if (newest === undefined || newest.halfRestored) return 'no good backup';
+    return newest.undated ? 'age not known' : ageText(newest.created, now);
+  };
+  return {
+    kind: 'backupGroup',
+    id,
+    entry,
+    group,
+    menu: contextValue('backups', { restores: backups.length > 0 }),
+    expanded: group === (listing.mainGroup?.id ?? group),
+    sheet: (now) => ({
+      title: group,
+      subtitle: listing.groups?.find((listed) => listed.id === group)?.description,
+      icon: 'layers',
+      screenReaderTitle: `${entry.definition.capabilities.hosted?.group ?? ''} ${group}`,
+      words:
+        backups.length === 0
+          ? ['no backup']
+          : [String(backups.length), ...problemCounts(backups), newestText(now)],
+    }),
+    children: backups.length > 0 && (() => newestAndOlder(id, entry, backups)),
+  };
 }
 
 /** The row in place of the backups. A click makes the first one. */

@@ -4,7 +4,8 @@ import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
 import { THIS_MACHINE, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import { reasonOfObject } from '../../sheets/protection';
-import { NEWEST_RESTORABLE } from '../../sheets/rows/backupRow';
+import { isStored } from '../../core/backups/backup';
+import { platformErrorOf } from '../store/allBackups';
 import { sheetTreeItem } from '../ui/renderSheet';
 import type { ContentsStore, HostedStore } from '../store/onDemandStore';
 import type { ChangesStore } from '../store/changesStore';
@@ -59,20 +60,16 @@ export class ClusterTree extends Observable<Node | undefined> {
       item.collapsibleState = this.store.entries.length > 1 ? Collapsed : Expanded;
       return item;
     }
-    const isNewestRestorable = ({ id }: { id: string }) =>
-      node.entry !== undefined && policyStatus.of(node.entry).verdict?.backup?.id === id;
     if (node.kind === 'backup') {
+      const { entry, backup } = node;
       return backupItem(node, now, {
-        decision: policyStatus.decisionOf(node.entry, node.backup.id),
-        changes: this.changes?.of(node.entry, node.backup),
-        isNewestRestorable: isNewestRestorable(node.backup),
+        decision: policyStatus.decisionOf(entry, backup.id),
+        changes: isStored(backup) ? this.changes?.of(entry, backup) : undefined,
+        isNewestRestorable: policyStatus.of(entry).verdict?.backup?.id === backup.id,
+        platformError: platformErrorOf(entry, this.hosted.of(entry)),
       });
     }
     const sheet = node.sheet(now);
-    if (node.hosted && isNewestRestorable(node.hosted)) {
-      sheet.words = [NEWEST_RESTORABLE, ...(sheet.words ?? [])];
-      if (sheet.tone === 'good') sheet.icon = 'pass-filled';
-    }
     const { kind, id, menu = kind, children, expanded } = node;
     // People click a row to select it, so that alone starts no backup.
     const command =

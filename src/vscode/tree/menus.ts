@@ -1,5 +1,5 @@
-import type { StoredBackup } from '../../core/backups/backup';
-import type { HostedBackup } from '../../core/model';
+import { isStored } from '../../core/backups/backup';
+import type { Backup, PlatformBackup, StoredBackup } from '../../core/backups/backup';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { healthText } from '../../sheets/cluster';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
@@ -22,12 +22,27 @@ export function backupsMenu(entry: ClusterEntry): string {
   return contextValue('backups', { restores: canRestore(entry) });
 }
 
-export function backupMenu({ definition }: ClusterEntry, backup: StoredBackup): string {
+export function backupMenu(entry: ClusterEntry, backup: Backup): string {
+  return contextValue('backup', backupActions(entry, backup));
+}
+
+export type BackupAction =
+  keyof ReturnType<typeof fileActions> | keyof ReturnType<typeof platformActions>;
+
+/** What can be done with a backup. Its menu, its page and the pickers offer the same. */
+export function backupActions(
+  entry: ClusterEntry,
+  backup: Backup,
+): Partial<Record<BackupAction, boolean | undefined>> {
+  return isStored(backup) ? fileActions(entry, backup) : platformActions(entry, backup);
+}
+
+function fileActions({ definition }: ClusterEntry, backup: StoredBackup) {
   const isInFolder = backup.copyOnly === undefined;
   const present = isInFolder && backup.files[0].state === 'present';
   const isUsable = hasFile(backup) && (backup.check !== 'damaged' || !!backup.intactCopy);
   const restores = restoresFromBackupFolder(definition);
-  return contextValue('backup', {
+  return {
     present,
     stored: hasFile(backup),
     removable: isInFolder,
@@ -38,18 +53,22 @@ export function backupMenu({ definition }: ClusterEntry, backup: StoredBackup): 
     databases: isUsable && hasDatabases(backup),
     pinned: isInFolder && restores && backup.pinned,
     unpinned: present && restores && !backup.pinned,
-  });
+  };
 }
 
-export function hostedMenu({ definition }: ClusterEntry, hosted: HostedBackup): string {
+function platformActions({ definition }: ClusterEntry, { onPlatform, pinned }: PlatformBackup) {
   const { download, restore, rehearse, remove } = definition.capabilities.hosted ?? {};
-  return contextValue('backup', {
+  const fetch = download && onPlatform.fetch === true;
+  return {
     platform: true,
-    fetch: download && hosted.fetch === true,
-    restorable: restore && hosted.restore === true,
-    rehearsable: rehearse && hosted.restore === true,
-    removable: remove && hosted.state !== 'deleting',
-  });
+    fetch,
+    // What a platform can't restore by itself is downloaded first.
+    restorable: restore ? onPlatform.restore === true : fetch,
+    rehearsable: rehearse && onPlatform.restore === true,
+    removable: remove && onPlatform.state !== 'deleting',
+    pinned,
+    unpinned: onPlatform.state === 'ready' && !pinned,
+  };
 }
 
 /** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
@@ -68,6 +87,6 @@ export function isFolderMissing({ unknown }: ClusterEntry): boolean {
 }
 
 function canRestore({ definition, backups }: ClusterEntry): boolean {
-  if (definition.capabilities.hosted?.restore !== undefined) return true;
+  if (definition.capabilities.hosted !== undefined) return true;
   return restoresFromBackupFolder(definition) && backups.length > 0;
 }

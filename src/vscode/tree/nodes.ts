@@ -1,7 +1,7 @@
-import type { StoredBackup } from '../../core/backups/backup';
+import type { Backup, StoredBackup } from '../../core/backups/backup';
 import type { ConfigProblem } from '../../core/config/parse';
 import type { ErrorInfo } from '../../core/errors';
-import type { ContentsItem, HostedBackup } from '../../core/model';
+import type { ContentsItem } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
@@ -20,8 +20,7 @@ export interface ClusterNode {
 export interface BackupNode {
   kind: 'backup';
   entry: ClusterEntry;
-  backup: StoredBackup;
-  hosted?: undefined;
+  backup: Backup;
 }
 
 /** A part of a configuration file that can't be used. */
@@ -30,7 +29,6 @@ export interface ProblemNode {
 }
 
 type NoteKind = 'warning' | 'loading' | 'empty' | 'info' | 'setup';
-type HostedKind = 'hostedHeading' | 'hosted' | 'hostedPart';
 
 /** A row that is rendered from its own sheet. */
 export interface SheetNode extends Partial<ProblemNode> {
@@ -42,7 +40,7 @@ export interface SheetNode extends Partial<ProblemNode> {
     | 'item'
     | 'error'
     | 'problem'
-    | HostedKind
+    | 'backupGroup'
     | NoteKind;
   /** Unique in the tree. */
   id?: string;
@@ -51,7 +49,8 @@ export interface SheetNode extends Partial<ProblemNode> {
   item?: ContentsItem;
   /** As in `ContentsItem`. */
   path?: string;
-  hosted?: HostedBackup;
+  /** The part of the cluster that the row's commands apply to: an environment. */
+  group?: string;
   /** The backup that the row's command applies to. */
   backup?: StoredBackup;
   error?: ErrorInfo;

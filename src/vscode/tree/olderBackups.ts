@@ -1,5 +1,4 @@
-import type { StoredBackup } from '../../core/backups/backup';
-import type { HostedBackup } from '../../core/model';
+import { platformPartOf, type Backup } from '../../core/backups/backup';
 import { applicableEntries } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { dayText } from '../../text/localTime';
@@ -13,27 +12,25 @@ const NEWEST_COUNT = 10;
 const PAGE_SIZE = 200;
 
 /** Returns the newest backups, followed by one row that contains the older ones. */
-export function newestAndOlder(parent: string, backups: readonly Row[]): Row[] {
-  // A backup that is being made may have no time yet.
-  const sortKey = (row: Row) => timeOf(row) ?? (row.hosted?.state === 'inProgress' ? Infinity : 0);
-  const isMixed = new Set(backups.map(({ kind }) => kind)).size > 1;
-  const all = isMixed ? [...backups].sort((a, b) => sortKey(b) - sortKey(a)) : backups;
+export function newestAndOlder(
+  parent: string,
+  entry: BackupNode['entry'],
+  backups: readonly Backup[],
+): Row[] {
+  const all = backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
   const older = all.slice(NEWEST_COUNT);
-  if (older.length === 0) return [...all];
+  if (older.length === 0) return all;
   const row = pageNode(`older:${parent}`, 'Older', older, () => paginate(parent, older));
   return [...all.slice(0, NEWEST_COUNT), row];
 }
 
 /** `1 damaged`, `2 failed`: what a collapsed row must not hide. */
-export function problemCounts(
-  stored: readonly StoredBackup[],
-  hosted: readonly HostedBackup[],
-): string[] {
+export function problemCounts(backups: readonly Backup[]): string[] {
   const counts = {
-    damaged: stored.filter(({ check }) => check === 'damaged'),
-    missing: stored.filter(({ missing, copyOnly }) => missing && !copyOnly),
-    failed: hosted.filter(({ state }) => state === 'failed'),
-    'in progress': hosted.filter(({ state }) => state === 'inProgress'),
+    damaged: backups.filter(({ check, hosted }) => check === 'damaged' && !hosted),
+    missing: backups.filter(({ missing, copyOnly }) => missing && !copyOnly),
+    failed: backups.filter(({ failed, busy }) => failed && !busy),
+    'in progress': backups.filter((backup) => platformPartOf(backup)?.state === 'inProgress'),
   };
   return Object.entries(counts).flatMap(([word, { length }]) =>
     length > 0 ? `${length} ${word}` : [],
@@ -54,10 +51,7 @@ function paginate(parent: string, older: readonly Row[]): Row[] {
 function pageNode(id: string, title: string, rows: readonly Row[], children: () => Row[]) {
   const words = () => [
     String(rows.length),
-    ...problemCounts(
-      rows.flatMap(({ backup }) => backup ?? []),
-      rows.flatMap(({ hosted }) => hosted ?? []),
-    ),
+    ...problemCounts(rows.flatMap(({ backup }) => backup ?? [])),
   ];
   return {
     ...defined({ entry: rows[0]?.entry }),
@@ -73,7 +67,6 @@ function pageNode(id: string, title: string, rows: readonly Row[], children: () 
   } satisfies SheetNode;
 }
 
-function timeOf({ backup, hosted }: Row): number | undefined {
-  if (backup) return backup.undated ? undefined : backup.created;
-  return hosted?.created === undefined ? undefined : Date.parse(hosted.created);
+function timeOf({ backup }: Row): number | undefined {
+  return backup?.undated ? undefined : backup?.created;
 }

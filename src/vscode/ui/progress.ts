@@ -49,3 +49,11 @@ export async function withStatusBarProgress<T>(title: string, run: () => Promise
 export function flashStatusMessage(icon: string, text: string, seconds = 4): void {
   vscode.window.setStatusBarMessage(`$(${icon}) ${editorText(text)}`, seconds * 1000);
 }
+
+/** Shows a spinner in the status bar during a short wait. */
+export async function showBusy(title: string, waiting: Promise<unknown>): Promise<void> {
+  await vscode.window.withProgress(
+    { location: vscode.ProgressLocation.Window, title },
+    () => waiting,
+  );
+}

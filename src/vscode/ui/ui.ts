@@ -44,12 +44,10 @@ export interface Ui {
   /**
    * A single item is taken without a question.
    *
-   * @param moreItems items that are still loading, and are added while the list is open; must not reject
    */
   pick<T extends PickItem>(
     items: readonly T[] | Promise<readonly T[]>,
     options: PickOptions,
-    moreItems?: Promise<readonly T[]>,
   ): Promise<T | undefined>;
   pickOrType<T>(options: TypedPick<T>): Promise<T | undefined>;
   /** A multi-select. Items with `picked` are checked initially. */
@@ -133,9 +131,7 @@ const escapeOptional = (text: string | undefined) =>
 async function pickOne<T extends PickItem>(
   items: readonly T[] | Promise<readonly T[]>,
   { isConsent, ...options }: PickOptions,
-  moreItems?: Promise<readonly T[]>,
 ): Promise<T | undefined> {
-  if (moreItems !== undefined) return pickWhileLoading(await items, options, moreItems);
   if (!isConsent && !(items instanceof Promise) && items.length === 1) return items[0];
   const closing = new vscode.CancellationTokenSource();
   let only: T | undefined;
@@ -159,47 +155,6 @@ async function pickMany<T extends PickItem>(
   const many = { ...options, ...KEEP_OPEN, canPickMany: true } as const;
   const picked = await vscode.window.showQuickPick<QuickPickRow<T>>(toQuickPickRows(items), many);
   return picked?.map(({ item }) => item);
-}
-
-async function pickWhileLoading<T extends PickItem>(
-  items: readonly T[],
-  {
-    title,
-    placeHolder,
-    matchOnDescription = false,
-    matchOnDetail = false,
-  }: vscode.QuickPickOptions,
-  moreItems: Promise<readonly T[]>,
-): Promise<T | undefined> {
-  const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
-  Object.assign(pick, KEEP_OPEN, {
-    title,
-    matchOnDescription,
-    matchOnDetail,
-    keepScrollPosition: true,
-  });
-  pick.placeholder = placeHolder;
-  const rows = toQuickPickRows(items);
-  pick.items = rows;
-  pick.busy = true;
-  let isOpen = true;
-  void moreItems.then((more) => {
-    if (!isOpen) return;
-    const { activeItems } = pick;
-    pick.items = [...rows, ...toQuickPickRows(more)];
-    pick.activeItems = activeItems;
-    pick.busy = false;
-  });
-  try {
-    return await new Promise((resolve) => {
-      pick.onDidAccept(() => resolve(pick.selectedItems[0]?.item));
-      pick.onDidHide(() => resolve(undefined));
-      pick.show();
-    });
-  } finally {
-    isOpen = false;
-    pick.dispose();
-  }
 }
 
 async function pickStep<T extends PickItem>(

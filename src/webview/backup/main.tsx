@@ -6,6 +6,7 @@ import { SheetView } from '../components/sheet';
 import { Contents } from './contents';
 import type { FocusRequest } from './contents';
 import { pageSheet } from './pageSheet';
+import '../components/summary.css';
 import './backup.css';
 
 function BackupPage() {

@@ -3,7 +3,8 @@ import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/operations/copy/copyText';
 import { errorNotice, applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Action, Fact, Notice, Sheet } from '../../core/sheet';
-import { backupSheet, fileSheet, CONDITION_FACTS, IDENTITY_FACTS } from '../../sheets/backup';
+import { backupSheet, fileSheet } from '../../sheets/backup';
+import { backupPageLayout } from '../../sheets/backupPage';
 import { amountText, bytesText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { incrementalSizeText } from '../../sheets/rows/sizeFacts';
@@ -25,8 +26,6 @@ const REPLACE: Action = {
 };
 
 const OPEN_DATABASE: Action = { id: 'openDatabase', title: 'Open Database…', icon: 'database' };
-
-const HEADING_FACTS = ['Label', 'Cluster', 'Cluster type'];
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   same: undefined,
@@ -120,32 +119,14 @@ export function pageSheet(page: FilePage): Sheet {
   };
 }
 
-/** Puts the main facts on the first screen, and folds away IDs, paths, counters, and what the heading already shows. */
 function arrangeFacts(
-  { facts, sections, verdict }: Pick<Sheet, 'facts' | 'sections' | 'verdict'>,
+  sheet: Pick<Sheet, 'facts' | 'sections' | 'verdict'>,
   { listed, summary = [] }: FilePage,
 ) {
-  const isFolded = ([name, value, options]: Fact) =>
-    options?.as === 'code' ||
-    typeof value === 'number' ||
-    [...HEADING_FACTS, verdict?.title].includes(name);
-  const condition = CONDITION_FACTS.filter((name) => name !== verdict?.title);
-  const known: Fact[] = factsWithValues(facts);
-  if (listed && !listed.manifest.drill) known.push(['Rehearsal', 'never']);
-  if (listed && !listed.location && !listed.manifest.copies?.length) known.push(['Copy', 'none']);
-  const named = (names: string[]) =>
-    names.flatMap((wanted) => known.filter(([name]) => name === wanted));
-  const all = known.filter(([name]) => ![...IDENTITY_FACTS, ...condition].includes(name));
-  const technical = { id: 'technical', title: 'Technical details', folded: true };
-  return {
-    summary: [
-      { id: 'identity', title: 'Metadata', facts: named(IDENTITY_FACTS) },
-      { id: 'condition', title: 'Protection', facts: named(condition) },
-      ...summary,
-    ],
-    facts: all.filter((fact) => !isFolded(fact)),
-    sections: [...applicableEntries(sections), { ...technical, facts: all.filter(isFolded) }],
-  };
+  const facts: Fact[] = factsWithValues(sheet.facts);
+  if (listed && !listed.manifest.drill) facts.push(['Rehearsal', 'never']);
+  if (listed && !listed.location && !listed.manifest.copies?.length) facts.push(['Copy', 'none']);
+  return backupPageLayout({ ...sheet, facts }, summary);
 }
 
 function copyNotice(file: FilePage['listed']): Notice | undefined {

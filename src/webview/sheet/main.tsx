@@ -2,6 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Sheet } from '../../core/sheet';
 import { post, startPage, useMessages } from '../components/page';
 import { SheetView } from '../components/sheet';
+import '../components/summary.css';
 
 const send: (request: { type: string; on?: string | undefined; value?: string | boolean }) => void =
   post;

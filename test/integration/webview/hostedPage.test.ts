@@ -3,9 +3,10 @@ import type { HostedBackup } from '../../../src/core/model';
 import type { HostedRestorePlan } from '../../../src/core/plan';
 import type { PlanRequest, ShownPlan } from '../../../src/runtime/messages/planMessages';
 import { ScreenPage } from '../../support/pages/screenPage';
-import { hostedSheet } from '../../../src/sheets/hosted';
-import { systemById } from '../../../src/systems/registry';
+import { hostedPage } from '../../../src/vscode/contents/hostedPage';
+import { sampleEntry } from '../../support/editor/entries';
 import type { SheetRequest } from '../../../src/vscode/ui/webviewPage';
+import { platformBackup } from '../../support/editor/platformBackup';
 
 const backup: HostedBackup = {
   id: 'nightly-0b7c1a52-33f1-4a54-9d0c-0d9a3b1c2d3e',
@@ -30,11 +31,12 @@ const backup: HostedBackup = {
       parts: [{ name: 'marathon', state: 'ready', stateText: 'STATUS_READY' }],
     },
   ],
-  facts: [['Version', '2.1']],
+  facts: [
+    ['DC/OS version', '2.1'],
+    ['Timestamp', 'raw'],
+  ],
 };
-const definition = systemById('dcos');
-assert.ok(definition);
-const entry = { definition, config: { name: 'prod' } };
+const entry = sampleEntry('dcos');
 
 describe('The page of a backup on a platform, in a browser @repeatable', function () {
   this.timeout(180_000);
@@ -42,37 +44,35 @@ describe('The page of a backup on a platform, in a browser @repeatable', functio
 
   beforeEach(async () => (page = await ScreenPage.open('sheet', { width: 400 })));
   afterEach(() => page.close());
-  const show = (more: { hosted?: HostedBackup; gone?: boolean; updates?: boolean } = {}) =>
-    page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }) });
+  const show = ({ hosted = backup, gone = false } = {}) =>
+    page.reply({ shown: hostedPage({ entry, backup: platformBackup(hosted), gone }, []) });
 
   it('shows all details, components and restores as text, within 400 pixels', async () => {
     await show();
     const text = await page.page.locator('main').innerText();
     for (const known of [
-      'This backup failed',
+      'Failed',
       'no leader',
-      backup.id,
-      'failed (STATUS_ERROR)',
-      'ready (STATUS_READY)',
-      'done (STATUS_READY)',
-      'automated',
+      'Restore 1: done',
+      'platform’s schedule',
       '4,096 bytes',
       '2.1',
-      'not possible: It failed.',
+      'The platform offers no download.',
       'Only Marathon’s state',
     ]) {
       assert.ok(text.includes(known), `${known} is not in ${text}`);
     }
+    assert.doesNotMatch(text, /STATUS_|Timestamp/);
     const wide = await page.page.evaluate(() => document.documentElement.scrollWidth);
     assert.ok(wide <= 400, `${wide} pixels wide`);
-    assert.match(await page.page.getByRole('status').innerText(), /This backup failed\. no leader/);
+    assert.match(await page.page.getByRole('status').innerText(), /Failed\. no leader/);
     assert.deepEqual(page.browserErrors, []);
   });
 
-  it('marks the state of each component, and says that a running backup is followed', async () => {
-    await show({ hosted: { ...backup, state: 'inProgress' }, updates: true });
+  it('marks the state of each component, also while the backup runs', async () => {
+    await show({ hosted: { ...backup, state: 'inProgress' } });
     assert.equal(await page.page.locator('.fact .codicon-error').count(), 1);
-    assert.match(await page.page.locator('main').innerText(), /This page updates automatically/);
+    assert.match(await page.page.locator('main').innerText(), /In progress/);
   });
 
   it('offers only the actions that are possible', async () => {
@@ -81,17 +81,15 @@ describe('The page of a backup on a platform, in a browser @repeatable', functio
     assert.ok(await button('Restore…').isDisabled());
     assert.equal(await button('Download to Backup Folder…').count(), 0);
     await show({ hosted: { ...backup, state: 'ready', restore: true } });
-    for (const name of ['Restore…', 'Show Plan', 'Copy Id', 'Refresh', 'Delete…']) {
+    for (const name of ['Restore…', 'Refresh']) {
       await button(name).click();
     }
     assert.deepEqual(
       (await page.sent()).map(({ type }) => type),
-      ['ready', 'restore', 'plan', 'copyId', 'refresh', 'remove'],
+      ['ready', 'restore', 'refresh'],
     );
-    // A button keeps the focus when the page is rendered again.
-    await button('Delete…').focus();
     await show({ gone: true });
-    assert.ok(await button('Delete…').isDisabled());
+    assert.ok(await button('Restore…').isDisabled());
     const text = await page.page.locator('main').innerText();
     assert.match(text, /no longer list/i);
   });

@@ -136,9 +136,9 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     details,
     dialogs,
     asked,
-    pick: async (items, options, later) => {
-      const all = [...(await items), ...((await later) ?? [])];
-      const only = all.length === 1 && !later && !options.isConsent ? all[0] : undefined;
+    pick: async (items, options) => {
+      const all = await items;
+      const only = all.length === 1 && !options.isConsent ? all[0] : undefined;
       // The editor takes a single item without a question, so a test need not name it.
       if (only && !matches(only, picks[0])) return only;
       asked.push(options.placeHolder ?? '');

@@ -59,10 +59,10 @@ export async function confirmAndDeleteBackup(
     await operations.remove(params, context);
   };
   if ('hosted' in found) {
-    const { config, cluster, capabilities, hosted } = found;
+    const { config, cluster, hosted } = found;
     const plan = await operations.planHostedRemove({ cluster, ref: hostedRefOf(hosted) }, context);
     const { id, name } = plan.backup;
-    const terminal = { backupFolder: config.backupFolder, group: capabilities.group, now };
+    const terminal = { backupFolder: config.backupFolder, now };
     const { verdict, ...sheet } = removalSheet([{ ...plan, name, cluster: config.name }], terminal);
     out.sheet(sheet, now);
     const blocked = plan.items.some(({ severity }) => severity === 'blocker');

@@ -3,7 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
 import type { BackupFile, HostedBackup, HostedState } from '../../../core/model';
-import { isUsableFile } from '../../../core/backups/backup';
+import { earlierDownload } from '../../../core/backups/platformBackups';
 import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
@@ -183,7 +183,7 @@ export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHos
   const { title, noRehearsalAdvice } = system;
   const now = cli.services.clock.now();
   cli.out.document({ cluster: config.name, hosted });
-  const sheet = hostedSheet({ entry: { definition: system, config }, hosted });
+  const sheet = hostedSheet(hosted, { system });
   cli.out.sheet({ ...sheet, title: hosted.name }, now);
   if (noRehearsalAdvice !== undefined && isHostedByDefault(system)) {
     cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);
@@ -225,10 +225,8 @@ export async function downloadForRestore(
   { passphraseEnv, privateKey }: DecryptionOptions,
 ): Promise<string> {
   const { backups } = await listStoredBackups(cli, config, { locations: 'never' });
-  const earlier = backups.find(({ files }) =>
-    files.some((file) => isUsableFile(file) && file.manifest.source?.['hostedId'] === hosted.id),
-  );
-  if (earlier !== undefined) return earlier.id;
+  const earlier = earlierDownload(backups, hosted);
+  if (earlier !== undefined) return earlier.manifest.id;
   const passphrase =
     passphraseEnv === undefined || privateKey !== undefined
       ? undefined

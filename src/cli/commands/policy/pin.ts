@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { changeFiles, findBackup } from '../../lookup/folderBackups';
+import { changeFiles, findAnyBackup } from '../../lookup/folderBackups';
+import type { FoundHosted } from '../../lookup/hostedBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../lookup/backupOutput';
 import type { BackupDocument } from '../../lookup/backupOutput';
@@ -26,19 +27,27 @@ export function unpinCommand(program: Command, withCli: WithCli): void {
 function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
   return withCli<object>(async (cli, [texts]) => {
     // Finds all backups before changing any.
-    const found: ListedBackup[] = [];
-    for (const text of [texts ?? []].flat()) found.push(await findBackup(cli, text));
+    const found: (ListedBackup | FoundHosted)[] = [];
+    for (const text of [texts ?? []].flat()) found.push(await findAnyBackup(cli, text));
     const operations = await cli.operations();
     const backups: BackupDocument[] = [];
-    for (const one of found) {
-      const changed = await changeFiles(one, ({ backupFolder, backup: { manifest } }) => {
-        const { id, cluster } = manifest;
-        return operations.pin({ backupFolder, cluster, id, pin }, cli.context);
-      });
-      backups.push(backupDocument(changed));
-      const { id } = one.stored;
+    const hosted: { cluster: string; id: string; pinned: boolean }[] = [];
+    for (const backup of found) {
+      const { id } = 'hosted' in backup ? backup.hosted : backup.stored;
+      if ('hosted' in backup) {
+        await operations.pinOnPlatform({ cluster: backup.cluster, id, pin }, cli.context);
+        hosted.push({ cluster: backup.config.name, id, pinned: pin });
+      } else {
+        const changed = await changeFiles(backup, ({ backupFolder, backup: { manifest } }) =>
+          operations.pin(
+            { backupFolder, cluster: manifest.cluster, id: manifest.id, pin },
+            cli.context,
+          ),
+        );
+        backups.push(backupDocument(changed));
+      }
       cli.out.text(`${id} is ${pin ? 'pinned: no policy will delete it' : 'no longer pinned'}.\n`);
     }
-    cli.out.document({ backups });
+    cli.out.document({ backups, ...(hosted.length > 0 && { hosted }) });
   });
 }

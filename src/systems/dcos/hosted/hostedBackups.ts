@@ -65,7 +65,7 @@ export async function createDcosBackup(
       })),
   });
   const done = await task.follow({
-    ...pollOptions(api, id, signal),
+    ...pollOptions(api, id, signal, 'backing up'),
     isOver: ({ status }) => ['ready', 'failed'].includes(dcosBackupStateOf(status)),
   });
   if ([done, ...done.components].some(({ status }) => dcosBackupStateOf(status) === 'failed')) {
@@ -86,7 +86,7 @@ export async function restoreDcosBackup(
 ): Promise<HostedBackup> {
   const api = await dcos.api();
   const { signal } = context;
-  const backup = pollOptions(api, id, signal);
+  const backup = pollOptions(api, id, signal, 'restoring');
   // A safety backup may have restarted Marathon just now: wait until DC/OS responds.
   const waiting = api.task(`the backup ${id}`, context);
   const before = await waiting.follow({ ...backup, isOver: () => true });
@@ -163,11 +163,12 @@ async function deleteAndWait(api: DcosApi, id: string, context: RunContext): Pro
   }
 }
 
-function pollOptions(api: DcosApi, id: string, signal: AbortSignal) {
+function pollOptions(api: DcosApi, id: string, signal: AbortSignal, verb: string) {
   const next = `Each backup is stored on one master, and behind a load balancer another one may respond. Set \`address\` to a single master and look for ${id} in the list of backups.`;
   return {
     poll: () => api.findBackup(id, signal),
     status: statusTextWithRestore,
+    progress: (_: ApiBackup, elapsed: string) => ({ phase: `DC/OS is ${verb} (${elapsed})` }),
     vanished: ({ message }: ErrorOccurrence) => dcosErrors.vanished({ message, next }),
   };
 }

@@ -84,7 +84,7 @@ function backupFacts(
     ['Mode', modeOf(backup)],
     ['Restorable', yesNo(backup.restorable)],
     ['Status', backup.status],
-    ['Expires', backup.expires_at === undefined ? 'never' : utcMinuteText(backup.expires_at)],
+    ['Expires', backup.expires_at && utcMinuteText(backup.expires_at)],
     ['Index', index === undefined ? undefined : String(index)],
     ['Commit', backup.commit_id],
     ['Deployment', backup.deployment],

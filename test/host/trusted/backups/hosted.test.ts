@@ -30,6 +30,7 @@ import {
   workspaceFolder,
 } from '../../../support/editor/hostServices';
 import { itemNode } from '../../../../src/vscode/tree/contentsNodes';
+import { platformBackup } from '../../../support/editor/platformBackup';
 
 type Fakes = { [M in keyof Operations]?: (params: Parameters<Operations[M]>[0]) => unknown };
 
@@ -226,7 +227,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const rows = await listed();
       assert.deepEqual(
         rows.map(({ kind }) => kind),
-        ['hostedHeading', 'hostedHeading'],
+        ['backupGroup', 'backupGroup'],
       );
       const [x, main] = rows;
       assert.match((item(group()).tooltip as vscode.MarkdownString).value, /Git does not change/);
@@ -240,15 +241,15 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        ['', 'newest good · manual'],
+        ['', 'newest good'],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),
-        ['backup+platform', 'backup+platform+rehearsable+removable+restorable'],
+        ['backup+platform', 'backup+platform+rehearsable+removable+restorable+unpinned'],
       );
       assert.equal(backups[1]?.command?.command, commands.openBackup);
       const { value } = backups[0]?.tooltip as vscode.MarkdownString;
-      assert.match(value, /This backup is being deleted/);
+      assert.match(value, /Being deleted/);
       assert.match(backups[0]?.label as string, /^Being deleted: \d+ \w+ /);
     });
 
@@ -285,26 +286,35 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
     });
 
-    it('show the state of their components and restores as text', async () => {
+    it('show why they failed, and what could not be listed', async () => {
       fakes.listHosted = () => ({ backups: [broken], warnings: ['staging could not be asked.'] });
       const rows = await listed('masters');
       assert.deepEqual(
         rows.map((node) => node.kind),
-        ['warning', 'hosted'],
+        ['warning', 'backup'],
       );
-      const node = rows[1];
-      const children = tree.getChildren(node).map((child) => item(child));
-      assert.deepEqual(
-        children.map((child) => `${child.label as string}: ${String(child.description)}`),
-        ['marathon: failed · no leader', 'mesos: ready', 'Restore: done · 5 hours ago'],
-      );
-      const restore = tree.getChildren(node)[2];
-      assert.deepEqual(
-        tree.getChildren(restore).map((child) => item(child).label),
-        ['marathon'],
-      );
-      const ids = [...children, ...tree.getChildren(restore).map((c) => item(c))].map((i) => i.id);
-      assert.equal(new Set(ids).size, ids.length, ids.join());
+      assert.match((item(rows[1]).tooltip as vscode.MarkdownString).value, /no leader/);
+    });
+
+    it('are made and restored from the row of their environment', async () => {
+      const [row] = await listed();
+      assert.equal(item(row).contextValue, 'backups+restores');
+      await run(commands.createBackup, {}, row);
+      assert.equal(ran('backup')[0]?.params['on'], 'feature/x');
+      await run(commands.planRestore, { picks: [/\d\d:\d\d/] }, row);
+      assert.deepEqual(ran('planRestore')[0]?.params['source'], {
+        kind: 'hosted',
+        id: 'feature-1',
+        group: 'feature/x',
+      });
+    });
+
+    it('are not green while the platform fails', async () => {
+      await listed('masters');
+      fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'No answer.' }));
+      const { iconPath, description } = item((await listed('masters')).at(-1));
+      assert.equal((iconPath as vscode.ThemeIcon).id, 'question');
+      assert.match(String(description), /^as last seen/);
     });
 
     it('are split into pages of 200', async () => {
@@ -369,7 +379,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       );
       assert.match(
         ui.details.join(),
-        /Backed up shop as newest on the platform.*not in the backup folder.*main/,
+        /Backed up shop on the platform.*not in the backup folder.*main/,
       );
     });
 
@@ -401,7 +411,11 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     const begin = (answers: Answers, dryRun = false) => {
       const ui = scriptedUi(answers);
       services.ui = ui;
-      const done = restoreBackup(services, { entry: entry(), hosted: newest }, { dryRun });
+      const done = restoreBackup(
+        services,
+        { entry: entry(), backup: platformBackup(newest) },
+        { dryRun },
+      );
       return { ui, done };
     };
     const page = () => shownPlanOf('shop');
@@ -505,7 +519,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     });
 
     it('are restored into a temporary environment, which is then deleted', async () => {
-      const argument = { entry: entry(), hosted: newest };
+      const argument = { entry: entry(), backup: platformBackup(newest) };
       const ui = await run(commands.rehearseRestore, { confirm: true }, argument);
       assert.match(ui.asked.join(), /new environment rehearsal-1\?.*can be restored/);
       assert.equal(ran('restore').length, 1);
@@ -513,7 +527,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     });
 
     it('are not restored without a confirmation', async () => {
-      const argument = { entry: entry(), hosted: newest };
+      const argument = { entry: entry(), backup: platformBackup(newest) };
       await run(commands.rehearseRestore, { confirm: false }, argument);
       assert.deepEqual(ran('restore'), []);
     });
@@ -524,7 +538,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const ui = await run(
         commands.deleteBackup,
         { decisions: [], confirm: true },
-        { entry: entry(), hosted: newest },
+        { entry: entry(), backup: platformBackup(newest) },
       );
       assert.match(ui.asked.join(), /Delete backup "\d+ \w{3} .*\d\d:\d\d" of cluster "shop"\?/);
       assert.equal(ran('remove').length, 1);
@@ -533,7 +547,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     });
 
     it('are kept without a confirmation, or if the platform blocks the deletion', async () => {
-      const argument = { entry: entry(), hosted: newest };
+      const argument = { entry: entry(), backup: platformBackup(newest) };
       await run(commands.deleteBackup, { confirm: false }, argument);
       fakes.planHostedRemove = () => ({
         backup: newest,
@@ -573,15 +587,18 @@ describe('Backups on a platform, in the editor @repeatable', function () {
 
     it('are offered in the same list for deletion', async () => {
       assert.equal(entry('masters').backups.length, 1);
-      const ui = await run(commands.deleteBackup, { picks: ['masters', 'newest'], confirm: true });
-      assert.match(ui.asked.join(), /Delete backup "newest/);
+      const ui = await run(commands.deleteBackup, {
+        picks: ['masters', timeText(newest.created ?? '')],
+        confirm: true,
+      });
+      assert.match(ui.asked.join(), /Delete backup "\d/);
       assert.equal(entry('masters').backups.length, 1);
     });
 
     it('do not block deleting a local backup when the platform does not respond', async () => {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'No answer.' }));
       delete fakes.remove;
-      const answers = { picks: ['masters', /^\$\((?!info)/], confirm: true };
+      const answers = { picks: ['masters', /^\$\((?!warning)/], confirm: true };
       await run(commands.deleteBackup, answers);
       assert.deepEqual(entry('masters').backups, []);
     });
@@ -594,7 +611,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       services.ui = ui;
       const rows = [
         { entry: masters, backup },
-        { entry: masters, hosted: newest },
+        { entry: masters, backup: platformBackup(newest) },
       ];
       await vscode.commands.executeCommand(commands.deleteBackup, rows[0], rows);
       assert.deepEqual(ui.asked, ['Delete 2 backups?']);
@@ -609,7 +626,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
   describe('on the backup page', () => {
     it('show their current details, and a note when they no longer exist', async () => {
       await listed();
-      await openBackup(services, { entry: entry(), hosted: newest });
+      await openBackup(services, { entry: entry(), backup: platformBackup(newest) });
       const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
       assert.ok(input instanceof vscode.TabInputCustom);
       // The tab's page is in the extension's bundle, so the test shows the same document again.
@@ -617,23 +634,23 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const document = await openHostedDocument(services, input.uri, target);
       const panel = vscode.window.createWebviewPanel('test', 'Backup', vscode.ViewColumn.Active);
       const page = showHostedBackup(services, document, panel);
-      assert.deepEqual(page.shown.hosted.facts, newest.facts);
-      const { actions, facts } = page.options.sheet?.(page.shown) ?? {};
+      assert.deepEqual(page.shown.backup.onPlatform.facts, newest.facts);
+      const { actions, summary = [] } = page.options.sheet?.(page.shown) ?? {};
       assert.deepEqual(
         actions?.flatMap((action) => (action ? action.id : [])),
-        ['restore', 'plan', 'copyId', 'refresh', 'remove'],
+        ['restore', 'refresh'],
       );
-      assert.ok(facts?.some((fact) => fact && fact[0] === 'Environment'));
+      assert.deepEqual(
+        summary.map((section) => section && section.title),
+        ['Metadata', 'Protection', 'Retention'],
+      );
       fakes.listHosted = () => ({ backups: [{ ...newest, state: 'restoring' }], warnings: [] });
       page.options.receive({ type: 'refresh' });
-      await until('the new state', () => page.shown.hosted.state === 'restoring');
+      await until('the new state', () => page.shown.backup.onPlatform.state === 'restoring');
       fakes.listHosted = () => ({ backups: [feature], warnings: [] });
       page.options.receive({ type: 'refresh' });
       await until('that it is gone', () => page.shown.gone === true);
-      assert.equal(page.shown.hosted.id, 'newest');
-      services.ui = scriptedUi({});
-      page.options.receive({ type: 'copyId' });
-      await until('the id', async () => (await vscode.env.clipboard.readText()) === 'newest');
+      assert.equal(page.shown.backup.onPlatform.id, 'newest');
     });
   });
 

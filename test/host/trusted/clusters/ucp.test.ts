@@ -21,6 +21,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { ucpArchive } from '../../../support/snapshots/ucp';
 import { itemNode } from '../../../../src/vscode/tree/contentsNodes';
+import { platformBackup } from '../../../support/editor/platformBackup';
 
 type Fakes = { [M in keyof Operations]?: (params: Parameters<Operations[M]>[0]) => unknown };
 
@@ -176,7 +177,10 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
     it('downloads a backup to the backup folder, and refuses a failed one with the reason', async () => {
       const ui = scriptedUi({ inputs: ['from-manager'] });
       services.ui = ui;
-      await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
+      await vscode.commands.executeCommand(commands.fetchHosted, {
+        entry: entry(),
+        backup: platformBackup(ready),
+      });
       assert.match(ui.told.join(), /nightly\.tar to the backup folder of prod \(2\.05 kB\)/);
       const [run] = called.filter((c) => c.method === 'fetchHosted');
       assert.equal(run?.params['id'], 'b7e1');
@@ -186,7 +190,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
       services.ui = no;
       await vscode.commands.executeCommand(commands.fetchHosted, {
         entry: entry(),
-        hosted: failed,
+        backup: platformBackup(failed),
       });
       assert.match(no.details.join(), /It failed\..*editor\.notFetchable/);
       assert.equal(ran('fetchHosted').length, 1);
@@ -199,7 +203,10 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
       };
       const ui = scriptedUi({ inputs: ['', 'of the product'] });
       services.ui = ui;
-      await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
+      await vscode.commands.executeCommand(commands.fetchHosted, {
+        entry: entry(),
+        backup: platformBackup(ready),
+      });
       assert.match(ui.told.join(), /Downloaded nightly\.tar/);
       assert.equal(ran('fetchHosted').length, 2);
     });

@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import type { ErrorInfo } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model';
 import type { HostedListingState } from '../../../../src/vscode/store/onDemandStore';
+import { platformErrorOf } from '../../../../src/vscode/store/allBackups';
 import { backupsNode } from '../../../../src/vscode/tree/backupsNode';
 import { hostedStateDisplay } from '../../../../src/sheets/hosted';
-import { hostedRow } from '../../../../src/sheets/rows/hostedRow';
+import { backupTreeRow } from '../../../../src/sheets/rows/backupRow';
 import { timeText } from '../../../../src/text/localTime';
 import { sampleBackup, sampleEntry } from '../../../support/editor/entries';
 import type { SheetNode } from '../../../../src/vscode/tree/nodes';
 import { rowFacts } from '../../../../src/sheets/row';
+import { platformBackup } from '../../../support/editor/platformBackup';
 
 const now = new Date('2026-05-03T12:00:00Z');
 const ready: HostedBackup = {
@@ -23,7 +25,7 @@ const ready: HostedBackup = {
   fetch: true,
   facts: [],
 };
-const failed: HostedBackup = { ...ready, id: '8', state: 'failed', stateText: 'FAILED' };
+const failed: HostedBackup = { ...ready, id: '6', state: 'failed', stateText: 'FAILED' };
 const entry = sampleEntry('dcos');
 const error: ErrorInfo = { code: 'ucp.api', category: 'failed', message: 'No.', next: 'Wait.' };
 const group = (hosted: HostedListingState, of = entry) =>
@@ -31,11 +33,11 @@ const group = (hosted: HostedListingState, of = entry) =>
 const children = (hosted: HostedListingState, of = entry) =>
   (group(hosted, of).children as () => SheetNode[])();
 const shown = (hosted: HostedListingState, of = entry) =>
-  children(hosted, of).map((node) => node.hosted?.id ?? node.kind);
+  children(hosted, of).map((node) => (node.backup?.hosted ? node.backup.id : node.kind));
 const groupWords = (hosted: HostedListingState) => rowFacts(group(hosted).sheet(now), now);
 const textsOf = ({ sheet }: SheetNode) => [sheet(now).title, ...rowFacts(sheet(now), now)];
 const rowText = (hosted: HostedBackup, of = entry) => {
-  const row = hostedRow({ entry: of, hosted }, now);
+  const row = backupTreeRow(platformBackup(hosted), now, { system: of.definition });
   return [row.title, ...rowFacts(row, now)].join(' | ');
 };
 const time = timeText('2026-05-03T10:00:00Z');
@@ -43,18 +45,18 @@ const time = timeText('2026-05-03T10:00:00Z');
 describe('Backups on a platform', () => {
   it('are shown as loading, as a list, or as empty', () => {
     assert.deepEqual(shown({ asking: true }), ['loading']);
-    assert.deepEqual(shown({ asking: false, backups: [ready, failed] }), ['7', '8']);
+    assert.deepEqual(shown({ asking: false, backups: [ready, failed] }), ['7', '6']);
     assert.deepEqual(shown({ asking: false, backups: [] }), ['empty']);
   });
 
-  it('are not green while the platform fails', () => {
-    const listing = { asking: false, backups: [ready] };
+  it('are only known as last seen while the platform fails', () => {
     const lost = { ...entry, health: { state: 'unreachable', error } } as typeof entry;
-    const lists = [children(listing), children({ ...listing, error }), children(listing, lost)];
-    assert.deepEqual(
-      lists.map((rows) => rows.at(-1)?.sheet(now).tone),
-      ['good', 'info', 'info'],
-    );
+    const errors = [
+      platformErrorOf(entry, {}),
+      platformErrorOf(entry, { error }),
+      platformErrorOf(lost, {}),
+    ];
+    assert.deepEqual(errors, [undefined, error, error]);
   });
 
   it('stay below the error if a reload fails', () => {
@@ -130,12 +132,10 @@ describe('Backups on a platform', () => {
 
   it('start with their problem, and say where they are if the backup folder has backups too', () => {
     assert.equal(rowText(ready), `nightly.tar | ${time}`);
-    assert.equal(rowText(ready, sampleEntry('ucp')), `nightly.tar | ${time} | on the managers`);
+    assert.equal(rowText(ready, sampleEntry('ucp')), `nightly.tar | on the managers | ${time}`);
     assert.equal(rowText(failed), `Failed: nightly.tar | ${time}`);
     assert.match(rowText({ ...ready, state: 'inProgress' }), /^In progress: /);
     assert.match(rowText({ ...ready, restore: 'It says so.' }), /^Not restorable: /);
-    const { finished: _, ...open } = ready;
-    assert.match(rowText(open), /not finished$/);
   });
 
   it('show their time or label instead of a generated name', () => {
@@ -148,11 +148,11 @@ describe('Backups on a platform', () => {
     assert.equal(rowText({ ...ready, name: 'before-restore' }), `Safety backup | ${time}`);
   });
 
-  it('show their origin and expiry', () => {
+  it('show their pin and expiry', () => {
     const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
-    const kept = { ...ready, automated: true, expires: expires(5) };
+    const kept = { ...ready, name: ready.id, automated: true, expires: expires(5) };
     assert.equal(rowText(kept, sampleEntry('upsun')), `${time} | expires in 5 hours`);
-    assert.match(rowText({ ...ready, automated: false }), /manual$/);
+    assert.match(rowText({ ...ready, pinned: true }), /pinned/);
     assert.match(rowText({ ...kept, expires: expires(-1) }), /expired$/);
   });
 
