@@ -40,10 +40,10 @@ export function hostedStateDisplay({ state, stateText, error }: WithState, succe
 const booleanText = (value: boolean | undefined, yes = 'yes', no = 'no') =>
   value === undefined ? undefined : value ? yes : no;
 
-function originText(backup: HostedBackup): string {
+function originText(backup: HostedBackup): string | undefined {
   const origin = originOf(backup);
   if (origin !== undefined) return ORIGIN_TEXTS[origin];
-  return booleanText(backup.automated, 'platform’s schedule', 'manual') ?? 'not recorded';
+  return booleanText(backup.automated, 'automated', 'manual');
 }
 
 /** The end of a name that was generated for a backup: its time, and perhaps its label. */

@@ -51,10 +51,14 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     const prod = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.row(VIEW, { spoken: /^Backups of prod.*Only Marathon’s state/ });
     await workbench.row(VIEW, /^before-upgrade/);
-    await workbench.expand(VIEW, /^Failed: nightly/);
-    await workbench.row(VIEW, /^marathon.*failed.*no space left on device/);
-    await workbench.expand(VIEW, /^weekly/);
-    await workbench.row(VIEW, /^Restore.*done/);
+    const page = workbench.customEditorFrame();
+    await (await workbench.row(VIEW, /^Failed: nightly/)).click();
+    await page
+      .getByRole('region', { name: 'Components' })
+      .getByText('no space left on device')
+      .waitFor();
+    await (await workbench.row(VIEW, /^weekly/)).click();
+    await page.getByText('Restore 1: done').waitFor();
     await workbench.assertFirstWordsVisible(VIEW);
     assert.match(await workbench.tooltip(prod, 'DC/OS Enterprise'), /version 2\.1\.0/);
   });
@@ -75,9 +79,9 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     assert.match(question, /stays there/);
     dcos.hold('backup');
     await workbench.answerDialog('Back Up');
-    await workbench.notification(/STATUS_BACKING_UP/);
+    await workbench.notification('DC/OS is backing up');
     dcos.hold(undefined);
-    await workbench.notification('Backed up prod as before-change');
+    await workbench.notification('Backed up prod on the platform');
     await workbench.row(VIEW, /^before-change/);
     assert.equal(dcos.backups.at(-1)?.status, 'STATUS_READY');
     await workbench.hideNotifications();
@@ -139,7 +143,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     assert.match(question, /Tasks .*started after the backup .*killed/);
     dcos.hold('restore');
     await workbench.answerDialog('Restore prod');
-    await workbench.notification(/STATUS_RESTORING/);
+    await workbench.notification('DC/OS is restoring');
     dcos.hold(undefined);
     const told = await workbench.notification('Restored "prod" from before-change', 90_000);
     assert.match(await told.innerText(), /Revert Restore/);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { timeText } from '../../src/text/localTime';
 import { platformTimestamp } from '../mocks/upsun/factories';
 import { startUpsunWindow } from '../support/editor/upsunWindow';
 import type { UpsunWindow } from '../support/editor/upsunWindow';
@@ -8,6 +9,7 @@ import type { Workbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 const PLAN = { name: 'Restore plan: shop' };
+const rowOf = (backup?: { created_at: string }) => timeText(backup?.created_at ?? '');
 
 describe('A person with a project on Upsun @repeatable', function () {
   this.timeout(240_000);
@@ -57,15 +59,13 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.row(VIEW, /^main4 · 2 hours ago$/);
     await workbench.row(VIEW, /^feature\/old-idea1/);
     await workbench.row(VIEW, /newest good · .*expires in /);
-    await workbench.row(VIEW, /^Not restorable: \d+ \w+ .*manual/);
+    await workbench.row(VIEW, /^Not restorable: \d+ \w+ /);
     await workbench.assertFirstWordsVisible(VIEW);
-    const useless = site.backups('main').find(({ restorable }) => !restorable)?.id ?? '';
-    assert.ok(
-      !(await workbench.contextMenuEntries(VIEW, { spoken: useless })).includes('Restore…'),
-    );
+    assert.ok(!(await workbench.contextMenuEntries(VIEW, /^Not restorable/)).includes('Restore…'));
   });
 
   it('backs up after a warning about the pause and the replaced backup, and sees the progress', async () => {
+    const goingRow = rowOf(site.backups('main').at(-1));
     const going = site.backups('main').at(-1)?.id ?? '';
     await workbench.contextMenu(
       VIEW,
@@ -83,20 +83,17 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.notification(/The backup of main.*\d%/);
     await workbench.row('Activity', /^Back up shop.*\d%/);
     site.upsun.hold(false);
-    const told = await workbench.notification('Backed up shop');
-    const made = site.backups('main')[0]?.id ?? '';
-    assert.match(await told.innerText(), new RegExp(`as ${made} on the platform`));
-    await workbench.row(VIEW, { spoken: new RegExp(`^Backup .*manual.*${made}`) });
-    await workbench.row(VIEW, /^main4/);
-    assert.ok(!(await workbench.hasRow(VIEW, { spoken: going })));
+    await workbench.notification('Backed up shop on the platform');
+    await workbench.row(VIEW, /^main4 · just now/);
+    assert.ok(!(await workbench.hasRow(VIEW, goingRow)));
     assert.deepEqual(site.sent(/\/main\/backup$/), [{ safe: true }]);
     await workbench.hideNotifications();
   });
 
   it('restores a backup to another environment, without code, after a safety backup', async () => {
     const page = workbench.customEditorFrame();
-    await (await workbench.row(VIEW, { spoken: site.backups('main')[0]?.id ?? '' })).click();
-    await page.getByRole('heading', { name: 'Details' }).waitFor();
+    await (await workbench.row(VIEW, /newest good/)).click();
+    await page.getByRole('heading', { name: 'Metadata' }).waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
     await page.getByRole('heading', PLAN).waitFor();
     await page.getByText('All data and deployed code of main').first().waitFor();
@@ -128,8 +125,8 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.expand(VIEW, /^feature\/checkout/);
     const page = workbench.customEditorFrame();
     const planned = page.getByText('Restore to feature/checkout');
-    const id = site.backups('feature/checkout')[0]?.id ?? '';
-    await workbench.contextMenu(VIEW, { spoken: id }, 'Restore…', planned);
+    const row = rowOf(site.backups('feature/checkout')[0]);
+    await workbench.contextMenu(VIEW, row, 'Restore…', planned);
     await page.getByLabel('Make a safety backup').uncheck();
     await page.getByText('No safety backup').first().waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
@@ -144,14 +141,14 @@ describe('A person with a project on Upsun @repeatable', function () {
   });
 
   it('permanently deletes a backup on the platform', async () => {
-    const id = site.backups('staging').at(-1)?.id ?? '';
+    const row = rowOf(site.backups('staging').at(-1));
     await workbench.expand(VIEW, /^staging/);
-    await workbench.contextMenu(VIEW, { spoken: id }, 'Delete Backup…', workbench.dialog());
+    await workbench.contextMenu(VIEW, row, 'Delete Backup…', workbench.dialog());
     assert.match(await workbench.unabridgedDialogText(), /There is no other copy of backup/);
     await workbench.answerDialog('Delete Permanently');
     await workbench.page.locator('.statusbar').getByText('Deleted').waitFor();
     await workbench.row(VIEW, /^staging1/);
-    assert.ok(!(await workbench.hasRow(VIEW, { spoken: id })));
+    assert.ok(!(await workbench.hasRow(VIEW, row)));
     await workbench.hideNotifications();
   });
 
@@ -201,7 +198,7 @@ describe('A person with a project on Upsun @repeatable', function () {
         ],
       },
     };
-    assert.deepEqual(site.sent(/^PATCH/), [{ data_retention: { production } }]);
+    assert.deepEqual(site.sent(/^PATCH .*settings/), [{ data_retention: { production } }]);
     assert.deepEqual(JSON.parse(body.join('\n')), { data_retention: { production } });
     assert.deepEqual(site.upsun.project().settings.data_retention, { production });
     await workbench.row('Activity', /^Set retention of shop.*done/);

@@ -88,6 +88,7 @@ export const ALWAYS = [
   'releases',
   'incremental/newestNode',
   'e2e/mainPaths',
+  'e2e/fiveTypes',
   'e2e/server',
 ];
 

@@ -100,7 +100,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(text, new RegExp(`^ID +${made.id}$`, 'm'));
     assert.match(text, /^DC\/OS version +2\.1$/m);
     assert.match(text, /^Timestamp +\S+\.\d{9}Z$/m);
-    assert.match(text, /^marathon +ready \(STATUS_READY\)/m);
+    assert.match(text, /^marathon +ready$/m);
     await call(['hosted', 'show', 'prod', 'no-such-backup'], 2);
   });
 

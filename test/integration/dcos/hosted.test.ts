@@ -32,9 +32,7 @@ describe('DC/OS: backups of the backup service', function () {
     assert.equal(sent.auth, 'token');
     assert.equal(sent.headers['accept'], 'application/json');
     assert.ok(site.requestsMatching(POLL).length >= 3);
-    assert.ok(
-      site.reported.some((line) => /STATUS_BACKING_UP \(marathon STATUS_BACKING_UP\)/.test(line)),
-    );
+    assert.ok(site.reported.some((line) => line.includes('DC/OS is backing up')));
     assert.deepEqual(await site.list(), { backups: [made], warnings: [] });
   });
 

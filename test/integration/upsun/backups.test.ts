@@ -35,7 +35,7 @@ describe('Upsun: the adapter for backups on the platform', function () {
       assert.equal(facts.get('Commit'), told.commit_id);
       assert.equal(facts.get('Mode'), told.safe ? 'consistent' : 'live');
       const { expires_at: expires } = told;
-      assert.equal(facts.get('Expires'), expires === null ? 'never' : utcMinuteText(expires));
+      assert.equal(facts.get('Expires'), expires === null ? undefined : utcMinuteText(expires));
     }
     assert.ok(backups.some(({ group }) => group === 'feature/checkout'));
     assert.ok(site.sent(/environments\/feature%2Fcheckout\/backups$/).length > 0);

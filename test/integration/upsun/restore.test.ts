@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { platformBackupsOf } from '../../../src/core/backups/platformBackups';
+import { newestRestorable } from '../../../src/core/backups/restorable';
 import type { HostedRestorePlan } from '../../../src/core/plan';
 import type { Backup } from '../../mocks/upsun/model';
 import { expectHostedPlan } from '../../support/expectResult';
@@ -108,12 +110,63 @@ describe('Upsun: a restore', function () {
     const made = site.mockServer.backup(safetyBackup);
     assert.deepEqual([made.environment, made.safe], ['staging', true]);
     const order = site.sent(/^POST \/projects/).map(({ line }) => line.split('/').at(-1));
-    assert.deepEqual(order, ['backup', 'restore']);
+    assert.deepEqual(order, ['backup', 'variables', 'restore']);
+  });
+
+  const backUp = async (on: string) => {
+    const made = await site.operations.backup(
+      { cluster: await site.cluster(), on },
+      site.context(),
+    );
+    return site.mockServer.backup(made.hosted?.id ?? '');
+  };
+  const manualIds = (environment: string) =>
+    site.mockServer
+      .project()
+      .backups.filter((backup) => backup.environment === environment && !backup.automated)
+      .map(({ id }) => id)
+      .sort();
+
+  it('leaves the restored backup as the newest good one, also for another machine', async () => {
+    limit('production', 9);
+    const good = await backUp('main');
+    const { safetyBackup } = await carryOut(await plan(good, {}, true));
+    const here = await site.cluster();
+    for (const cluster of [here, { ...here, backupFolder: `${here.backupFolder}-other` }]) {
+      const backups = platformBackupsOf(
+        await site.operations.listHosted({ cluster }, site.context()),
+      );
+      assert.equal(backups.find(({ safety }) => safety)?.id, safetyBackup);
+      assert.equal(newestRestorable(backups, {}, new Date())?.id, good.id);
+    }
+  });
+
+  it('makes a safety backup that is pushed out before the good one', async () => {
+    limit('staging', 2);
+    const good = await backUp('staging');
+    await carryOut(await plan(good, {}, true));
+    const { safetyBackup } = await carryOut(await plan(good, {}, true));
+    assert.deepEqual(manualIds('staging'), [good.id, safetyBackup].sort());
+    const next = await backUp('staging');
+    assert.deepEqual(manualIds('staging'), [good.id, next.id].sort());
+  });
+
+  it('makes no safety backup if it would evict the newest good or a pinned backup', async () => {
+    const reason = async () =>
+      (await plan(manual('main'), { target: 'staging' }, true)).noSafetyBackup ?? '';
+    limit('staging', 1);
+    assert.match(await reason(), /would replace the newest good backup/);
+    limit('staging', 2);
+    const pin = { cluster: await site.cluster(), id: manual('staging').id, pin: true };
+    await site.operations.pinOnPlatform(pin, site.context());
+    await backUp('staging');
+    assert.match(await reason(), /would replace a pinned backup/);
   });
 
   it('names what the safety backup evicts', async () => {
-    limit('staging', 1);
+    limit('staging', 2);
     const oldest = manual('staging');
+    await backUp('staging');
     const planned = await plan(manual('main'), { target: 'staging' }, true);
     assert.equal(planned.safetyBackup, true);
     const line = planned.items.find(({ code }) => code === 'upsun.evicts');

@@ -54,7 +54,7 @@ describe('The page of a backup on a platform, in a browser @repeatable', functio
       'Failed',
       'no leader',
       'Restore 1: done',
-      'platform’s schedule',
+      'automated',
       '4,096 bytes',
       '2.1',
       'The platform offers no download.',

@@ -189,6 +189,7 @@ export const platform: SystemDefinition = {
       remove: { plan: notCalled, run: notCalled },
       group: 'Environment',
       covers: 'One environment.',
+      shownFacts: ['Commit'],
     },
     backupPlan: { plan: notCalled },
     takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },

@@ -247,6 +247,7 @@ describe('backups on a platform', () => {
 
   describe('are restored', () => {
     const usual = {
+      purpose: 'safety',
       scope: undefined,
       on: undefined,
       answers: undefined,

@@ -40,7 +40,7 @@ const rowText = (hosted: HostedBackup, of = entry) => {
   const row = backupTreeRow(platformBackup(hosted), now, { system: of.definition });
   return [row.title, ...rowFacts(row, now)].join(' | ');
 };
-const time = timeText('2026-05-03T10:00:00Z');
+const time = timeText('2026-05-03T10:00:00Z', now);
 
 describe('Backups on a platform', () => {
   it('are shown as loading, as a list, or as empty', () => {

@@ -182,14 +182,14 @@ describe('hosted list and hosted show', () => {
     assert.equal(code, 0);
     for (const line of [
       /^ID +aaaaaa1111$/m,
-      /^Environment +main$/m,
-      /^State +ready \(CREATED\)$/m,
+      /^Source +main$/m,
+      /^Ready$/m,
       /^Origin +manual$/m,
       /^Size +1\.50 MB \(1500000 bytes\)$/m,
       /^Covers +One environment\.$/m,
       /^Commit +abc$/m,
-      /^marathon +failed \(STATUS_ERROR\); no room$/m,
-      /^Restore 1: being restored \(STATUS_RESTORING\)\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
+      /^marathon +failed; no room$/m,
+      /^Restore 1: being restored\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
       /^ +marathon +STATUS_ODD$/m,
     ]) {
       assert.match(out, line);
@@ -237,11 +237,10 @@ describe('hosted restore', () => {
       `Restore plan: prod
 Backup   nightly, on the platform
 ID       aaaaaa1111
-Group    main
-State    ready (CREATED)
+Source   main
+Origin   manual
 Created  2026-11-20 12:00:00Z (1 day ago)
 Size     1.50 MB (1500000 bytes)
-Origin   manual
 
 Ready to restore, with 1 warning
   It is old.

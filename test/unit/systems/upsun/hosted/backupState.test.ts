@@ -56,7 +56,6 @@ describe('Upsun: a backup in the format that all platforms share', () => {
       ['Mode', 'consistent'],
       ['Restorable', 'yes'],
       ['Status', 'CREATED'],
-      ['Expires', 'never'],
       ['Commit', 'abc123'],
       ['Deployment', 'dep1'],
       ['Size of volumes', '4096 (the platform reports no unit)'],
