@@ -26,9 +26,12 @@ broken_views="$tables AND table_type = 'VIEW' AND (table_comment <> 'VIEW' OR ta
 list() {
   database=information_schema
   names=$(sql 'SHOW DATABASES') || return
-  printf '%s\n' "$names" | while IFS= read -r database; do
+  set -f
+  IFS='
+'
+  for database in $names; do
     case $database in information_schema | performance_schema | mysql | sys) continue ;; esac
-    level=admin
+    level='admin'
     sql "PREPARE probe FROM 'CREATE TABLE cluster_backup_probe (i int)';" 'SHOW EVENTS' >/dev/null || level=reader
     count=$(sql "SELECT COUNT(*) FROM $tables") || level=failed
     printf '%s\t%s\t%s\n' "$level" "$count" "$database"
