@@ -49,7 +49,7 @@ export function retentionSection(
 }
 
 /** Names whatever ends a backup first: the policy, its expiry date, or its platform's limit. */
-function keptText(
+export function keptText(
   backup: PolicyBackup,
   decision: RetentionDecision | undefined,
   cluster: Cluster,
@@ -68,6 +68,9 @@ function keptText(
     backup.isLimitUnknown &&
       'until newer manual backups reach a limit that the platform does not report',
   ]);
+  const { maxBackups } = cluster.policy ?? {};
+  if (maxBackups && (decision?.endsAt ?? decision?.endsAfter))
+    ends.push(`until it is the oldest of more than ${counted(maxBackups, 'backup')}`);
   if (ends.length > 0) return capitalised(ends.join(', or '));
   if (decision?.keptBy.includes('platform'))
     return `Until you delete it on the platform: ${decision.why}`;
@@ -75,7 +78,6 @@ function keptText(
   if (decision && !['manual', 'scheduled'].includes(decision.keptBy.join()))
     return capitalised(decision.why);
   if (backup.hosted) return 'Until you or the platform delete it';
-  const { maxBackups } = cluster.policy ?? {};
   return decision && maxBackups
     ? `At least until there are more than ${counted(maxBackups, 'backup')}`
     : 'Until you delete it';
@@ -98,6 +100,7 @@ function conditionText(
     (backup.expires ?? backup.pushedOutAfter ?? backup.isLimitUnknown) !== undefined
   )
     return 'Cluster Backup never deletes or replaces a pinned backup, but the platform and other programs can.';
+  if (decision?.staysBecause) return `The policy may keep it longer: ${decision.staysBecause}.`;
   if (decision?.endsAt === undefined || decision.endsAt > (backup.expires ?? Infinity))
     return undefined;
   return newestRestorable(cluster.backups, cluster, now)?.id === backup.id

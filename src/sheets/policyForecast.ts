@@ -152,7 +152,8 @@ export function prunedTable(
       value: created,
       lines: applicableEntries([label && labelText(label)]),
     };
-    const reason = pruned.ids.has(id) && decisions.get(id)?.why;
+    const { why, staysBecause } = decisions.get(id) ?? {};
+    const reason = pruned.ids.has(id) ? why : staysBecause && `or later: ${staysBecause}`;
     const tone = onSaving?.has(id) ? ('warning' as const) : undefined;
     return {
       cells: [name, { text, tone, lines: applicableEntries([reason]) }, bytes || 'not known'],

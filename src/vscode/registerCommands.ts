@@ -110,7 +110,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./restore/resolveRestore')).resolveRestore(s, a),
   ),
   [commands.editRetention]: clusterCommand(async (s, a) =>
-    (await import('./policy/editPolicy')).editRetention(s, a),
+    (await import('./policy/editPolicy')).editPolicy(s, a),
   ),
   [commands.pruneCluster]: clusterCommand(async (s, a) =>
     (await import('./policy/pruneCluster')).pruneCluster(s, a),

@@ -70,7 +70,7 @@ describe('The menus of the Clusters view', () => {
     const others: Record<string, string> = {
       vault: 'create createWithOptions restore repair show edit manage',
       openbao: 'create createWithOptions restore repair show edit manage',
-      upsun: 'create createWithOptions restore repair show edit edit manage',
+      upsun: 'create createWithOptions restore repair show edit manage',
     };
     for (const { id } of systems) {
       const expected =

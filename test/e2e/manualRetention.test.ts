@@ -37,7 +37,7 @@ describe('A person who backs up only by hand @repeatable', function () {
     await workbench.contextMenu(
       VIEW,
       /^prod/,
-      'Back Up Now (Create Backup)',
+      'Back Up Now',
       workbench.notificationToast(/Backed up prod/),
     );
   };

@@ -2,7 +2,7 @@ import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention, PolicyConfig } from '../config/policy';
 import type { BackupModeInfo, SystemDefinition } from '../ports';
 import { decideRetention } from '../retention/decide';
-import type { RetentionDecisions } from '../retention/decide';
+import type { RetentionDecision, RetentionDecisions } from '../retention/decide';
 import { limitsManualBackups } from '../retention/manualRule';
 import { defined } from '../util/defined';
 
@@ -67,4 +67,21 @@ export function decideInStorages(
     decisions: results.flatMap(({ decisions }) => decisions),
     ...defined({ stopped: results.find(({ stopped }) => stopped)?.stopped }),
   };
+}
+
+/** Returns the decisions by ID, for the backups that the policy applies to, and for those that we can't delete. */
+export function decisionsOf(
+  {
+    definition,
+    config,
+  }: { definition: SystemDefinition; config: { policy?: PolicyConfig | undefined } },
+  backups: readonly PolicyBackup[],
+  now: Date,
+): Map<string, RetentionDecision> {
+  const storages = config.policy ? deletableStorages(definition, config.policy) : [];
+  const { decisions } = decideInStorages(storages, backups, now);
+  const why = noPruningReason(definition);
+  for (const { id, hosted } of backups)
+    if (hosted && why) decisions.push({ id, keep: true, keptBy: ['platform'], why });
+  return new Map(decisions.map((decision) => [decision.id, decision]));
 }

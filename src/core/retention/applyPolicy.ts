@@ -52,6 +52,8 @@ export function applyPolicy(
   const alwaysKept = alwaysKeptBackups(backups, { policy }, now);
   for (const { backup, by, why } of alwaysKept) {
     if (!isKept(backup) || by === LAST_OF_PLACE) keep(backup, by, why);
+    const { end = {} } = backup;
+    if (by !== 'newestVerified' && (end.endsAt ?? end.endsAfter)) end.staysBecause = why;
   }
 
   const { maxBackups = Infinity } = policy;

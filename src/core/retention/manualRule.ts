@@ -12,12 +12,14 @@ import { byKind } from './kinds';
 export type ManualRetention = Pick<FolderRetention, 'keepManual' | 'manualCount'>;
 type Facts = Pick<PolicyBackup, 'id' | 'created' | 'scheduled'> & Partial<PolicyBackup>;
 
-/** When the rule stops keeping a backup. Without a limit, neither is set. */
+/** When the rule stops keeping a backup. Without a limit, nothing is set. */
 export interface ManualEnd {
   /** Milliseconds since 1970. */
   endsAt?: number;
   /** The number of further backups of its kind. */
   endsAfter?: number;
+  /** Why it would stay even then, although newer backups are good. */
+  staysBecause?: string;
 }
 
 interface ManualTerm extends ManualEnd {

@@ -8,6 +8,3 @@ export async function editPolicy(services: Services, argument?: ClusterArgument)
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
   if (entry !== undefined) await policyPanels.show(services, entry);
 }
-
-/** The command of the former page for a platform's limits. */
-export const editRetention = editPolicy;

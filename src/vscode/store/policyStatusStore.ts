@@ -11,13 +11,14 @@ import { isRunByAgent, scheduleRunnerOf } from '../../core/schedule/scheduleRunn
 import type { RetentionDecision } from '../../core/retention/decide';
 import { clusterState, hasFailed, silentState } from '../../sheets/clusterState';
 import type { ClusterState, Findings, IdleSchedules } from '../../sheets/clusterState';
-import { decisionsOf, lastListedOnPlatform, listedOnPlatform, prunesOnPlatform } from './pruning';
+import { lastListedOnPlatform, listedOnPlatform, prunesOnPlatform } from './pruning';
 import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import type { ScheduledRuns } from './scheduledRuns';
 import { currentVerdict, needsListing } from './currentVerdict';
 import type { HostedStore } from './onDemandStore';
 import { Observable } from './observable';
+import { decisionsOf } from '../../core/policy/prunedStorages';
 
 /** How long a computed status is valid. A backup can become missed without any file changing. */
 const TICK_MS = 60_000;

@@ -1,15 +1,9 @@
 import type { PolicyLocation } from '../../runtime/calls/policyOperations';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
-import type { RetentionDecision } from '../../core/retention/decide';
 import type { HostedListingState } from './onDemandStore';
 import type { ClusterEntry, ClusterStore, SecretSource } from './clusterStore';
-import {
-  decideInStorages,
-  deletableStorages,
-  noPruningReason,
-} from '../../core/policy/prunedStorages';
+import { deletableStorages } from '../../core/policy/prunedStorages';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
-import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { PlatformBackup } from '../../core/backups/backup';
 
 type ClusterInfo = Pick<ClusterEntry, 'definition' | 'config'>;
@@ -59,18 +53,4 @@ export function listedOnPlatform(
 ): PlatformBackup[] | undefined {
   const age = Math.abs(now.getTime() - (listing.answered ?? 0));
   return listing.error || age > MAX_LISTING_AGE_MS ? undefined : lastListedOnPlatform(listing);
-}
-
-/** Returns the decisions by ID, for the backups that the policy applies to, and for those that we can't delete. */
-export function decisionsOf(
-  { definition, config }: ClusterInfo,
-  backups: readonly PolicyBackup[],
-  now: Date,
-): Map<string, RetentionDecision> {
-  const storages = config.policy ? deletableStorages(definition, config.policy) : [];
-  const { decisions } = decideInStorages(storages, backups, now);
-  const why = noPruningReason(definition);
-  for (const { id, hosted } of backups)
-    if (hosted && why) decisions.push({ id, keep: true, keptBy: ['platform'], why });
-  return new Map(decisions.map((decision) => [decision.id, decision]));
 }

@@ -17,6 +17,7 @@ import {
   until,
 } from '../../../support/editor/hostServices';
 import { commandsOf } from '../../../../src/vscode/commands/commandGroups';
+import { platformPartOf } from '../../../../src/core/backups/backup';
 
 const PASSWORD = 'CB_TEST_DCOS_PASSWORD';
 const day = (n: number) => `2026-01-0${n}T02:00:00.000000001Z`;
@@ -82,6 +83,8 @@ describe('Prune… for backups on a platform @repeatable', function () {
     await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry(name) });
     return ui;
   };
+  const nameOf = (node: ClusterTreeNode) =>
+    node.kind === 'backup' ? platformPartOf(node.backup)?.name : undefined;
   const there = () => dcos.backups.map(({ id }) => id.slice(0, -37)).sort();
   const deletions = () =>
     dcos.requests.filter(({ path }) => path.includes('/backup/v1/delete')).length;
@@ -96,7 +99,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
     const rows = () =>
       tree
         .getChildren(group)
-        .flatMap((node: ClusterTreeNode) => (node.kind === 'hosted' ? [node.hosted?.name] : []))
+        .flatMap((node) => nameOf(node) ?? [])
         .sort();
     rows();
     await until('all four rows', () => rows().length === 4);
@@ -130,9 +133,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
       return found;
     };
     const row = (name: string) => {
-      const node = tree
-        .getChildren(group())
-        .find((one) => one.kind === 'hosted' && one.hosted?.name === name);
+      const node = tree.getChildren(group()).find((child) => nameOf(child) === name);
       if (node === undefined) return undefined;
       const { description, tooltip, accessibilityInformation } = tree.getTreeItem(node);
       return {
@@ -150,7 +151,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
     assert.match(oldest?.shown ?? '', /To be deleted \| limit of 1 for 1d/);
     for (const [name, why] of [
       [auto(4), /Kept \| newest of 4 January/],
-      ['by-hand', /Kept \| not made by a schedule/],
+      ['by-hand', /Kept \| not made by Cluster Backup/],
     ] as const) {
       const { row: text = '', spoken = '', shown = '' } = row(name) ?? {};
       assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at/, name);
@@ -187,7 +188,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
     const shown = text();
     assert.match(shown, /deletes 2 of 4 backups: /);
     assert.match(shown, new RegExp(` DELETE .*limit of 1 for 1d.*${auto(3)}`, 'm'));
-    assert.match(shown, / keep .*not made by a schedule.* \(by-hand\)$/m);
+    assert.match(shown, / keep .*not made by Cluster Backup.* \(by-hand\)$/m);
     assert.equal(deletions(), 0);
   });
 

@@ -75,6 +75,18 @@ describe('Retention: keepManual', () => {
     for (const keepManual of [1, '1w']) assert.deepEqual(deleted({ keepManual }, ...all), [11]);
   });
 
+  it('says that the last restored backup outlasts its date', () => {
+    const { decisions } = decideRetention(
+      { keepManual: '1w' },
+      [made(2, { restored: 1 }), made(1)],
+      NOW,
+    );
+    assert.deepEqual(
+      decisions.map(({ staysBecause }) => staysBecause),
+      ['the last restored backup is always kept', undefined],
+    );
+  });
+
   it('is forecast, and expects no schedule to run', () => {
     const [policy, all] = [{ keepManual: '1w' }, [made(5), made(1)]];
     const inDays = (days: number) => new Date(NOW.getTime() + days * DAY);

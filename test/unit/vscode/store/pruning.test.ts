@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { systemById } from '../../../../src/systems/registry';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import {
-  canPrune,
-  decisionsOf,
-  listedOnPlatform,
-  prunesOnPlatform,
-} from '../../../../src/vscode/store/pruning';
+import { canPrune, listedOnPlatform, prunesOnPlatform } from '../../../../src/vscode/store/pruning';
 import { backupsEvery, POLICY_READ_AT } from '../../../support/pages/samplePolicy';
+import { decisionsOf } from '../../../../src/core/policy/prunedStorages';
 
 describe('The place where a policy prunes', () => {
   const schedules: PolicyConfig['schedules'] = [{ interval: '1d', count: 7 }];
