@@ -50,7 +50,11 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     });
     exported = await dataOf(platform.main);
     workbench = await openWorkbench({
-      files: { 'cluster-backup.jsonc': configuration({ shop: exportingCluster(platform) }) },
+      files: {
+        'cluster-backup.jsonc': configuration({
+          shop: { ...exportingCluster(platform), encryption: undefined },
+        }),
+      },
       env: exportVariables(platform),
     });
     await workbench.openView('Cluster Backup');
@@ -62,7 +66,7 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     assert.deepEqual(platform.mock.violations, []);
   });
 
-  it('exports the environment', async () => {
+  it('exports the environment, and is offered encryption', async () => {
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*healthy/ });
     await workbench.contextMenu(
       VIEW,
@@ -75,6 +79,13 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     await workbench.pick('Label');
     await workbench.answer('tuesday', { expect: 'Label' });
     await workbench.pick('Back Up Now');
+    assert.match(await workbench.dialogText(), /Encrypt the exports of shop/);
+    await workbench.screenshotsInThemes('upsun-export-encryption');
+    await workbench.answerDialog('Encrypt…');
+    await workbench.pick('Passphrase');
+    const { PASSPHRASE } = exportVariables(platform);
+    await workbench.answer(PASSPHRASE, { expect: 'Enter a new passphrase' });
+    await workbench.answer(PASSPHRASE, { expect: 'again' });
     await workbench.row('Activity', /^Back up shop.*done/);
     await workbench.row(VIEW, {
       spoken: /^Backup tuesday, not fully exported, export of main, .*verified/,
@@ -100,9 +111,18 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     await page().getByRole('heading', { level: 1, name: 'tuesday' }).waitFor();
   });
 
-  it('sees which service is not protected', async () => {
+  it('sees which service only the platform protects, and is at risk once the policy makes exports', async () => {
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
+    await page()
+      .getByRole('heading', { name: /^Restorable/ })
+      .waitFor();
+    await page()
+      .getByRole('row', { name: /search.*by the platform/ })
+      .waitFor();
+    await workbench.screenshotsInThemes('upsun-export-extra');
+    const shop = { ...exportingCluster(platform), policy: { mode: 'export' } };
+    await writeFile(join(workbench.workspace, 'cluster-backup.jsonc'), configuration({ shop }));
     await page()
       .getByRole('row', { name: /search.*not protected|not protected.*search/ })
       .waitFor();
@@ -121,7 +141,7 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     recordFailedRestore(platform.mock.project(), Date.now() - 1000);
     platform.mock.project().backups.push(makeBackup({ environment: 'main', automated: true }));
     await workbench.runCommand('Cluster Backup: Manage', 'Refresh');
-    await (await workbench.row(VIEW, /^Half restored/)).click();
+    await (await workbench.row(VIEW, /^Half-restored data/)).click();
     await page().getByRole('heading', { name: 'Half-restored data' }).waitFor();
     await workbench.row(VIEW, /^Restore not finished/);
     assert.equal(await workbench.page.getByText('click to back up').count(), 0);

@@ -18,6 +18,7 @@ import type { BackupRequest } from './askBackup';
 import { chooseCluster, chooseItem } from '../commands/choose';
 import type { ClusterArgument, KindsOf } from '../commands/choose';
 import { writeClusterEntry } from '../clusters/draftCluster';
+import { offerEncryption } from './offerEncryption';
 import { runBackup } from './runBackup';
 import type { BackupRun } from './runBackup';
 
@@ -98,7 +99,8 @@ async function askAndRunBackup(
     : request.entry;
   const start = { ...request, entry };
   const companion = companionOf(entry);
-  const confirmed = await askBackup(services, start, companion?.title, { quick });
+  const asked = await askBackup(services, start, companion?.title, { quick });
+  const confirmed = asked && (await offerEncryption(services, asked));
   if (confirmed === undefined) return;
   if (companion === undefined) return runBackupWithRetry(services, confirmed);
   const askCompanion = () =>

@@ -45,20 +45,8 @@ export async function encryptBackups(
   // Collected, so that they don't appear as notifications behind the question about existing backups.
   const warnings: string[] = [];
   if (wasOff) {
-    const encryption = await askEncryption(services, entry, (text) => warnings.push(text));
-    if (encryption === undefined) return;
-    await changeConfigText(services, configFileOf(entry), (text) =>
-      editConfig(text, ['clusters', name, 'encryption'], encryption),
-    );
-    entry = { ...entry, config: { ...entry.config, encryption } };
-    if (
-      entry.server === undefined &&
-      passphraseNeedOf(entry) &&
-      (entry.config.policy?.schedules ?? []).length > 0
-    ) {
-      const variable = secretVariable(passphraseSecretName(name));
-      warnings.push(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
-    }
+    entry = await turnOnEncryption(services, entry, (text) => warnings.push(text));
+    if (entry === undefined) return;
   }
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
@@ -77,6 +65,26 @@ export async function encryptBackups(
     `All backups and copies of ${name} have the configured encryption.`,
     passphraseNeedOf(entry) && ['Change Passphrase…', commands.changePassphrase, { entry }],
   );
+}
+
+/** Asks how new backups are encrypted, and saves that. Returns the changed cluster, or undefined if the user cancels. */
+export async function turnOnEncryption(
+  services: Services,
+  entry: ClusterEntry,
+  warn: (text: string) => void,
+): Promise<ClusterEntry | undefined> {
+  const { name, policy } = entry.config;
+  const encryption = await askEncryption(services, entry, warn);
+  if (encryption === undefined) return undefined;
+  await changeConfigText(services, configFileOf(entry), (text) =>
+    editConfig(text, ['clusters', name, 'encryption'], encryption),
+  );
+  const changed = { ...entry, config: { ...entry.config, encryption } };
+  if (entry.server === undefined && passphraseNeedOf(changed) && policy?.schedules?.length) {
+    const variable = secretVariable(passphraseSecretName(name));
+    warn(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
+  }
+  return changed;
 }
 
 /** Returns the new value of `encryption`, or undefined if the user cancels. A passphrase is stored. */
