@@ -2,7 +2,12 @@ import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import type { PolicyFacts } from '../../sheets/backup';
 import type { Cli } from '../cli';
 import type { ClusterBackups } from './lookupTypes';
-import { decideInStorages, deletableStorages } from '../../core/policy/prunedStorages';
+import { decideInStorages, decisionsOf, deletableStorages } from '../../core/policy/prunedStorages';
+import { hostedPolicyBackup } from '../../core/backups/hostedPolicy';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { keptText } from '../../sheets/backupRetention';
+import type { FoundHosted } from './hostedBackups';
 
 /**
  * Returns the policy's decisions about the backups in backup folders, by ID. Skips clusters without a policy, and those
@@ -30,4 +35,20 @@ export async function loadPolicyFacts(
     });
   }
   return facts;
+}
+
+/** Says how long a backup on a platform stays. Only a policy needs the other backups for that. */
+export async function loadKeptText(
+  cli: Cli,
+  { config, system, cluster, hosted }: FoundHosted,
+): Promise<string> {
+  const { policy } = config;
+  const operations = await cli.operations();
+  const backup = hostedPolicyBackup(hosted);
+  const backups = policy
+    ? platformBackupsOf(await operations.listHosted({ cluster }, cli.context))
+    : [backup];
+  const now = cli.services.clock.now();
+  const decision = decisionsOf({ definition: system, config }, backups, now).get(hosted.id);
+  return keptText(backup, decision, { policy, backups, key: policyKey(config) }, now);
 }

@@ -24,6 +24,7 @@ import { findOnNamedPlatform, GROUP_HELP, stateOption, withPlatformOptions } fro
 import type { PlatformOptions } from './onPlatform';
 import { restoreHostedBackup } from '../restore/restore';
 import type { RestoreOptions } from '../restore/confirmAndRestore';
+import { loadKeptText } from '../../lookup/policyFacts';
 
 interface ListOptions extends GroupOptions {
   label?: string;
@@ -65,7 +66,10 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
     .argument('<id>', ID_HELP)
     .action(
       withCli<GroupOptions>(async (cli, [name = '', text = ''], options) => {
-        printHostedBackup(cli, await findHostedInCluster(cli, name, text, undefined, options));
+        await printHostedBackup(
+          cli,
+          await findHostedInCluster(cli, name, text, undefined, options),
+        );
       }),
     );
   commandWithPlan('restore', 'restore a backup on the platform')
@@ -179,11 +183,13 @@ function unusableReasons(backup: HostedBackup): string[] {
 }
 
 /** Prints everything that a platform reports about a backup. */
-export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHosted): void {
+export async function printHostedBackup(cli: Cli, found: FoundHosted): Promise<void> {
+  const { config, system, hosted } = found;
   const { title, noRehearsalAdvice } = system;
   const now = cli.services.clock.now();
   cli.out.document({ cluster: config.name, hosted });
-  const sheet = hostedSheet(hosted, { system });
+  const policy = { keep: true, why: await loadKeptText(cli, found) };
+  const sheet = hostedSheet(hosted, { system, policy });
   cli.out.sheet({ ...sheet, title: hosted.name }, now);
   if (noRehearsalAdvice !== undefined && isHostedByDefault(system)) {
     cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);

@@ -56,7 +56,7 @@ export function showCommand(program: Command, withCli: WithCli): void {
         return inspect(cli, text, options);
       const found = named ?? (await findAnyBackup(cli, text));
       if ('hosted' in found) {
-        printHostedBackup(cli, found);
+        await printHostedBackup(cli, found);
         return;
       }
       const { backupFolder, backup, stored, list } = found;

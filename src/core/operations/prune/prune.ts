@@ -184,6 +184,8 @@ async function decideOnPlatform(
   policy: FolderRetention,
   context: RunContext,
 ): Promise<PolicyDecisions> {
+  // A listing goes on without the record, but a prune would then delete pinned backups.
+  await deps.backupFolder.platformRecord?.read(deps.name);
   const listing = await listHosted(deps, context);
   const { backups } = listing;
   throwIfCancelled(context.signal);

@@ -185,6 +185,7 @@ describe('hosted list and hosted show', () => {
       /^Source +main$/m,
       /^Ready$/m,
       /^Origin +manual$/m,
+      /^Kept +Until /m,
       /^Size +1\.50 MB \(1500000 bytes\)$/m,
       /^Covers +One environment\.$/m,
       /^Commit +abc$/m,

@@ -120,6 +120,14 @@ describe('scheduled backups on a platform', () => {
     assert.deepEqual(names(), stay);
   });
 
+  it('are kept if the record of their pins cannot be read', async () => {
+    for (const day of [5, 4, 3]) add(auto(day));
+    const platformRecord = { read: () => Promise.reject(new Error('unreadable')) };
+    Object.defineProperty(deps.backupFolder, 'platformRecord', { value: platformRecord });
+    await assert.rejects(prune(onPlatform(deps), context), /unreadable/);
+    assert.equal(listed.length, 3);
+  });
+
   it('are kept if the newest one failed, or if the platform refuses to delete them', async () => {
     add(auto(5));
     add(auto(1), 'failed');
