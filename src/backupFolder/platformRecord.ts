@@ -11,6 +11,7 @@ const recordSchema = z.array(
     id: z.string(),
     origin: z.enum(['manual', 'schedule', 'safety']).optional(),
     at: z.number().optional(),
+    restoredAt: z.number().optional(),
     pinned: z.boolean().optional(),
   }),
 );

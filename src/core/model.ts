@@ -201,6 +201,8 @@ export interface HostedBackup {
   /** Why Cluster Backup made it. Absent if somebody else did. */
   origin?: 'manual' | 'schedule' | 'safety';
   pinned?: true;
+  /** When we last restored it, in milliseconds since 1970. */
+  restoredAt?: number;
   /** It has the state from before a restore that is not finished. */
   isNeeded?: true;
   /** The platform's limit deletes it once so many more manual backups are made. */

@@ -145,6 +145,8 @@ function verdictSentences(plan: AnyPlan): Notice {
   }
   const unresolvedCount = conflict + cannot;
   const dangers = dangersOf(items);
+  if (dangers.length > 0 && safetyBackupNotice(plan).tone === 'warning')
+    dangers.push('No safety backup');
   if (dangers[0] !== undefined)
     return notice(
       'warning',

@@ -62,7 +62,7 @@ export async function checkCluster(
     checkBackups(cluster, judged, now),
     ...checkDamagedBackups(judged),
   ]);
-  if (stored !== undefined || !dependsOnPlatform(cluster, definition))
+  if (stored !== undefined || !(backup ?? dependsOnPlatform(cluster, definition)))
     await addCheck('restore', () => checkRestore(cli, cluster, stored));
   await addCheck('copies', () => checkCopies(cli, cluster, judged));
   await addCheck('copies', () => checkCopyVerification(cli, cluster));

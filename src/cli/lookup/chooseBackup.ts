@@ -20,7 +20,12 @@ import {
 } from '../../core/history/backupAtTime';
 import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
 import type { TimeProblem } from '../../core/time/zonedTime';
-import { isHostedMode, restoresOnPlatform } from '../../core/backups/hostedPolicy';
+import {
+  fallsBackToPlatform,
+  isHostedByDefault,
+  isHostedMode,
+  restoresOnPlatform,
+} from '../../core/backups/hostedPolicy';
 import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
 import { awaitsRestore } from '../awaitsRestore';
@@ -33,7 +38,7 @@ import { isHostedCommand } from '../options/atOption';
 import { failureOf, listStoredBackups, unknownTexts } from './allBackups';
 import type { ClusterBackups } from './lookupTypes';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
-import { resolveHostedCluster } from './hostedBackups';
+import { listAllHostedBackups, resolveHostedCluster } from './hostedBackups';
 
 /** The commands that also take a backup on a platform. The others use the backup folder of such a cluster. */
 const PLATFORM_COMMANDS = ['show', 'restore', 'rehearse', 'delete'];
@@ -104,7 +109,19 @@ export async function chooseBackup(
   const stored = usesPlatform
     ? undefined
     : await listStored(cli, request, at === undefined ? undefined : choose);
-  const choice = choose(stored ?? (await listPlatform(cli, command, cluster, at !== undefined)));
+  const list = stored ?? (await listPlatform(cli, command, cluster, at !== undefined));
+  const mayFallBack =
+    stored &&
+    ['show', 'restore'].includes(taskOf(command)) &&
+    fallsBackToPlatform(definition, stored);
+  const [fallback] = mayFallBack ? await listAllHostedBackups(cli, cluster) : [];
+  const choice = choose(fallback ? { ...list, backups: platformBackupsOf(fallback) } : list);
+  if ('problem' in choice && stored?.backups.length === 0 && isHostedByDefault(definition)) {
+    throw coreErrors.unknownBackup({
+      message: `"${cluster}" has no export, and this command can't read backups on the platform.`,
+      next: `Make an export: run "cluster-backup backup ${cluster} --mode export".`,
+    });
+  }
   if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
   const { used, olderBySeconds, skipped, message, warning } = choice;
   if (stored !== undefined && used.copyOnly !== undefined) assertNoRivals(cluster, stored);

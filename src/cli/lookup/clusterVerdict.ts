@@ -1,5 +1,6 @@
 import type { Backup } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
+import { fallsBackToPlatform } from '../../core/backups/hostedPolicy';
 import { newestRestorable } from '../../core/backups/restorable';
 import { withUnopened } from '../../core/backups/observations';
 import { verdictOf } from '../../core/verdict/verdict';
@@ -50,6 +51,10 @@ export async function judgeCluster(
   let list = await listBackupsOf(cli, cluster, { ...options, skipImport: true });
   if (list.unknown.some(({ what }) => what === 'import'))
     list = await listBackupsOf(cli, cluster, options);
+  if (options.listPlatform === undefined && fallsBackToPlatform(definition, list)) {
+    const withPlatform = await listBackupsOf(cli, cluster, { ...options, listPlatform });
+    if (withPlatform.backups.length > 0) list = withPlatform;
+  }
   list = withUnopened(list, await testSecrets(cli, cluster, list));
   const verdict = verdictOf(list, judgedCluster(cluster, definition), services.clock.now());
   const reasons = verdict.reasons.map(({ advice, ...reason }) =>

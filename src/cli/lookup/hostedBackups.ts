@@ -148,6 +148,16 @@ export async function findHostedInCluster(
     return { ...hostedCluster, hosted: chosen.hosted };
   const operations = await cli.operations();
   const listing = await operations.listHosted({ cluster: hostedCluster.cluster }, cli.context);
+  if (
+    chosen !== undefined &&
+    'hosted' in chosen &&
+    listing.backups.every(({ id }) => id !== text)
+  ) {
+    throw coreErrors.unknownBackup({
+      message: `The platform can use a backup of "${chosen.cluster}" only for that cluster.`,
+      next: `To get its data into "${name}", use an export.`,
+    });
+  }
   return { ...hostedCluster, hosted: selectHostedBackup(listing, name, text, options) };
 }
 

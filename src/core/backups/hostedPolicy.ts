@@ -99,6 +99,8 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
     pinned: backup.pinned === true,
     ...(backup.isNeeded && { neededBy: [group ?? id] }),
     ...defined({ pushedOutAfter, isLimitUnknown }),
+    // A schedule keeps exactly its count, for which users set the platform's limit.
+    ...(scheduledAt === undefined && defined({ restored: backup.restoredAt })),
     ...(state !== 'ready' && state !== 'failed' && { busy: true }),
     // The platform's state is the only information available.
     check: state === 'ready' ? 'ok' : state === 'failed' ? 'damaged' : 'none',
@@ -128,4 +130,12 @@ export function impliedMode(
   return isHostedByDefault(definition) && !restoresOnPlatform(definition, policyMode)
     ? policyMode
     : undefined;
+}
+
+/** Whether the platform is asked although the policy does not use it, because the cluster has no other backup. */
+export function fallsBackToPlatform(
+  definition: SystemDefinition | undefined,
+  { backups }: { backups: readonly unknown[] },
+): boolean {
+  return backups.length === 0 && definition?.capabilities.hosted?.download !== undefined;
 }

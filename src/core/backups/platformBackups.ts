@@ -7,9 +7,9 @@ import type { PlatformBackup, StoredBackup } from './backup';
 
 /** Adds what the backup folder has recorded about a backup. */
 export function withRecord(backup: HostedBackup, record: readonly RecordedBackup[]): HostedBackup {
-  const { origin, at, pinned } = record.find(({ id }) => id === backup.id) ?? {};
+  const { origin, at, pinned, restoredAt } = record.find(({ id }) => id === backup.id) ?? {};
   const scheduledAt = origin === 'schedule' ? at : undefined;
-  return { ...backup, ...defined({ origin, scheduledAt }), ...(pinned && { pinned }) };
+  return { ...backup, ...defined({ origin, scheduledAt, restoredAt }), ...(pinned && { pinned }) };
 }
 
 /** Returns the backups on a platform, with what the platform's states mean for a restore. */
@@ -18,14 +18,17 @@ export function platformBackupsOf({
   mainGroup,
 }: Partial<HostedListing>): PlatformBackup[] {
   return backups.map((onPlatform): PlatformBackup => {
-    const { group, state } = onPlatform;
+    const { group, state, origin } = onPlatform;
+    const isOtherGroup = mainGroup !== undefined && group !== mainGroup.id;
     return {
       ...hostedPolicyBackup(onPlatform),
       ...(isBeingRestored(onPlatform)
         ? { check: 'ok' }
         : isRefused(onPlatform) && { check: 'damaged' }),
       ...(state === 'deleting' && { failed: true }),
-      ...(mainGroup && group !== mainGroup.id && { part: true, singleObjects: true }),
+      ...(isOtherGroup && { part: true, singleObjects: true }),
+      // Schedules apply to the main group only, also if another one was that before.
+      ...(isOtherGroup && origin === 'schedule' && { scheduled: false, foreign: true }),
       onPlatform,
     };
   });

@@ -112,7 +112,8 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   // This runs for each file of each listing, and a spread for each member would take several times as long.
   if (takenAt === undefined) facts.undated = true;
   if (origin.kind === 'adopted') facts.imported = true;
-  else if (took > 60_000) facts.took = took;
+  // A download can finish days after the platform has made the backup.
+  else if (took > 60_000 && manifest.source?.['hostedId'] === undefined) facts.took = took;
   if (isSafetyBackup(manifest)) facts.safety = true;
   if (isPartialScope(scope)) facts.part = true;
   if ((scope?.only ?? []).length > 0) facts.singleObjects = true;

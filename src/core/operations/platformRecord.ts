@@ -1,7 +1,7 @@
 import { withRecord } from '../backups/platformBackups';
 import { messageOf } from '../errors';
 import type { HostedBackup } from '../model';
-import type { ClusterDependencies, RunContext } from '../ports';
+import type { ClusterDependencies, Log, RunContext } from '../ports';
 import type { RecordedBackup } from '../ports/backupFolder';
 import { runWithLock, writeIfPossible } from './optionalWrite';
 
@@ -33,24 +33,44 @@ export async function recordNewBackup(
     entry,
   ]);
   const consequence = `Backup ${id} was made, but not recorded, so the retention may not apply to it.`;
-  await writeIfPossible(saving, consequence, log).catch((error: unknown) => {
-    log.warn(`${messageOf(error)} ${consequence}`);
-  });
+  await warnIfUnsaved(saving, consequence, log);
   return withRecord(backup, [entry]);
+}
+
+/** Records a restore, so that its backup is not pruned. A failure does not fail the restore. */
+export async function recordRestore(
+  cluster: Cluster,
+  id: string,
+  { clock, log }: RunContext,
+): Promise<void> {
+  const saving = updateEntry(cluster, { id, restoredAt: clock.now().getTime() });
+  await warnIfUnsaved(saving, `The restore was not recorded. To keep backup ${id}, pin it.`, log);
 }
 
 /** Pins or unpins a backup on the platform. @throws `vault.locked` */
 export async function pinOnPlatform(
-  cluster: Cluster,
+  deps: ClusterDependencies,
   { id, pin }: { id: string; pin: boolean },
   context: RunContext,
 ): Promise<void> {
-  await runWithLock(await cluster.backupFolder.lock(cluster.name, 'pin'), context, () =>
-    updateRecord(cluster, (record) => [
-      ...record.filter((other) => other.id !== id),
-      { ...record.find((other) => other.id === id), id, pinned: pin },
-    ]),
-  );
+  await runWithLock(await deps.backupFolder.lock(deps.name, 'pin'), context, async (locked) => {
+    const { hosted } = deps.definition.capabilities;
+    if (hosted?.pin) await hosted.pin(deps.adapter.connections, { id, pin }, locked);
+    else await updateEntry(deps, { id, pinned: pin });
+  });
+}
+
+async function warnIfUnsaved(saving: Promise<void>, consequence: string, log: Log): Promise<void> {
+  await writeIfPossible(saving, consequence, log).catch((error: unknown) => {
+    log.warn(`${messageOf(error)} ${consequence}`);
+  });
+}
+
+function updateEntry(cluster: Cluster, change: RecordedBackup): Promise<void> {
+  return updateRecord(cluster, (record) => [
+    ...record.filter(({ id }) => id !== change.id),
+    { ...record.find(({ id }) => id === change.id), ...change },
+  ]);
 }
 
 async function updateRecord(

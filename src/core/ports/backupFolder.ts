@@ -236,6 +236,7 @@ export interface RecordedBackup {
   /** When we started it, in milliseconds since 1970. */
   at?: number | undefined;
   pinned?: boolean | undefined;
+  restoredAt?: number | undefined;
 }
 
 /** Notifications about a cluster that wait in one user's state folder. */

@@ -26,6 +26,12 @@ export interface HostedBackups {
    * @throws the platform's error
    */
   create(connections: unknown, request: BackupRequest, context: RunContext): Promise<HostedBackup>;
+  /** Stores a pin on the platform. Without it, only the machines that share the backup folder respect a pin. */
+  pin?(
+    connections: unknown,
+    change: { id: string; pin: boolean },
+    context: RunContext,
+  ): Promise<void>;
   /** Downloads a backup to the backup folder. */
   download?: {
     open(connections: unknown, id: string, context: RunContext): Promise<BackupSource>;

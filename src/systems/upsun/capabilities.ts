@@ -55,6 +55,7 @@ export const upsunCapabilities: Capabilities = {
       'Code and data of one environment, and its resources unless you leave them out. Git does not change.',
     list: lazy(async () => (await import('./hosted/listBackups')).listUpsunBackups),
     create: lazy(async () => (await import('./hosted/createBackup')).createUpsunBackup),
+    pin: lazy(async () => (await import('./hosted/backupMarks')).pinUpsunBackup),
     restore: {
       plan: lazy(async () => (await import('./restore/restore')).planUpsunRestore),
       run: lazy(async () => (await import('./restore/restore')).restoreUpsunBackup),

@@ -41,7 +41,8 @@ export interface BackupRun extends ConfirmedBackup {
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
   const { entry, cluster, choices, items } = run;
   const { mode, scope, on } = choices;
-  const title = on === undefined ? run.title : `${run.title} on ${on}`;
+  const title =
+    on === undefined || run.subject !== entry.config.name ? run.title : `${run.title} on ${on}`;
   // A server's configuration is its user's own, and no workspace can change it.
   if (entry.server === undefined && !(await askApproval(services, cluster, scope))) return;
   const start = performance.now();

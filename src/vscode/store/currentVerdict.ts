@@ -1,6 +1,7 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { factsOfBackup, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
+import { fallsBackToPlatform } from '../../core/backups/hostedPolicy';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
@@ -14,7 +15,7 @@ const LISTING_INTERVAL_MS = 5 * 60_000;
 /** No platform is asked while the view is hidden. An older listing would make its backups look overdue. */
 const MAX_LISTING_AGE_MS = 15 * 60_000;
 
-type Cluster = Omit<ClusterEntry, 'key' | 'server' | 'definition' | 'health' | 'warnings'>;
+type Cluster = Omit<ClusterEntry, 'key' | 'server' | 'health' | 'warnings'>;
 
 /**
  * Returns a cluster's verdict, or undefined while a list that it depends on is not known.
@@ -28,7 +29,8 @@ export function currentVerdict(
   hasRunner = false,
 ): Verdict | undefined {
   if (!entry.listed) return undefined;
-  const list = entry.dependsOnPlatform ? withPlatform(entry, platform, now) : entry;
+  const isFallback = fallsBackToPlatform(entry.definition, entry) && !!platform.backups?.length;
+  const list = entry.dependsOnPlatform || isFallback ? withPlatform(entry, platform, now) : entry;
   if (list === undefined) return undefined;
   const { unopened } = entry;
   const observed = { ...entry.observed, unopened, ...(hasRunner && { runners: undefined }) };
@@ -41,7 +43,7 @@ export function currentVerdict(
 /** Whether the verdict needs a new list of the backups on the platform. */
 export function needsListing(entry: Cluster, platform: HostedListingState, now: Date): boolean {
   return (
-    entry.dependsOnPlatform &&
+    (entry.dependsOnPlatform || fallsBackToPlatform(entry.definition, entry)) &&
     (platform.error !== undefined || ageOf(platform, now) > LISTING_INTERVAL_MS)
   );
 }

@@ -96,6 +96,7 @@ describe('UCP: a backup that is stored on another manager', function () {
     assert.equal(manifest.encryption.kind, 'passphrase');
     assert.equal(manifest.mode, 'api');
     assert.equal(manifest.label, 'fetched');
+    assert.equal(Date.parse(manifest.created), Date.parse(made.created ?? ''));
     assert.equal(manifest.system.version, VERSION);
     assert.equal(manifest.format, 'ucp');
     assert.equal(manifest.source?.['node'], other.hostname);

@@ -141,6 +141,21 @@ describe('Upsun: a restore', function () {
     }
   });
 
+  it('keeps the restored backup from being pruned', async () => {
+    limit('production', 9);
+    const restored = await backUp('main');
+    await carryOut(await plan(restored));
+    const later = [await backUp('main'), await backUp('main')];
+    await site.operations.prune(
+      { cluster: await site.cluster(), policy: { keepManual: 1 } },
+      site.context(),
+    );
+    assert.deepEqual(
+      [restored, ...later].map(({ id }) => manualIds('main').includes(id)),
+      [true, false, true],
+    );
+  });
+
   it('makes a safety backup that is pushed out before the good one', async () => {
     limit('staging', 2);
     const good = await backUp('staging');
@@ -157,7 +172,9 @@ describe('Upsun: a restore', function () {
     limit('staging', 1);
     assert.match(await reason(), /would replace the newest good backup/);
     limit('staging', 2);
-    const pin = { cluster: await site.cluster(), id: manual('staging').id, pin: true };
+    const here = await site.cluster();
+    const otherMachine = { ...here, backupFolder: `${here.backupFolder}-other` };
+    const pin = { cluster: otherMachine, id: manual('staging').id, pin: true };
     await site.operations.pinOnPlatform(pin, site.context());
     await backUp('staging');
     assert.match(await reason(), /would replace a pinned backup/);

@@ -248,7 +248,8 @@ function printHostedList(
   const { out } = cli;
   const { title = '', group } = system.capabilities.hosted ?? {};
   const heading = `"${config.name}", ${title.toLowerCase()}`;
-  if (error !== undefined) out.warn(`Not listed: backups of ${heading}. ${error.message}`);
+  if (error !== undefined)
+    out.warn(`Not listed: backups of ${heading}. ${error.message} ${error.next}`);
   for (const warning of warnings) out.warn(warning);
   if (backups.length === 0) return;
   const table = hostedTable(backups, { group, wide: false }, cli.services.clock.now());

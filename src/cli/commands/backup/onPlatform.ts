@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { hasCode } from '../../../core/errors';
+import type { SystemDefinition } from '../../../core/ports';
 import { HOSTED_STATES } from '../../../sheets/hosted';
 import type { Cli, CommandAction, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
@@ -80,7 +80,13 @@ export function restoringOnPlatforms(add: AddCommand): AddCommand {
   return (parent, withCli) => {
     addAround(add, parent, withCli, async (cli, [text = ''], options, restore) => {
       const { to, group, platform, dryRun, yes } = options;
-      const named = platform === true ? await findHostedBackup(cli, text) : undefined;
+      const chosen = cli.chosenBackups.get(text);
+      const named =
+        platform === true || (chosen !== undefined && 'hosted' in chosen)
+          ? await findHostedBackup(cli, text)
+          : group === undefined
+            ? await findIfOnlyOnPlatform(cli, text, to)
+            : undefined;
       if (named?.capabilities.download !== undefined && named.capabilities.restore === undefined) {
         if (!dryRun) assertCanConfirm(cli, yes, 'A restore');
         const { downloadForRestore } = await import('./hosted');
@@ -89,7 +95,7 @@ export function restoringOnPlatforms(add: AddCommand): AddCommand {
       const found =
         group !== undefined
           ? await findOnNamedPlatform(cli, text, { ...(to && { cluster: to }), group }, 'restore')
-          : to === undefined && (await findIfOnlyOnPlatform(cli, text));
+          : to === undefined && named;
       if (found) cli.chosenBackups.set(text, { cluster: found.config.name, hosted: found.hosted });
       await restore();
     })
@@ -98,12 +104,21 @@ export function restoringOnPlatforms(add: AddCommand): AddCommand {
   };
 }
 
-async function findIfOnlyOnPlatform(cli: Cli, text: string): Promise<FoundHosted | undefined> {
+/** @param to the target, whose platform the restore searches itself if that can restore */
+async function findIfOnlyOnPlatform(
+  cli: Cli,
+  text: string,
+  to: string | undefined,
+): Promise<FoundHosted | undefined> {
   if (cli.chosenBackups.has(text)) return undefined;
   // The restore reports what is wrong with the configuration or the source.
   const clusters = (await cli.configuration().catch(() => undefined))?.clusters ?? [];
-  const platforms = (await cli.services.systems()).filter(isHostedByDefault);
-  if (!clusters.some(({ system }) => platforms.some(({ id }) => id === system))) return undefined;
+  const candidates = clusters.filter(({ name }) => (to ?? name) === name);
+  const systems = await cli.services.systems(candidates.map(({ system }) => system));
+  const mayHaveIt = ({ id, capabilities: { hosted } }: SystemDefinition) =>
+    candidates.some(({ system }) => system === id) &&
+    (to === undefined ? hosted : hosted?.download) !== undefined;
+  if (!systems.some(mayHaveIt)) return undefined;
   const { resolveSource } = await import('../../lookup/source');
   return resolveSource(cli, text).then(
     () => undefined,

@@ -36,6 +36,10 @@ function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
       const { id } = 'hosted' in backup ? backup.hosted : backup.stored;
       if ('hosted' in backup) {
         await operations.pinOnPlatform({ cluster: backup.cluster, id, pin }, cli.context);
+        if (pin && backup.capabilities.remove && !backup.capabilities.pin)
+          cli.out.note(
+            'Pin it on each machine that prunes this cluster with its own backup folder.',
+          );
         hosted.push({ cluster: backup.config.name, id, pinned: pin });
       } else {
         const changed = await changeFiles(backup, ({ backupFolder, backup: { manifest } }) =>

@@ -21,7 +21,7 @@ import type {
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import { halfRestoredText } from '../../backups/halfRestored';
-import { hostedAction, hostedBackupsOf } from '../backupStorage';
+import { hostedAction, hostedBackupsOf, listHosted } from '../backupStorage';
 import { recordNewBackup } from '../platformRecord';
 import { lockAfterScheduled } from '../afterScheduled';
 import { confirmNewCluster, guardClusterChange } from './clusterCheck';
@@ -46,7 +46,8 @@ export interface BackupOptions
   listedBefore?: string[];
 }
 
-type RunOptions = BackupOptions & Pick<BackupRequest, 'checkCluster'> & { isRepeated?: boolean };
+type RunOptions = BackupOptions &
+  Pick<BackupRequest, 'checkCluster'> & { isRepeated?: boolean; created?: Date };
 
 /** Ends an attempt that has read a store without the pause that it needs. */
 class MissedPause extends Error {
@@ -150,7 +151,7 @@ async function streamToBackupFolder(
 ): Promise<BackupFile> {
   throwIfCancelled(context.signal);
   const id = ulid(context.clock.now().getTime());
-  const created = context.clock.now();
+  const { created = context.clock.now() } = options;
   for (const { message, next } of (await deps.encryptor.warnings?.(deps.encryption)) ?? []) {
     context.log.warn(`${message} ${next}`);
   }
@@ -414,10 +415,14 @@ export async function downloadHosted(
   context: RunContext,
 ): Promise<BackupFile> {
   const download = hostedAction(deps, 'download');
+  const { backups } = await listHosted(deps, context);
+  // With the time of its download, an old state would count as the newest.
+  const time = backups.find((backup) => backup.id === id)?.created;
+  const dated = { ...options, ...(time && { created: new Date(time) }) };
   return withClusterLock(deps, 'backup', context, (c) =>
     streamToBackupFolder(
       deps,
-      { ...options, mode: hostedMode(deps) },
+      { ...dated, mode: hostedMode(deps) },
       () => download.open(deps.adapter.connections, id, c),
       c,
     ),

@@ -4,6 +4,7 @@ import type { ClusterBackupError } from '../../errors';
 import {
   coreErrors,
   isCancellation,
+  fromErrorInfo,
   throwIfCancelled,
   toErrorInfo,
   rewordError,
@@ -187,7 +188,9 @@ async function decideOnPlatform(
   // A listing goes on without the record, but a prune would then delete pinned backups.
   await deps.backupFolder.platformRecord?.read(deps.name);
   const listing = await listHosted(deps, context);
-  const { backups } = listing;
+  const { backups, mainGroup } = listing;
+  // Pins or good backups may be missing from such a listing.
+  if (mainGroup?.error) throw fromErrorInfo(mainGroup.error);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
   const refusal = noPruningReason(deps.definition);

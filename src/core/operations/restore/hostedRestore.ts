@@ -8,6 +8,7 @@ import type { HostedRestoreRequest, RunContext, ClusterDependencies } from '../.
 import { hostedMode } from '../backup/backup';
 import { hostedAction, readRecord } from '../backupStorage';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
+import { recordRestore } from '../platformRecord';
 import { endRecords } from '../replace/resumeRestores';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
@@ -67,6 +68,7 @@ export async function prepareHostedRestore(
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
       const hosted = await restore.run(deps.adapter.connections, request, context);
+      if (plan.rehearsedIn === undefined) await recordRestore(deps, backup.id, context);
       await endRecords(deps, endsRecords, context);
       return { checks: [], hosted };
     } catch (error) {

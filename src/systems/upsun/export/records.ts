@@ -9,7 +9,7 @@ import { upsunErrors } from '../errors';
 /** Records are variables of the project. Unlike those of an environment, they start no deployment. */
 export const OWN_PREFIX = 'cluster-backup:';
 export const RECORD_PREFIX = `${OWN_PREFIX}restore-`;
-const PURPOSE = 'record the restore in a variable of the project';
+const PURPOSE = 'save a record in a variable of the project';
 
 /** The records are those of the whole project, so a place names its environment. Only the main one can be implied. */
 export function markId(id: string, environment: Environment): string {

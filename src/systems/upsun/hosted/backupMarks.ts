@@ -1,13 +1,14 @@
 /*
  * A backup has half-restored data if it is newer than the record of a restore into its environment, whoever made it.
  * The platform dates both, so our clock does not matter. When the record is deleted, a variable keeps their IDs.
- * Another variable names the safety backups, so that every machine knows them.
+ * Two more variables name the safety backups and the pinned ones, so that every machine knows them.
  */
 import * as z from 'zod';
 import { isGoodOnPlatform, withRecord } from '../../../core/backups/platformBackups';
 import { isCancellation, toErrorInfo, type ErrorInfo } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model';
 import { restoreRecordSchema } from '../../../core/restoreRecord';
+import type { RunContext } from '../../../core/ports';
 import type { RecordedBackup } from '../../../core/ports/backupFolder';
 import { parseJson } from '../../shared/http/jsonApi';
 import type { UpsunConnections } from '../api/connections';
@@ -25,6 +26,7 @@ import { createdAtMs, toHostedBackup } from './backupState';
 
 const ENDED_PREFIX = `${OWN_PREFIX}half-restored-`;
 const SAFETY_VARIABLE = `${OWN_PREFIX}safety-backups`;
+const PINNED_VARIABLE = `${OWN_PREFIX}pinned-backups`;
 const MAX_SAFETY_IDS = 500;
 const endedSchema = z.object({ places: z.array(z.string()), backups: z.array(z.string()) });
 
@@ -43,6 +45,7 @@ export class BackupMarks {
   error: ErrorInfo | undefined;
   #ended: readonly z.infer<typeof endedSchema>[] = [];
   #safetyIds: readonly string[] = [];
+  #pinnedIds: readonly string[] = [];
 
   private constructor(private readonly record: readonly RecordedBackup[]) {}
 
@@ -52,7 +55,8 @@ export class BackupMarks {
     const marks = new BackupMarks((await upsun.readPlatformRecord?.()) ?? []);
     try {
       const variables = await api.variables(api.project, signal);
-      marks.#safetyIds = safetyIdsIn(variables);
+      marks.#safetyIds = idsIn(variables, SAFETY_VARIABLE);
+      marks.#pinnedIds = idsIn(variables, PINNED_VARIABLE);
       marks.#ended = parseVariables(variables, ENDED_PREFIX, endedSchema).map(({ value }) => value);
       marks.unfinished = await findUnfinished(api, variables, signal);
     } catch (error) {
@@ -71,6 +75,7 @@ export class BackupMarks {
     ].flatMap((restore) => restore.places);
     const marked = withRecord(backup, this.record);
     if (this.#safetyIds.includes(id)) marked.origin = 'safety';
+    if (this.#pinnedIds.includes(id)) marked.pinned = true;
     if (places.length > 0) marked.halfRestored = [...new Set(places)];
     else if (marked.origin === 'safety' && unfinished.length > 0) marked.isNeeded = true;
     return marked;
@@ -88,8 +93,8 @@ export class BackupMarks {
   }
 }
 
-function safetyIdsIn(variables: readonly ApiVariable[]): string[] {
-  const text = variables.find(({ name }) => name === SAFETY_VARIABLE)?.value ?? '';
+function idsIn(variables: readonly ApiVariable[], variable: string): string[] {
+  const text = variables.find(({ name }) => name === variable)?.value ?? '';
   return parseJson(text, z.array(z.string())) ?? [];
 }
 
@@ -98,8 +103,19 @@ export async function rememberSafetyBackup(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const earlier = safetyIdsIn(await api.variables(api.project, signal));
+  const earlier = idsIn(await api.variables(api.project, signal), SAFETY_VARIABLE);
   await saveVariable(api, SAFETY_VARIABLE, [...earlier, id].slice(-MAX_SAFETY_IDS), signal);
+}
+
+export async function pinUpsunBackup(
+  upsun: UpsunConnections,
+  { id, pin }: { id: string; pin: boolean },
+  { signal }: RunContext,
+): Promise<void> {
+  const api = await upsun.api();
+  const earlier = idsIn(await api.variables(api.project, signal), PINNED_VARIABLE);
+  const others = earlier.filter((other) => other !== id);
+  await saveVariable(api, PINNED_VARIABLE, pin ? [...others, id] : others, signal);
 }
 
 /** Call it before a record is deleted. It stores nothing if no backup was made meanwhile. */

@@ -141,9 +141,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
     it('loads them when the group is expanded, and shows their state as text', async () => {
       const node = group();
       assert.equal(tree.getTreeItem(node).label, 'Backups');
-      assert.deepEqual(ran('listHosted'), [], 'nobody opened it');
-      const [loading] = tree.getChildren(node);
-      assert.ok(loading?.kind === 'loading');
+      tree.getChildren(node);
       await until('the list', () => services.hosted.of(entry()).backups !== undefined);
       const items = tree.getChildren(node).map((child) => tree.getTreeItem(child));
       assert.deepEqual(

@@ -180,6 +180,13 @@ describe('a backup that has to be downloaded from its platform', () => {
     }
   });
 
+  it('is found without --platform by its name, or if the cluster has no other backup', async () => {
+    for (const words of ['prod --at 2026-11-19', 'old.tar', 'old.tar --to prod']) {
+      const { code, fetched, err } = await call(`restore ${words} --dry-run`, []);
+      assert.deepEqual([code, fetched], [0, older.id], err);
+    }
+  });
+
   it('is not downloaded for a restore that nobody can confirm', async () => {
     const { err, fetched } = await call('restore prod --platform');
     assert.match(err, /cli\.confirmationNeeded/);
