@@ -9,6 +9,16 @@ import { itemsToDelete, pruneResultText, pruneSummary } from '../sheets/prune';
 import { utcTimeText } from '../text/terminal';
 import type { Cli } from './cli';
 import { resolveClusterSecrets, resolveDecryptionSecrets } from './secrets';
+import { keepManualText } from '../sheets/retention';
+
+/** For a dry run. */
+export function notePruneAfterBackup({ out }: Cli, { policy = {} }: ClusterConfig): void {
+  const { keepManual = 'all' } = policy;
+  if (limitsManualBackups(policy))
+    out.note(
+      `Afterwards, the policy deletes older backups. Manual backups are kept: ${keepManualText(keepManual)}.`,
+    );
+}
 
 /** Applies `keepManual`. A failure is only a warning, because the backup was made. */
 export async function pruneAfterBackup(cli: Cli, cluster: ClusterConfig): Promise<void> {

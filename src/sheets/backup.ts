@@ -22,6 +22,7 @@ import { addedBytesOf, sizeOf } from '../core/backups/sizes';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
 import { needTitle } from '../core/restoreNeeds';
+import { keptByText } from './retention';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -326,7 +327,7 @@ export function backupsTable(
       backup.hidden && 'hidden',
       policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
     ]);
-    const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');
+    const keptBy = policy && (policy.keep ? keptByText(policy.holds) : 'nothing');
     const cells = applicableEntries([
       { text: manifest.id, short: shortIdText(manifest.id) },
       manifest.cluster,

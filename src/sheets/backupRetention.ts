@@ -133,7 +133,10 @@ function scheduledEnd(
   return { at: end.getTime(), text: `at least until ${dayText(end, now)}` };
 }
 
-function settingsText({ hosted, foreign }: PolicyBackup, policy: Cluster['policy'] = {}): string {
+function settingsText(
+  { hosted, foreign, pushedOutAfter, isLimitUnknown }: PolicyBackup,
+  policy: Cluster['policy'] = {},
+): string {
   if (foreign) return 'Applies only to backups that Cluster Backup made';
   const { schedules = [], keepManual, manualCount, maxBackups } = policy;
   const manual = keepManual ?? (hosted ? undefined : manualCount);
@@ -141,6 +144,7 @@ function settingsText({ hosted, foreign }: PolicyBackup, policy: Cluster['policy
     manual !== undefined && `Manual backups: ${keepManualText(manual)}`,
     schedules.length > 0 && `Scheduled backups: ${schedulesText(schedules)}`,
     maxBackups !== undefined && `In total: up to ${maxBackups}`,
+    (pushedOutAfter ?? isLimitUnknown) !== undefined && 'The platform limits the number of backups',
   ]);
   return limits.join(' · ') || 'No limit is set';
 }

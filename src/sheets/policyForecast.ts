@@ -163,7 +163,7 @@ export function prunedTable(
     ...textColumns('Backup', 'Deleted'),
     { title: 'Size', figures: 'bytes' } as const,
   ];
-  const title = 'Backups that will be deleted';
+  const title = 'When backups are deleted';
   return { id: 'pruned', title, noun: ['backup', 'backups'], columns, rows };
 }
 

@@ -4,6 +4,8 @@ import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
 import { bytesText, counted } from '../text/figures';
 import { formatTable } from '../text/terminal';
+import { keptByText } from './retention';
+import { FOREIGN_REASON } from '../core/retention/manualRule';
 
 /** The terminal shows times in UTC, the editor in the local zone. */
 type TimeFormatter = (iso: string) => string;
@@ -69,7 +71,7 @@ export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeForm
         created ? timeText(created) : '-',
         bytes ? bytesText(bytes) : '-',
         keep ? 'keep' : 'DELETE',
-        holds.join(', ') || '-',
+        why === FOREIGN_REASON ? 'platform' : keptByText(holds) || '-',
         label === undefined ? why : `${why} (${labelText(label)})`,
       ],
     })),

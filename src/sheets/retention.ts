@@ -132,6 +132,7 @@ const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
   pin: 'pinned',
   scheduled: 'no limit set',
   newestVerified: 'newest intact backup',
+  lastOfPlace: 'last with data that is gone',
   unfinishedRestore: 'needed by an unfinished restore',
   restored: 'last used for a restore',
   damaged: 'not counted: damaged',
@@ -192,4 +193,11 @@ export function keepingRules(backup: ForecastBackup, at: Date): string[] {
   return keepReasonsAt(backup, at).map(
     (rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule),
   );
+}
+
+/** Lists reasons for a column. Those that are one word or an interval stay as they are. */
+export function keptByText(reasons: readonly string[]): string {
+  return reasons
+    .map((reason) => (/[a-z][A-Z]/.test(reason) ? KEEP_REASON_LABELS[reason] : reason))
+    .join(', ');
 }

@@ -76,7 +76,10 @@ export class ClusterNotifier {
 
   /** @param backups all backups of the cluster, with the results that any process has recorded */
   backupsListed(backups: readonly PolicyBackup[]): void {
-    this.damageListed(backups.filter(({ check, missing }) => check === 'damaged' && !missing));
+    // The backups of others matter only for the verdict.
+    this.damageListed(
+      backups.filter(({ check, missing, foreign }) => check === 'damaged' && !missing && !foreign),
+    );
     const unverified = this.problems.get('verification');
     for (const id of unverified?.items ?? []) {
       const backup = backups.find((one) => one.id === id);

@@ -151,8 +151,8 @@ function runLines(
 }
 
 /**
- * One line for each damaged or missing backup. It is bad if that is the newest. A backup that failed on the platform
- * was never usable, so a later good backup solves the problem.
+ * One line for each damaged or missing backup. It is bad if that is the newest. A backup on a platform
+ * can't be repaired, so a later good backup solves the problem.
  */
 function fileLines(
   past: readonly PolicyBackup[],
@@ -160,9 +160,9 @@ function fileLines(
 ): PolicyStatusLine[] {
   const lastGood = verified?.created ?? -Infinity;
   return past.flatMap(
-    ({ id, check, missing, created, failed, canReplace }, index): PolicyStatusLine[] => {
+    ({ id, check, missing, created, failed, hosted, canReplace }, index): PolicyStatusLine[] => {
       if (check !== 'damaged' && !missing) return [];
-      if (failed && created < lastGood) return [];
+      if ((failed ?? hosted) && created < lastGood) return [];
       const severity = index === 0 ? 'bad' : 'warning';
       const which = `The${index === 0 ? ' newest' : ''} backup made ${utcTimeText(created)}`;
       if (missing) {

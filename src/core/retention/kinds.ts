@@ -2,7 +2,7 @@ import type { PolicyBackup } from '../backups/policyBackup';
 
 type Origin = Pick<
   PolicyBackup,
-  'scheduled' | 'safety' | 'imported' | 'part' | 'parts' | 'incomplete' | 'halfRestored'
+  'scheduled' | 'safety' | 'imported' | 'hosted' | 'part' | 'parts' | 'incomplete' | 'halfRestored'
 >;
 
 /** Backups compete only with those of the same origin and the same scope (whole or partial). */
@@ -32,7 +32,7 @@ export function byKind<T extends Origin>(
 
 function kindText(origin: Origin): string {
   return origin.part === true
-    ? `made ${purposeText(origin)}, of a part`
+    ? `made ${purposeText(origin)}, of ${origin.hosted ? 'another environment' : 'a part'}`
     : `made ${purposeText(origin)}`;
 }
 

@@ -32,9 +32,11 @@ export function limitsManualBackups({ keepManual = 'all' }: ManualRetention = {}
   return keepManual !== 'all';
 }
 
+export const FOREIGN_REASON = 'not made by Cluster Backup';
+
 /** Returns why a policy neither deletes nor counts a backup on a platform, if that is so. */
 export function exemptionOf(policy: ManualRetention, backup: PolicyBackup): string | undefined {
-  if (backup.foreign) return 'not made by Cluster Backup';
+  if (backup.foreign) return FOREIGN_REASON;
   if (!backup.hosted || backup.scheduled || limitsManualBackups(policy)) return undefined;
   return 'not made by a schedule of Cluster Backup';
 }

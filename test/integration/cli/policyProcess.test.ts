@@ -37,6 +37,7 @@ describe('The policy commands as a process', function () {
     });
     const first = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest;
     await at.run(['pin', first.id]);
+    assert.match((await at.run(['backup', 'prod', '--dry-run'])).err, /deletes older backups/);
     assert.doesNotMatch((await at.run(['backup', 'prod'])).err, /Deleted/);
     assert.match((await at.run(['backup', '--all'])).err, /Deleted 1 backup of cluster "prod"/);
     assert.equal((await at.backupFolderFiles()).length, 4);

@@ -30,7 +30,7 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
   it('lists the backups that an edit would delete before it is saved, and asks for a review', async () => {
     await show();
     await kept(1).fill('10');
-    const gone = screen.page.getByRole('table', { name: 'Backups that will be deleted' });
+    const gone = screen.page.getByRole('table', { name: 'When backups are deleted' });
     await gone.waitFor();
     assert.equal(await gone.locator('tbody tr').count(), 13);
     assert.match(await gone.innerText(), /limit of 10 for 1h/);

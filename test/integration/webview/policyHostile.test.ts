@@ -65,7 +65,7 @@ describe('Untrusted text on the policy page @repeatable', function () {
     const backups = backupsEvery(1, 24).map((one) => ({ ...one, label: HOSTILE }));
     const own = { schedules: [{ interval: '1h', count: 2 }] };
     await screen.reply({ type: 'policy', shown: shownPolicy({ own, backups }) });
-    const going = screen.page.getByRole('table', { name: 'Backups that will be deleted' });
+    const going = screen.page.getByRole('table', { name: 'When backups are deleted' });
     await going.waitFor();
     const [label] = await going.locator('.lines li').allInnerTexts();
     assert.equal(label, SEEN);

@@ -26,7 +26,7 @@ import { askingAboutNewCluster } from '../../terminal/confirmNewCluster';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
-import { pruneAfterBackup } from '../../pruneAfterBackup';
+import { notePruneAfterBackup, pruneAfterBackup } from '../../pruneAfterBackup';
 
 interface Options {
   label?: string;
@@ -203,6 +203,7 @@ export async function backUpCluster(
     withAcceptingCommand(backupWords(cli, name), plan, choices, () =>
       printBackupPlan(cli, name, plan, dryRun),
     );
+    if (dryRun) notePruneAfterBackup(cli, config);
     if (dryRun && !options.all) noteHowToRun(cli, 'back up');
     if (dryRun) return undefined;
     await confirmDestructiveBackup(cli, name, plan, yes);

@@ -60,7 +60,7 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
           { ...main, policy: effectiveRetention(cluster, options) },
           ...others,
         ])
-          prunes.push(await pruneStorage(cli, cluster, storage, options));
+          prunes.push(...(await pruneStorage(cli, cluster, storage, options)));
       }
       cli.out.document({ prunes });
       const stopped = prunes.find(({ plan }) => isStoppedByGuard(plan))?.plan.stopped;
@@ -78,6 +78,7 @@ function assertPolicyOptionsAreDryRun(options: Options): void {
   });
 }
 
+/** A cluster's second storage has a result only if something is due there. */
 async function pruneStorage(
   cli: Cli,
   cluster: ClusterConfig,
@@ -88,6 +89,8 @@ async function pruneStorage(
   const { policy } = storage;
   const target = await resolvePruneTarget(cli, cluster, storage);
   const plan = await operations.planPrune({ ...target, policy }, cli.context);
+  const isMain = storage.mode === cluster.policy?.mode;
+  if (!isMain && itemsToDelete(plan).length === 0 && !plan.stopped) return [];
   const copies = await forecastClusterCopies(cli, operations, cluster, { place: target, policy });
   const summary = pruneSummary(plan, utcTimeText);
   const forecasts = copies?.map((one) =>
@@ -99,12 +102,12 @@ async function pruneStorage(
   });
   const planResult = { vault: cluster.backupFolder, plan, copies };
   const count = itemsToDelete(plan).length;
-  if (options.dryRun) return planResult;
+  if (options.dryRun) return [planResult];
   const secrets = await secretsToFreeSpace(cluster, () => resolveDecryptionSecrets(cli, cluster));
   if (count === 0) {
     if (secrets.decryption && 'backupFolder' in target)
       await operations.freeSpace({ ...target, ...secrets }, cli.context);
-    return planResult;
+    return [planResult];
   }
   const question = `${summary} Type ${count} to delete ${counted(count, 'backup')} permanently: `;
   await confirmByTyping(cli, options.yes, question, String(count));
@@ -113,7 +116,7 @@ async function pruneStorage(
     cli.context,
   );
   cli.out.text(`${pruneResultText(plan.cluster, result)}\n`);
-  return { ...planResult, ...result };
+  return [{ ...planResult, ...result }];
 }
 
 /** Forecasts the copies at each configured location for the next year. */
