@@ -81,7 +81,8 @@ export function protectionSheet(
 
 export function protectionTable(protection: readonly Protection[], system?: System): Table {
   const { unlisted = 'all other objects' } = system?.capabilities.contents ?? {};
-  const rest = protection.length === 1 ? 'all objects' : unlisted;
+  const rest =
+    protection.filter(({ exportFlaw }) => !exportFlaw).length === 1 ? 'all objects' : unlisted;
   const machines = machinesOfVolumes(protection);
   return {
     id: 'protection',

@@ -42,6 +42,7 @@ export function extraExportPlaces(list: List, name: string, now: Date): Protecti
     .map(({ reason, ...place }) => ({
       ...place,
       state: 'protected',
+      ...(place.isAcknowledged && { exportFlaw: 'acknowledged' }),
       ...(reason && { exportFlaw: reason.label }),
     }));
 }

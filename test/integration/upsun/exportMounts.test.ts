@@ -108,7 +108,10 @@ describe('The mounts of an Upsun export', () => {
     const extra = await exportWorkspace(platform, { fields: { policy: undefined } });
     try {
       await extra.backUp('--mode export', 4);
-      assert.match(await extra.run('status shop'), /service\/search .*not fully exported/);
+      assert.match(
+        await extra.run('status shop'),
+        /all objects.*service\/search .*not fully exported/,
+      );
       await extra.run('repair shop --acknowledge * --yes');
       await extra.backUp('--mode export');
     } finally {
