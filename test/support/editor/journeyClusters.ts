@@ -23,6 +23,7 @@ export interface JourneyCluster {
   stop(): Promise<void>;
 }
 
+const PASSPHRASE = 'correct horse battery';
 const UNTIL_DELETED = /Until you .*delete it/;
 
 async function consulCluster(): Promise<JourneyCluster> {
@@ -74,7 +75,9 @@ async function ucpMock(): Promise<JourneyCluster> {
       await workbench.pick('An address');
       await workbench.answer(engine.host, { expect: 'Address' });
       await workbench.pick('Only backups to the backup folder');
-      await workbench.pick('None');
+      await workbench.pick('Passphrase');
+      await workbench.answer(PASSPHRASE, { expect: 'without it, nobody can open them' });
+      await workbench.answer(PASSPHRASE, { expect: 'passphrase again' });
     },
     kept: UNTIL_DELETED,
     stop: () => engine.stop(),
