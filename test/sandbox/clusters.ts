@@ -12,7 +12,7 @@ import { startEtcdCluster } from './etcdCluster';
 import { startNomadCluster, startVaultCluster } from './hashicorpClusters';
 import { startKubernetesCluster } from './kubernetesCluster';
 import { startDcosMockCluster, startUpsunMockCluster } from './mockClusters';
-import type { SampleCluster } from './sampleCluster';
+import type { Hint, SampleCluster } from './sampleCluster';
 
 /** The sample clusters, and a folder with their configuration. */
 export interface Sandbox {
@@ -23,7 +23,7 @@ export interface Sandbox {
   /** One line for each thing that is not available on this machine, with the reason. */
   missing: readonly string[];
   /** What to try. */
-  hints: readonly string[];
+  hints: readonly Hint[];
 }
 
 /** How to start a cluster, by the name of its sample. */
@@ -91,7 +91,7 @@ export async function startClusters(
     // Keeps the user's own clusters and activity log apart from the sandbox.
     CLUSTER_BACKUP_HOME: homeIn(work),
   };
-  return { folder, clusters, env, missing, hints: clusters.flatMap(({ hint }) => hint ?? []) };
+  return { folder, clusters, env, missing, hints: clusters.flatMap(({ hints }) => hints ?? []) };
 }
 
 /** Returns the sandbox's `CLUSTER_BACKUP_HOME`. */

@@ -35,7 +35,11 @@ export async function startComposeCluster(log: Log): Promise<SampleCluster> {
     entry,
     address: engine.host,
     env: { COMPOSE_PASSPHRASE: randomBytes(16).toString('hex') },
-    hint: 'Click a backup of "compose" to see the project’s containers and files, and the tables of its PostgreSQL.',
+    hints: [
+      {
+        text: 'Click a backup of "compose" to see the project’s containers and files, and the tables of its PostgreSQL.',
+      },
+    ],
     addHistory: (target) =>
       inThePast(target, entry, async (past) => {
         await past.backUp(daysAgo(1));

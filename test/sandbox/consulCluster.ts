@@ -1,16 +1,15 @@
-import { readFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname } from 'node:path';
+import { commands } from '../../src/ids';
 import { startConsulMock } from '../mocks/consul/server';
 import { startConsulContainer } from '../programs/consul/container';
 import { startConsul } from '../programs/consul/server';
-import { repositoryRoot } from '../programs/folders';
 import { httpRequest } from '../programs/http';
 import type { Log } from '../programs/log';
 import { MissingPart } from '../programs/missingPart';
 import { findOnPath } from '../programs/processes';
 import { addConsulHistory } from '../support/history/consulHistory';
 import { DAILY_POLICY } from '../support/history/pastCluster';
-import type { SampleCluster } from './sampleCluster';
+import type { Hint, SampleCluster } from './sampleCluster';
 import { type Put, changeKeys, seed } from './seed';
 
 type Server = Pick<SampleCluster, 'name' | 'address' | 'env' | 'limit' | 'stop'>;
@@ -34,7 +33,7 @@ export async function startConsulCluster(log: Log): Promise<SampleCluster> {
     entry: { system: 'consul', address, policy: DAILY_POLICY },
     // *Add Cluster…* then probes only this address.
     env: { ...server.env, CONSUL_HTTP_ADDR: address },
-    hint: mistakeHint(server.name),
+    hints: firstSteps(server.name),
     addHistory: async (target) => {
       await addConsulHistory({ ...target, address, rehearse: server.limit === undefined });
       await changeKeys(put);
@@ -42,12 +41,22 @@ export async function startConsulCluster(log: Log): Promise<SampleCluster> {
   };
 }
 
-/** Says how to undo the mistake that `addConsulHistory` makes. */
-function mistakeHint(name: string): string {
-  const titles = JSON.parse(
-    readFileSync(join(repositoryRoot, 'package.nls.json'), 'utf8'),
-  ) as Record<string, string>;
-  return `Someone deleted a key in "${name}". To get it back: press F1, run "${titles['command.object.history']}", select ${name}, enter provider-url, and click "Restore Deleted Object…".`;
+/** The last step undoes the mistake that `addConsulHistory` makes. */
+function firstSteps(name: string): Hint[] {
+  return [
+    { text: `Back up: right-click "${name}" in the tree, and select "Back Up Now".` },
+    {
+      text: 'Open the backup: click its row, to see its metadata, its keys and how long it is kept.',
+    },
+    {
+      text: `Get a deleted key back: someone deleted provider-url. Show its history, select "${name}", and click "Restore Deleted Object…".`,
+      button: {
+        title: 'Show History of the Key…',
+        command: commands.showHistory,
+        argument: { path: 'kv/config/production/payments/provider-url' },
+      },
+    },
+  ];
 }
 
 /** Starts the first available of: the Consul program, Consul in a container, a mock. */

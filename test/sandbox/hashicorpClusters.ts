@@ -40,7 +40,9 @@ export async function startVaultCluster(): Promise<SampleCluster> {
   });
   return {
     ...sample,
-    hint: `If a restore of "vault" asks for the unseal key, enter ${vault.keys.join()}`,
+    hints: [
+      { text: `If a restore of "vault" asks for the unseal key, enter ${vault.keys.join()}` },
+    ],
   };
 }
 

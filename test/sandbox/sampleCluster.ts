@@ -1,4 +1,11 @@
+import type { CommandId } from '../../src/ids';
 import type { HistoryTarget } from '../support/history/pastCluster';
+
+/** Something to try. The editor shows it with its button, and the terminal without. */
+export interface Hint {
+  text: string;
+  button?: { title: string; command: CommandId; argument?: { path: string } };
+}
 
 /** A running cluster of the sandbox. */
 export interface SampleCluster {
@@ -12,8 +19,7 @@ export interface SampleCluster {
   env: Record<string, string>;
   /** Makes backups with past dates. It ends with a change of the cluster, so that a comparison has something to show. */
   addHistory?: (target: HistoryTarget) => Promise<void>;
-  /** One line that says what to try with it. */
-  hint?: string;
+  hints?: Hint[];
   /** Says what does not work with it on this machine, and why. */
   limit?: string;
   stop: () => Promise<void>;

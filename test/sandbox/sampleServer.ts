@@ -45,8 +45,8 @@ export async function withSampleServer(
       laptop.env['PATH']?.split(delimiter)[0],
       sandbox.env['PATH'] ?? process.env['PATH'],
     ].join(delimiter);
-    const hint = `The server ${name} backs up "website" by itself, and has lost public/index.html. Right-click the backup to restore it over ssh.`;
-    return { ...sandbox, env: { ...sandbox.env, PATH }, hints: [...sandbox.hints, hint] };
+    const text = `The server ${name} backs up "website" by itself, and has lost public/index.html. Right-click the backup to restore it over ssh.`;
+    return { ...sandbox, env: { ...sandbox.env, PATH }, hints: [...sandbox.hints, { text }] };
   } catch (error) {
     return {
       ...sandbox,

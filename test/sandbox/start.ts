@@ -16,6 +16,7 @@ import {
   startSampleAgent,
   startersOf,
 } from './clusters';
+import { writeGuide } from './guide';
 import { MORE_SAMPLES, type StartOptions, USAGE, parseOptions } from './options';
 import { SERVER_SAMPLE, withSampleServer } from './sampleServer';
 
@@ -35,34 +36,6 @@ interface Editor {
   closed: Promise<void>;
 }
 
-/** Writes a small extension that opens the view and the overview at startup, which only an extension can do. */
-async function writeGuide(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  const manifest = {
-    name: 'sandbox-guide',
-    publisher: 'cluster-backup',
-    version: '0.0.1',
-    license: 'MIT',
-    description: 'Opens the Clusters view and the overview.',
-    engines: { vscode: '^1.100.0' },
-    main: './main.js',
-    activationEvents: ['onStartupFinished'],
-    extensionKind: ['workspace'],
-  };
-  await writeFile(join(folder, 'package.json'), JSON.stringify(manifest));
-  await writeFile(
-    join(folder, 'main.js'),
-    `const { commands } = require('vscode');
-exports.activate = async () => {
-  // The sample clusters are added already.
-  await commands.executeCommand('setContext', 'clusterBackup:done', 'add');
-  await commands.executeCommand('clusterBackup.clusters.focus');
-  await commands.executeCommand('clusterBackup.overview.show');
-};
-`,
-  );
-}
-
 /** Installs the built extension by copying it, which is much faster than packaging it. */
 async function copyExtension(folder: string): Promise<void> {
   for (const name of ['package.json', 'package.nls.json', 'README.md', 'dist', 'media']) {
@@ -70,8 +43,12 @@ async function copyExtension(folder: string): Promise<void> {
   }
 }
 
-async function openDesktop(code: string, work: string, { folder, env }: Sandbox): Promise<Editor> {
-  await writeGuide(join(work, 'guide'));
+async function openDesktop(
+  code: string,
+  work: string,
+  { folder, env, hints }: Sandbox,
+): Promise<Editor> {
+  await writeGuide(join(work, 'guide'), hints);
   const userData = join(work, 'user');
   await writeSettings(join(userData, 'User'));
   const editor = startProcess(
@@ -92,10 +69,10 @@ async function openDesktop(code: string, work: string, { folder, env }: Sandbox)
   return { hint: 'VS Code opens in a new window.', stop: () => editor.stop(), closed: editor.end };
 }
 
-async function openInBrowser(work: string, { folder, env }: Sandbox): Promise<Editor> {
+async function openInBrowser(work: string, { folder, env, hints }: Sandbox): Promise<Editor> {
   const dataDir = join(work, 'server');
   await copyExtension(join(dataDir, 'extensions', 'cluster-backup'));
-  await writeGuide(join(dataDir, 'extensions', 'guide'));
+  await writeGuide(join(dataDir, 'extensions', 'guide'), hints);
   // Machine settings, because user settings are stored in the browser.
   await writeSettings(join(dataDir, 'data', 'Machine'));
   const served = await serveVSCode({
@@ -217,7 +194,7 @@ async function startSandbox(
   stops.push(editor.stop);
   log(`Downloaded ${downloadedBytes().toLocaleString('en-US')} bytes with npm and apt`);
   console.log(`\n${editor.hint}\n`);
-  for (const hint of sandbox.hints) console.log(`- ${hint}`);
+  for (const { text } of sandbox.hints) console.log(`- ${text}`);
   console.log(`\n${MORE_SAMPLES}`);
   return editor;
 }

@@ -89,8 +89,9 @@ describe('The clusters of npm start @repeatable', function () {
   });
 
   it('have the deleted key that the hint names', async () => {
-    const [, text = ''] = /enter (\S+),/.exec(sandbox.clusters[0]?.hint ?? '') ?? [];
-    const found = await runCli(sandbox, 'find', '--cluster', 'consul', text);
+    const [path = ''] = sandbox.hints.flatMap(({ button }) => button?.argument?.path ?? []);
+    const found = await runCli(sandbox, 'find', '--cluster', 'consul', 'provider-url');
+    assert.ok(path !== '' && found.includes(path), found);
     assert.match(found, /payments\/provider-url.*not in the newest backup/);
   });
 
