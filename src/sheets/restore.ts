@@ -144,15 +144,8 @@ function verdictSentences(plan: AnyPlan): Notice {
       : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
   }
   const unresolvedCount = conflict + cannot;
-  const dangers = dangersOf(items);
-  if (dangers.length > 0 && safetyBackupNotice(plan).tone === 'warning')
-    dangers.push('No safety backup');
-  if (dangers[0] !== undefined)
-    return notice(
-      'warning',
-      `Ready to ${name}, with ${counted(dangers.length, 'warning')}`,
-      `${dangers[0]}.`,
-    );
+  const [danger] = dangersOf(items);
+  if (danger !== undefined) return notice('warning', `Ready to ${name}, with a warning: ${danger}`);
   if (unresolvedCount > 0)
     return notice('warning', `Ready to ${name}, except for ${counted(unresolvedCount, 'object')}`);
   if (isUndoPlan(plan)) return notice('good', 'Ready to undo', 'There are no blockers.');

@@ -124,10 +124,8 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
   it('recovers on a new server', async () => {
     const next = await startServer(laptop, { name: 'web2', docker: true });
     await next.engine?.importBusybox('shop/web:1');
-    await page()
-      .getByRole('button', { name: /^Recover on a New Server…/ })
-      // It is offered after a minute.
-      .click({ timeout: 150_000 });
+    const location = workbench.quickPickItem(COPIES);
+    await workbench.contextMenu(VIEW, /^web1/, 'Recover on a New Server…', location);
     await workbench.pick(COPIES);
     await workbench.pick('web2');
     await workbench.answerDialog('Install');

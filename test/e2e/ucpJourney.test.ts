@@ -31,8 +31,12 @@ describe('A person with Docker UCP @repeatable', function () {
   });
 
   after(async () => {
-    await workbench.close();
-    await engine.stop();
+    try {
+      await workbench.close();
+    } finally {
+      // An engine that keeps running would keep this process alive.
+      await engine.stop();
+    }
   });
 
   const page = () => workbench.customEditorFrame();
@@ -93,7 +97,7 @@ describe('A person with Docker UCP @repeatable', function () {
     const key = (await engine.docker('swarm', 'unlock-key', '-q')).trim();
     const heading = page().getByRole('heading', { name: 'Restore plan: prod' });
     await workbench.contextMenu(VIEW, 'before-upgrade', 'Restore…', heading);
-    await page().getByText('Autolock is on: enter the unlock key of the swarm').waitFor();
+    await page().getByRole('heading', { name: 'Autolock is on: enter the unlock key' }).waitFor();
     await page().getByRole('button', { name: 'Enter…' }).click();
     await workbench.answer(key, { expect: 'memory' });
     await page()

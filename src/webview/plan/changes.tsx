@@ -216,6 +216,7 @@ function CachedRow(props: RowProps) {
 
 function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNode: boolean }) {
   const { id, kind, name, bytes, asks, result } = change;
+  const title = objects.changeTitle(change);
   const differences = objects.listedDifferences(change);
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
@@ -248,14 +249,9 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
     <tr class={status === 'notChosen' ? 'muted' : ''} data-key={`row:${id}`}>
       <th scope="row" title={id}>
         <div class="chosen-object">
-          <SelectionCheckbox state={state} name={name} changes={[change]} hideLabel />
+          <SelectionCheckbox state={state} name={title} changes={[change]} hideLabel />
           <div>
-            <ObjectName
-              state={state}
-              path={id}
-              isMoved={(change.path ?? id) !== id}
-              name={objects.changeTitle(change)}
-            />
+            <ObjectName state={state} path={id} isMoved={(change.path ?? id) !== id} name={title} />
             <span class="second">{pageText(detail)}</span>
           </div>
         </div>

@@ -53,8 +53,11 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   const isConflictOnly = verdict.tone === 'info' && canReplaceAll(plan);
   if (!plan.possible) return { ...verdict, ...(isConflictOnly && { facts: [] }), actions };
   const sentences = [...restore.restoreEffects(plan), restore.safetyBackupText(plan)];
-  const dangers = restore.dangersOf(items).map((title) => `${title}.`);
-  return { ...verdict, text: [...dangers, sentences.join(' ')].join('\n'), actions };
+  const otherDangers = restore
+    .dangersOf(items)
+    .slice(1)
+    .map((title) => `${title}.`);
+  return { ...verdict, text: [...otherDangers, sentences.join(' ')].join('\n'), actions };
 }
 
 /** The conflicts of an undo are decided one by one. */

@@ -57,7 +57,10 @@ describe('A restore plan', () => {
   it('says in one sentence whether the restore is possible', () => {
     assert.equal(verdict(plan([item('info', 'a')])).tone, 'good');
     const warned = verdict(plan([item('warning', 'a'), item('warning', 'b')]));
-    assert.deepEqual([warned.tone, warned.title], ['warning', 'Ready to restore, with 2 warnings']);
+    assert.deepEqual(
+      [warned.tone, warned.title],
+      ['warning', 'Ready to restore, with a warning: a'],
+    );
     const blocked = verdict(plan([item('warning', 'a'), item('blocker', 'b')]));
     assert.deepEqual([blocked.tone, blocked.title], ['bad', 'This restore is not possible']);
   });

@@ -243,8 +243,7 @@ Origin   manual
 Created  2026-11-20 12:00:00Z (1 day ago)
 Size     1.50 MB (1500000 bytes)
 
-Ready to restore, with 1 warning
-  It is old.
+Ready to restore, with a warning: It is old
 
 The platform makes a safety backup first.
 WARNING: It is old [p.old]
