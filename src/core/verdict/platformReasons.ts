@@ -2,7 +2,7 @@ import { utcTimeText } from '../../text/terminal';
 import { advise, cliOnly, nextStep, type Advice } from '../advice';
 import type { BackupList } from '../backups/backupList';
 import type { PolicyBackup } from '../backups/policyBackup';
-import { hasIntactFile, newestRestorable } from '../backups/restorable';
+import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { protectionOf, type Protection } from '../protection/protection';
 import { AGENT_IS_RUNNING } from '../schedule/scheduleRunner';
 import { addInterval, formatInterval, parseInterval, type StorageKind } from '../time/interval';
@@ -37,8 +37,9 @@ export function extraExportPlaces(list: List, name: string, now: Date): Protecti
   const files = backupsIn('backupFolder', list.backups);
   const backup = newestRestorable(files, {}, now);
   if (backup === undefined) return [];
-  return protectionOf(files, { name }, { backup, backUp: [] })
-    .filter(({ cause }) => cause !== undefined)
+  const newer = files.find(isProtection);
+  return protectionOf(files, { name }, { backup, newer, backUp: [] })
+    .filter(({ cause, reason }) => cause !== undefined || reason?.code === 'incomplete')
     .map(({ reason, ...place }) => ({
       ...place,
       state: 'protected',

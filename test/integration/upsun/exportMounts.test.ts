@@ -113,7 +113,10 @@ describe('The mounts of an Upsun export', () => {
         /all objects.*service\/search .*not fully exported/,
       );
       await extra.run('repair shop --acknowledge * --yes');
-      await extra.backUp('--mode export');
+      assert.match(await extra.run('backup shop --mode export'), /passphrase shop --turn-on/);
+      platform.faults.refuseLogin(sshUser(platform.main.resource, WORKER), '');
+      await extra.backUp('--mode export', 4);
+      assert.match(await extra.run('status shop'), /container\/app--queue .*backup incomplete/);
     } finally {
       await extra.remove();
     }

@@ -2,10 +2,11 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { needsBackupPlan, canChooseServer } from '../../../core/backupQuestions';
 import { defined } from '../../../core/util/defined';
+import { shellWord } from '../../../text/escape';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model';
 import { backupBlockerError, assertValidLabel } from '../../../core/operations/backup/backup';
-import { noCopiesReason, impliedMode } from '../../../core/backups/hostedPolicy';
+import { noCopiesReason, impliedMode, isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
@@ -246,6 +247,10 @@ export async function backUpCluster(
     backup,
     config.backupFolder,
   );
+  if (config.encryption === 'none' && isHostedByDefault(system) && !system?.capabilities.exports) {
+    const command = `cluster-backup manage passphrase ${shellWord(name)} --turn-on --encrypt-again`;
+    cli.out.note(`To encrypt this export and later ones, run "${command}".`);
+  }
   const containerWarning = await containerBackupFolderWarning(cli.terminal, config);
   if (containerWarning !== undefined)
     cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
