@@ -50,6 +50,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   // The manifest's `index` and `term`, which any type that uses Raft can set.
   'core/operations/undo/order.ts': ['raft'],
   'sheets/backup.ts': ['raft'],
+  'sheets/backupPage.ts': ['raft'],
   // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
   'core/ports/inspect.ts': ['compose'],
   'runtime/messages/fileMessages.ts': ['compose'],

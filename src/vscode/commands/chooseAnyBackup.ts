@@ -9,7 +9,7 @@ import type { Services } from '../services';
 import { allBackups, groupBackups, isUnavailable, newestOfGroup } from '../store/allBackups';
 import type { ClusterBackup } from '../store/allBackups';
 import type { ClusterEntry } from '../store/clusterStore';
-import { backupActions, type BackupAction } from '../tree/menus';
+import { backupActions, type BackupAction } from './backupActions';
 import type { PickItem } from '../ui/quickPickItems';
 import { showBusy } from '../ui/progress';
 import { MATCH_ALL, backupPick, chooseCluster } from './choose';

@@ -3,7 +3,7 @@ import type { Section, Sheet } from '../../core/sheet';
 import { entryTitle, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { backupPageLayout } from '../../sheets/backupPage';
 import { hostedSheet, outdatedNotice, type ListingState } from '../../sheets/hosted';
-import { backupActions } from '../tree/menus';
+import { backupActions } from '../commands/backupActions';
 
 export interface ShownBackup extends ListingState {
   entry: ClusterEntry;
@@ -16,8 +16,8 @@ export function hostedPage(shown: ShownBackup, summary: readonly Section[]): She
   const sheet = hostedSheet(backup.onPlatform, { system: entry.definition });
   const can = gone ? {} : backupActions(entry, backup);
   return {
-    title: `${entryTitle(entry)} · ${sheet.title}`,
-    subtitle: `${entry.definition.title} backup`,
+    title: sheet.title,
+    subtitle: `Backup of ${entry.definition.title}, cluster ${entryTitle(entry)}`,
     verdict: outdatedNotice(shown) ?? sheet.verdict,
     ...backupPageLayout(sheet, gone ? [] : summary),
     actions: [
