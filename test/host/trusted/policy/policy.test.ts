@@ -215,7 +215,7 @@ describe('A policy in the editor @repeatable', () => {
       await configure(services, { clusters: { prod: cluster(policy) } });
       const item = tree.getTreeItem(row(made.id));
       assert.match(item.label as string, /^Verification overdue: /);
-      assert.match(tooltip(item), /Made by \| schedule 1h/);
+      assert.match(tooltip(item), /Origin \| scheduled; every hour/);
       assert.match(tooltip(item), /Kept \| /);
       const head = tree.getTreeItem({ kind: 'cluster', entry: entry() });
       assert.match(String(head.description), /^Backup overdue/);

@@ -220,8 +220,15 @@ describe('A platform’s limits in the policy panel @repeatable', () => {
   });
 
   it('is also opened by the command of the former retention page', async () => {
-    const { entry } = await open();
-    await vscode.commands.executeCommand(commands.editRetention, { entry });
-    assert.deepEqual(methods(), ['retention', 'retention']);
+    const plain = {
+      system: 'consul',
+      address: 'unix:///nobody/consul.sock',
+      backupFolder: './vault',
+    };
+    await configure(services, { clusters: { plain } });
+    await vscode.commands.executeCommand(commands.editRetention, {
+      entry: services.store.entries[0],
+    });
+    await until('the page', () => tabs().some(({ label }) => label === 'Policy: plain'));
   });
 });
