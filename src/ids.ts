@@ -17,7 +17,6 @@ export const commands = {
   changePassphrase: 'clusterBackup.cluster.changePassphrase',
   recoverCluster: 'clusterBackup.cluster.recover',
   resolveRestore: 'clusterBackup.cluster.resolveRestore',
-  editRetention: 'clusterBackup.retention.edit',
   pruneCluster: 'clusterBackup.cluster.prune',
   dumpDatabases: 'clusterBackup.cluster.dumpDatabases',
   chooseFolders: 'clusterBackup.cluster.chooseFolders',
@@ -91,6 +90,7 @@ export const paletteAliases = {
 
 /** Old command IDs that keep working, and the commands that they now run. No menu shows them. */
 export const aliases = {
+  'clusterBackup.retention.edit': commands.editPolicy,
   'clusterBackup.hosted.open': commands.openBackup,
   'clusterBackup.hosted.restore': commands.restoreBackup,
   'clusterBackup.hosted.planRestore': commands.planRestore,

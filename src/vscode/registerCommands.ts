@@ -109,9 +109,6 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.resolveRestore]: clusterCommand(async (s, a) =>
     (await import('./restore/resolveRestore')).resolveRestore(s, a),
   ),
-  [commands.editRetention]: clusterCommand(async (s, a) =>
-    (await import('./policy/editPolicy')).editPolicy(s, a),
-  ),
   [commands.pruneCluster]: clusterCommand(async (s, a) =>
     (await import('./policy/pruneCluster')).pruneCluster(s, a),
   ),

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { coreErrors } from '../../../../src/core/errors';
-import { commands } from '../../../../src/ids';
 import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
 import type { PolicyPanel } from '../../../../src/vscode/policy/policyPanel';
 import type { Services } from '../../../../src/vscode/services';
@@ -226,7 +225,7 @@ describe('A platform’s limits in the policy panel @repeatable', () => {
       backupFolder: './vault',
     };
     await configure(services, { clusters: { plain } });
-    await vscode.commands.executeCommand(commands.editRetention, {
+    await vscode.commands.executeCommand('clusterBackup.retention.edit', {
       entry: services.store.entries[0],
     });
     await until('the page', () => tabs().some(({ label }) => label === 'Policy: plain'));
