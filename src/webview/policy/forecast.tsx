@@ -110,7 +110,7 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const [position, setPosition] = useState(max);
   const areKnown = areBackupsKnown(shown, subject);
   if (areKnown && versions.every(({ backups }) => backups.length === 0))
-    return <p>This policy has no backups, and none will be made.</p>;
+    return <p>This policy applies to no backup yet, and none will be made by it.</p>;
   const moveTo = (to: number) => setPosition(Math.min(max, Math.max(0, Math.round(to))));
   const onKeyDown = (event: KeyboardEvent) => {
     const steps = { PageUp: span.page, PageDown: -span.page }[event.key];

@@ -35,9 +35,13 @@ export function ManualQuestion({ shown, subject, draft, onChange, effectAt }: Qu
   const count = draft.lines.manualCount || manualCount;
   const unset = String(keepManual ?? (count === undefined ? 'all' : 'count'));
   const value = draft.lines.keepManual || unset;
+  const labels: Partial<Record<string, string>> = {
+    count: `the last ${count ?? ''} at a prune`,
+    ...(shown.platform?.settings && { all: 'up to the platform’s limit' }),
+  };
   const options = [...new Set([...MANUAL_LIMITS, unset, value])].map((limit) => ({
     value: limit,
-    label: limit === 'count' ? `the last ${count ?? ''} at a prune` : keepManualText(limit),
+    label: labels[limit] ?? keepManualText(limit),
   }));
   const answer = (limit: string) =>
     onChange(
@@ -102,7 +106,8 @@ export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: 
         )}
       </div>
       <p class="muted" aria-live="polite">
-        {shown.platform?.settings && 'The platform also has its own schedules. '}
+        {shown.platform?.settings &&
+          'The platform has its own schedules, and counts backups of this one as manual. '}
         {rows.length > 0
           ? answerText(rows, draft.rows === undefined)
           : !shown.platform?.settings && 'No automatic backups yet.'}
