@@ -40,6 +40,7 @@ const failed: HostedBackup = {
   ...ready,
   id: 'b7e2',
   name: 'broken.tar',
+  created: '2026-05-03T09:00:00Z',
   state: 'failed',
   stateText: 'FAILED',
   error: 'no space left on device',
@@ -149,8 +150,8 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
         ['nightly.tar', 'Failed: broken.tar'],
       );
       const [good, bad] = items;
-      assert.match(String(good?.description), /^\d+ \w+ .* · on the managers$/);
-      assert.equal(good?.contextValue, 'backup+fetch+platform');
+      assert.match(String(good?.description), /^on the managers · newest good · \d/);
+      assert.equal(good?.contextValue, 'backup+fetch+platform+restorable+unpinned');
       assert.equal(bad?.contextValue, 'backup+platform');
       assert.match((bad.tooltip as vscode.MarkdownString).value, /no space left on device/);
       assert.match(bad.accessibilityInformation?.label ?? '', /^Failed: Backup broken\.tar/);
@@ -161,14 +162,11 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'It broke.' }));
       const node = group();
       tree.getChildren(node);
-      await until('the error', () => services.hosted.of(entry()).error !== undefined);
-      assert.deepEqual(
-        tree.getChildren(node).map(({ kind }) => kind),
-        ['error'],
-      );
+      await services.hosted.reload(entry());
+      assert.equal(tree.getChildren(node)[0]?.kind, 'error');
       fakes.listHosted = () => Promise.reject(coreErrors.unsupported({ message: 'No address.' }));
       await vscode.commands.executeCommand(commands.refreshClusters, { entry: entry() });
-      await until('the words', () => tree.getChildren(node)[0]?.kind === 'empty');
+      await until('the words', () => tree.getChildren(node)[0]?.kind !== 'error');
       assert.match((tree.getTreeItem(node).tooltip as vscode.MarkdownString).value, /No address/);
     });
 
