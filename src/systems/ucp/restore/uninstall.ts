@@ -72,12 +72,15 @@ export function installedLine(facts: Facts): PlanLine {
     ? [{ answer: 'uninstall', title, options: [{ value: version, label: title }], action }]
     : [];
   if (canUninstall && isUninstallChosen(facts)) {
+    // The command line refuses an answer without a question. A page shows the usual answer as a step instead.
+    const answered = facts.answers['uninstall'] === IF_INSTALLED ? [] : questions;
     const reference = `${repositoryOf(version) ?? 'docker/ucp'}:${version}`;
     if (!images.some((image) => image.reference === reference)) {
       return blocker(
         'ucp.imageMissing',
         `The image ${reference}, needed to uninstall, is not on the engine`,
         `On that machine: docker pull ${reference}`,
+        { questions: answered },
       );
     }
     return warning(
@@ -87,7 +90,7 @@ export function installedLine(facts: Facts): PlanLine {
       {
         destructive: true,
         step: { verb: 'Uninstall', subject: name },
-        questions: networkPluginQuestion(version, facts),
+        questions: [...answered, ...networkPluginQuestion(version, facts)],
       },
     );
   }

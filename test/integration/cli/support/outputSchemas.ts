@@ -128,6 +128,10 @@ const hosted = z.strictObject({
     )
     .optional(),
   automated: z.boolean().optional(),
+  origin: z.enum(['manual', 'schedule', 'safety']).optional(),
+  restoredAt: z.number().optional(),
+  pushedOutAfter: z.number().optional(),
+  isLimitUnknown: z.literal(true).optional(),
   restore: z.union([z.literal(true), z.string()]).optional(),
   created: z.iso.datetime().optional(),
   finished: z.iso.datetime().optional(),
