@@ -23,11 +23,17 @@ async function arrangeWindow(): Promise<void> {
   await run('clusterBackup.clusters.focus');
   await run('clusterBackup.overview.show');
   await run('clusterBackup.cluster.refresh');
-  for (const focusRow of ['list.focusFirst', 'list.focusLast']) {
-    await setTimeout(DRAWING_MS);
-    await run('clusterBackup.clusters.focus');
+  await setTimeout(DRAWING_MS);
+  await run('clusterBackup.clusters.focus');
+  // The commands can get lost while the window is starting, so the first sample gets them again.
+  for (const focusRow of [
+    'list.focusFirst',
+    'list.focusLast',
+    'list.focusFirst',
+    'list.focusFirst',
+  ]) {
     await run(focusRow);
     await run('list.expand');
+    await setTimeout(DRAWING_MS);
   }
-  await run('list.focusFirst');
 }

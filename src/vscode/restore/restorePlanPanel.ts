@@ -6,6 +6,7 @@ import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import { planPageTitle } from '../../sheets/planWords';
+import { exceptionText } from '../../sheets/restoreOutcome';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
 import { PlanSession } from './planSession';
@@ -109,7 +110,11 @@ export function showRestorePlan<Plan extends AnyPlan>(
 function isSettled({ plan, outcome }: ShownPlan): boolean {
   if (isUndoPlan(plan) || outcome?.kind !== 'done') return false;
   const needsAttention = outcome.changes?.some(({ warning, problem }) => warning ?? problem);
-  return !needsAttention && !plan.items.some(({ afterwards }) => afterwards);
+  return (
+    !needsAttention &&
+    exceptionText(plan) === '' &&
+    !plan.items.some(({ afterwards }) => afterwards)
+  );
 }
 
 function openPanel(extension: vscode.Uri, key: string, title: string): vscode.WebviewPanel {
