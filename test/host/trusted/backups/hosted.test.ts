@@ -598,7 +598,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     it('do not block deleting a local backup when the platform does not respond', async () => {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'No answer.' }));
       delete fakes.remove;
-      const answers = { picks: ['masters', /^\$\((?!warning)/], confirm: true };
+      const answers = { picks: ['masters', 'Export'], confirm: true };
       await run(commands.deleteBackup, answers);
       assert.deepEqual(entry('masters').backups, []);
     });
@@ -669,7 +669,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const ui = await run(commands.addCluster, {
         picks: [...steps.picks, 'The globex', 'The p2', /^\$\(folder\)/],
         ticks: [['The main', 'The dev']],
-        inputs: ['added'],
+        inputs: ['', 'added'],
       });
       assert.ok(!ui.asked.some((asked) => asked.includes('Encryption')), ui.asked.join());
       const asked = ran('setupOptions').map(({ params }) => {
@@ -697,7 +697,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
     it('do not ask to select among one environment', async () => {
       fakes.setupOptions = () => [{ label: 'Only', value: 'only' }];
       const picks = [...steps.picks, 'Only', 'Only', /^\$\(folder\)/];
-      const ui = await run(commands.addCluster, { picks, inputs: ['single'] });
+      const ui = await run(commands.addCluster, { picks, inputs: ['', 'single'] });
       assert.match(ui.told.join(), /Added single/);
       assert.doesNotMatch(ui.asked.join(), /Environments/);
     });
@@ -718,7 +718,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
           'Enter Manually',
           /^\$\(folder\)/,
         ],
-        inputs: ['p9', 'main, dev', 'typed'],
+        inputs: ['', 'p9', 'main, dev', 'typed'],
       });
       assert.equal(tries, 2);
       assert.match(ui.told.join(), /Added typed/);
