@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { RecordedBackup } from '../core/ports/backupFolder';
-import { backupFolderError, errnoOf } from './errors';
+import { backupFolderError, backupFolderErrors, errnoOf } from './errors';
 import { readSmallText } from './fs/smallFile';
 import { LAST_SCHEDULED_FILE } from './names';
 import { replaceFile } from './replaceFile';
@@ -22,7 +22,8 @@ const RECORD_FILE = `${LAST_SCHEDULED_FILE}.origins`;
 const SCHEDULED_FILE = `${LAST_SCHEDULED_FILE}.platform`;
 
 export async function readPlatformRecord(folder: string): Promise<RecordedBackup[]> {
-  const scheduled = await readEntries(join(folder, SCHEDULED_FILE));
+  // It has no pins, so its loss only keeps backups.
+  const scheduled = await readEntries(join(folder, SCHEDULED_FILE)).catch(() => []);
   const all: RecordedBackup[] = [
     ...scheduled.map((entry) => ({ ...entry, origin: 'schedule' as const })),
     ...(await readEntries(join(folder, RECORD_FILE))),
@@ -31,11 +32,18 @@ export async function readPlatformRecord(folder: string): Promise<RecordedBackup
 }
 
 async function readEntries(path: string): Promise<RecordedBackup[]> {
-  try {
-    return recordSchema.safeParse(JSON.parse(await readSmallText(path))).data ?? [];
-  } catch (error) {
-    if (error instanceof SyntaxError || errnoOf(error) === 'ENOENT') return [];
+  const text = await readSmallText(path).catch((error: unknown) => {
+    if (errnoOf(error) === 'ENOENT') return '[]';
     throw backupFolderError(error, 'Reading the record of backups on the platform', path, 'read');
+  });
+  try {
+    return recordSchema.parse(JSON.parse(text));
+  } catch (cause) {
+    throw backupFolderErrors.notReadable({
+      message: `${path}, the record of backups on the platform, is damaged.`,
+      next: 'Delete that file, and pin your backups on the platform again.',
+      cause,
+    });
   }
 }
 

@@ -181,7 +181,7 @@ export interface BackupFolder {
   writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
   /** Which backups on a platform we have made or pinned. Absent at a location for copies. */
   readonly platformRecord?: {
-    /** Oldest first. A missing or damaged record is empty, so that every backup is kept. */
+    /** Oldest first. A missing record is empty. @throws if it is damaged, because it may have had pins */
     read(cluster: string): Promise<RecordedBackup[]>;
     /** Replaces the record atomically. The caller has the cluster's lock. */
     write(cluster: string, backups: readonly RecordedBackup[]): Promise<void>;

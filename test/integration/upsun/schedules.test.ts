@@ -170,7 +170,7 @@ describe('Upsun (mock): schedules and the verdict', function () {
     const { backupFolder } = await site.cluster();
     await writeFile(join(backupFolder, 'shop', '.schedule.json.origins'), '[{');
     const second = await runNextDay();
-    await prune();
+    await site.refused(prune(), 'vault.notReadable');
     assertLeft(first, second);
   });
 
