@@ -268,7 +268,10 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.screenshot('token-field');
     await workbench.answer('', { expect: 'The token is stored' });
     await workbench.quickPickItem('CONSUL_HTTP_TOKEN').waitFor();
-    await workbench.quickInput().getByRole('button', { name: 'Back' }).click();
+    await workbench.page
+      .locator('.quick-input-widget:visible')
+      .getByRole('button', { name: 'Back' })
+      .click();
     await workbench.answer(guarded.address, { expect: 'Address' });
     const finishWith = async (token: string, encrypt: () => Promise<void>) => {
       await workbench.answer(token, { expect: 'The token is stored' });
