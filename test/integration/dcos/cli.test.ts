@@ -99,7 +99,7 @@ describe('The command line against the mock of DC/OS', function () {
     const text = (await call(['hosted', 'show', 'prod', made.id.slice(0, 12)])).out;
     assert.match(text, new RegExp(`^ID +${made.id}$`, 'm'));
     assert.match(text, /^DC\/OS version +2\.1$/m);
-    assert.match(text, /^Timestamp +\S+\.\d{9}Z$/m);
+    assert.match(text, /^Kept +Until /m);
     assert.match(text, /^marathon +ready$/m);
     await call(['hosted', 'show', 'prod', 'no-such-backup'], 2);
   });
