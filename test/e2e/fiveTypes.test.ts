@@ -48,7 +48,9 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
       await workbench.answer('prod', { expect: 'name for the cluster' });
       await workbench.pick('workspace');
       await workbench.notification('Added prod');
-      await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
+      const row = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
+      // Revealing the new row moves the focus, which would close a menu.
+      await row.and(workbench.page.locator('.selected')).waitFor();
       await workbench.hideNotifications();
     });
 

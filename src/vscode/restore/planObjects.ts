@@ -42,7 +42,6 @@ export async function openPlanObject(
     return;
   }
   const now = await openLiveContents(services, entry, scope);
-  if (now === undefined) return;
   try {
     const planned = await openSource(services, source, {
       server: entry.server,
