@@ -3,6 +3,14 @@ import * as z from 'zod';
 const count = z.number().int().nonnegative();
 const ids = z.array(z.string());
 
+const serviceUseSchema = z.object({
+  name: z.string(),
+  /** The volume's own node if a task runs there, else a node on which a task uses a volume of the same name. */
+  runsOn: z.string(),
+  /** The command that moves the service to the volume's node. */
+  moveBack: z.string().optional(),
+});
+
 const amountSchema = z.object({
   /** Files and links. For a project or a namespace, its objects. */
   files: count,
@@ -15,6 +23,10 @@ const amountSchema = z.object({
   instance: z.string().optional(),
   /** The node that was read, if each has other files for this place. */
   node: z.string().optional(),
+  /** For a volume of one node of a swarm: the services that mount it. */
+  services: z.array(serviceUseSchema).optional(),
+  /** For a stack: the IDs of its data and secrets. Each includes the IDs below it. */
+  needs: ids.optional(),
   /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
   isTransient: z.boolean().optional(),
   /** Only in backups of earlier releases: a server's files were left out, and its dump's tables are counted instead. */
@@ -53,6 +65,8 @@ const lackSchema = z.object({
   problem: z.string().optional(),
   /** Allowing the short pause would end it. */
   needsPause: z.boolean().optional(),
+  /** For `noSecretValue`: the fields of the configuration that would end it. */
+  needsFields: ids.optional(),
   /** For `dumpOnly`: the last rehearsal of such a dump. It is passed on, because the rehearsed backup may be pruned. */
   rehearsed: z.object({ at: z.iso.datetime({ offset: true }), isGood: z.boolean() }).optional(),
 });
@@ -99,6 +113,7 @@ export const inventorySchema = z.object({
 
 export type Inventory = z.infer<typeof inventorySchema>;
 export type Amount = z.infer<typeof amountSchema>;
+export type ServiceUse = z.infer<typeof serviceUseSchema>;
 export type SelectionRule = z.infer<typeof selectionRuleSchema>;
 export type Lack = z.infer<typeof lackSchema>;
 export type DatabaseEntry = z.infer<typeof databaseSchema>;
@@ -136,6 +151,7 @@ export type LackCause =
   | 'imageNotSaved'
   | 'notExported'
   | 'secretNotStored'
+  | 'noSecretValue'
   | 'changedWhileRead'
   | 'unusedExclusion';
 

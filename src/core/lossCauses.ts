@@ -7,7 +7,7 @@ import type { Amount } from './inventory';
  * - `replaced`: it was created again, with other contents.
  * - `dropped`, `tablesLost`: a server no longer has a database, or most of its tables.
  * - `unlabelled`: it exists, but its labels no longer select it.
- * - `moved`: it was read on another node, which has other files.
+ * - `moved`: it was read on another node, or its service now runs on one, which has other files.
  */
 export const ALARMS = [
   'unmounted',

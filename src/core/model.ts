@@ -79,6 +79,8 @@ export interface ClusterStatus {
   origin?: Record<string, string>;
   /** The IDs of the volumes and namespaces that exist now. */
   existing?: string[];
+  /** The nodes whose data can't be looked at. */
+  unreachedNodes?: string[];
   /** The workloads that a backup or a restore has stopped, and not started again. Absent if there is none. */
   stopped?: string[];
 }

@@ -78,8 +78,8 @@ export function newBackupSheet(
       halfRestored && halfRestoredNotice(cluster),
       ...gaps.map((gap): Notice => ({ tone: 'warning', title: gap.text, ...pickNextStep(gap) })),
       ...inventoryReasons(manifest, cluster)
-        // The notes name the images that were left out on request.
-        .filter(({ code }) => code !== 'imageNotSaved')
+        // The notes name the images and the values of secrets that were left out.
+        .filter(({ code }) => code !== 'imageNotSaved' && code !== 'noSecretValue')
         .map((one): Notice => ({ tone: 'warning', title: one.text, ...pickNextStep(one) })),
       undecided && { tone: 'warning', ...undecided },
       notUnderstoodNotice(manifest.verification?.notUnderstood),

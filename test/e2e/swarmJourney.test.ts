@@ -216,7 +216,7 @@ describe('A person with a Docker swarm @repeatable', function () {
       .waitFor();
   });
 
-  it('is warned of a new folder, includes it with the keyboard, and is restorable again', async () => {
+  it('is warned of a new folder, includes it with the keyboard, and then lacks only a secret', async () => {
     await workbench.runCommand('View: Close All Editors');
     await workbench.hideNotifications();
     await mount('gallery', 'photos');
@@ -237,6 +237,6 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.page.keyboard.press('Enter');
     await workbench.row(VIEW, /^prod.*1 folder not backed up yet/);
     await workbench.answerNotification('include 1 folder, and exclude 1 folder', 'Back Up Now');
-    await workbench.row(VIEW, /^prod.*Restorable/);
+    await workbench.row(VIEW, /^prod.*secret without its value/);
   });
 });

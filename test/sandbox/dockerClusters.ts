@@ -86,7 +86,9 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
     // Its backups lack a volume that is now selected, so the swarm is at risk until it is backed up.
     addHistory: (target) =>
       inThePast(target, { ...entry, excludeVolumes: ['shop_reports'] }, async (swarm) => {
-        await swarm.backUp(daysAgo(26.3), { label: 'first-deployment' });
+        const first = await swarm.backUp(daysAgo(26.3), { label: 'first-deployment' });
+        // The sample is not encrypted, so the value of its secret is left out.
+        await swarm.acknowledge(first);
         await update('--label-add', 'release=4.2', 'shop_web');
         await swarm.backUp(daysAgo(5));
         await update('--label-add', 'team=reports', 'shop_nightly');

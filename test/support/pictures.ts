@@ -141,6 +141,9 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
 
 async function swarm(shoot: TakeScreenshot): Promise<void> {
   const { engine, stop } = await startShop();
+  // A secret without its value would put the cluster at risk.
+  await engine.docker('service', 'update', '--secret-rm', 'shop_key', 'shop_web');
+  await engine.docker('secret', 'rm', 'shop_key');
   const clusters = { prod: { system: 'swarm', host: engine.host } };
   const window = await openWorkbench({ files: { [CONFIG]: JSON.stringify({ clusters }) } });
   const page = window.customEditorFrame();

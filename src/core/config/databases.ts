@@ -1,6 +1,7 @@
 import type { SystemDefinition } from '../ports';
 import { editConfig } from './edit';
 import type { ClusterConfig } from './parse';
+import { clusterSchema } from './schema';
 
 /** An object with settings turns dumps on too. */
 export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): boolean {
@@ -12,12 +13,12 @@ export function withDumpsOn(text: string, config: Pick<ClusterConfig, 'name' | '
   return areDumpsOn(config) ? text : editConfig(text, ['clusters', config.name, 'databases'], true);
 }
 
-/** The fields that protect databases in the entry of a new cluster. */
-export function newDatabaseFields({ capabilities }: SystemDefinition): {
-  databases?: true;
-  pause?: true;
-} {
-  return capabilities.databases === undefined ? {} : { databases: true, pause: true };
+/** The fields that protect databases and secrets in the entry of a new cluster. */
+export function newClusterFields(system: SystemDefinition): Record<string, true> {
+  return {
+    ...(system.capabilities.databases && { databases: true, pause: true }),
+    ...('secretValues' in clusterSchema(system).shape && { secretValues: true }),
+  };
 }
 
 /** Returns the text of a configuration in which a cluster is rehearsed each week. */

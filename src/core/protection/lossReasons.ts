@@ -4,6 +4,7 @@ import { advise, cliOnly, nextStep, type Advice } from '../advice';
 import { isDumpId, isInDump, pathInDump } from '../dumpId';
 import type { Inventory, Loss } from '../inventory';
 import type { Alarm } from '../lossCauses';
+import { volumeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
 import { acknowledgeCause, backUpAgain } from './reasons';
 import type { AdvisedCluster, ProtectionReason, Words } from './reasons';
@@ -67,6 +68,8 @@ export function lossReason(
   losses: readonly KeptLoss[],
   cluster: AdvisedCluster,
 ): ProtectionReason {
+  if (cause === 'moved' && losses.every(({ loss }) => loss.services))
+    return movedServicesReason(losses, cluster);
   const { name, mode } = cluster;
   const { label, text, fix } = LOSS_WORDS[cause];
   const names = losses.map(({ loss }) => lossText(loss));
@@ -80,6 +83,34 @@ export function lossReason(
     text: `${text}: ${truncatedListText(names)}. ${keptText(losses)}`,
     ...nextStep(
       advise`${fix}${databaseRestore(losses, name)}, and ${backUpAgain(name, mode)}. If this was intended, run ${acknowledgeCause(cluster, ids, cause)}.${normal}`,
+    ),
+  };
+}
+
+/** The volumes are intact, and may be newer than any backup. So the advice is never a restore. */
+function movedServicesReason(
+  losses: readonly KeptLoss[],
+  cluster: AdvisedCluster,
+): ProtectionReason {
+  const ids = [...new Set(losses.map(({ loss }) => loss.id))];
+  const moves = losses.flatMap(({ loss: { id, services = [] } }) =>
+    services.map((service) => ({ ...service, id, node: volumeOf(id).node })),
+  );
+  const texts = moves.map(
+    ({ name, node, runsOn, id }) =>
+      `The service ${name} has moved to ${runsOn}, but its data is still on ${node}, in ${id}.`,
+  );
+  const steps = moves.map(({ name, node, moveBack }) =>
+    moveBack === undefined
+      ? `Move the replica of ${name} back to ${node}, or copy its files to the new node.`
+      : `To move ${name} back, run "${moveBack}" on a manager.`,
+  );
+  return {
+    code: 'emptied',
+    label: 'service moved away from data',
+    text: texts.join(' '),
+    ...nextStep(
+      advise`${[...new Set(steps)].join(' ')} Then ${backUpAgain(cluster.name, cluster.mode)}. If the move was intended, run ${acknowledgeCause(cluster, ids, 'moved')}.`,
     ),
   };
 }

@@ -3,6 +3,7 @@ import type { Inventory, Loss } from '../inventory';
 import { isAlarm, type LossCause } from '../lossCauses';
 import type { MovedPlace } from '../ports/backupFolder';
 import { lossIn, sizeOf, type State } from './lossRules';
+import { withMovedServices } from './movedServices';
 
 interface Comparison {
   /** What the previous backup has stored, and when it was made. */
@@ -52,7 +53,13 @@ export function findLosses(earlier: readonly State[], comparison: Comparison): L
   });
   // A database is waited for only as long as its place is.
   const places = new Set([...Object.keys(comparison.now), ...losses.map(({ id }) => id)]);
-  return losses.filter(({ cause, place }) => cause !== 'unread' || !place || places.has(place));
+  const awaited = losses.filter(
+    ({ cause, place }) => cause !== 'unread' || !place || places.has(place),
+  );
+  return withMovedServices(awaited, states, {
+    ...comparison,
+    isRestoredSince: (time, id) => isRestoredSince(time, id, comparison),
+  });
 }
 
 function absenceOf(was: State, isAllGone: boolean, comparison: Comparison): LossCause {

@@ -57,8 +57,8 @@ export function nextInventory(
   const measured = Object.entries(found.stored).filter(([id]) => !isHalfRestored(id));
   // What is not known this time stays as it was.
   const amounts = measured.map(([id, amount]): [string, Amount] => {
-    const { mount, inner } = { ...before[id], ...amount };
-    return [id, { ...amount, ...defined({ mount, inner }) }];
+    const { mount, inner, services } = { ...before[id], ...amount };
+    return [id, { ...amount, ...defined({ mount, inner, services }) }];
   });
   // Others than the owner of the backups can change a label. So only a changed selector is a decision.
   const isUnlabelled = (id: string) => {

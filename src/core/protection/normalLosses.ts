@@ -26,7 +26,7 @@ export function withNormalLossesCleared(
   const isNormal = (loss: Loss) =>
     loss.cause === 'cleared' ||
     isDrained(loss) ||
-    isRotated(loss) ||
+    (loss.cause === 'emptied' && isLogsOrCache(loss)) ||
     acknowledged.some(({ id, cause }) => id === loss.id && cause === loss.cause);
   const normal = losses.filter(isNormal).sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   const lastOfPlaces = new Map(normal.map((loss) => [loss.id, { ...loss, cause: 'cleared' }]));
@@ -38,6 +38,6 @@ function isDrained({ isVolatile, cause }: Loss): boolean {
   return isVolatile === true && canBeNormal(cause) && cause !== 'replaced';
 }
 
-function isRotated({ id, cause, hasDatabase }: Loss): boolean {
-  return cause === 'emptied' && !hasDatabase && LOGS_OR_CACHE.test(id) && !LOG_OF_RECORDS.test(id);
+export function isLogsOrCache({ id, hasDatabase }: Pick<Loss, 'id' | 'hasDatabase'>): boolean {
+  return !hasDatabase && LOGS_OR_CACHE.test(id) && !LOG_OF_RECORDS.test(id);
 }

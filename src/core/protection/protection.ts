@@ -89,6 +89,7 @@ export function protectionOf(
     ...gapsWith('gap'),
   ];
   problems.push(...newPlaces(cluster, judged, problems), ...unsafeDatabases(stored, problems));
+  problems.push(...unsafeDependents(stored, problems));
   // It may be the last good state of a server, so the server's own reason must end first. Acknowledging does not end a crash.
   const needsDumps =
     problems.some(({ cause = '' }) => UNDUMPED.includes(cause)) ||
@@ -198,6 +199,18 @@ function unsafeDatabases(
   return Object.entries(stored).flatMap(([database, { place }]) => {
     const reason = unsafe.find(({ id }) => id === place)?.reason;
     return reason ? unprotected([database], reason) : [];
+  });
+}
+
+/** A stack is protected only if its data is. */
+function unsafeDependents(
+  stored: Inventory['stored'],
+  problems: readonly Protection[],
+): Protection[] {
+  return Object.entries(stored).flatMap(([dependent, { needs = [] }]) => {
+    const isNeeded = (id: string) => needs.some((need) => `${id}/`.startsWith(`${need}/`));
+    const reason = problems.find((problem) => problem.reason && isNeeded(problem.id))?.reason;
+    return reason ? unprotected([dependent], reason) : [];
   });
 }
 

@@ -174,6 +174,11 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
     text: 'The backup is not encrypted, so it lacks the values of these secrets',
     fix: 'Turn encryption on, and export again.',
   },
+  noSecretValue: {
+    label: 'secret without its value',
+    text: 'The backup lacks the values of these secrets, so a restore into a new cluster asks for them',
+    fix: 'Store these values in another place.',
+  },
   changedWhileRead: {
     label: 'files changed while read',
     text: 'These files changed while they were read, so they may be damaged in the backup',
@@ -213,7 +218,8 @@ export function lackReason(
 ): ProtectionReason {
   const isKnown = Object.hasOwn(LACK_WORDS, cause);
   const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
-  const names = lacks.map(({ id, detail }) => {
+  const named = cause === 'notReached' ? groupedByNode(lacks) : lacks;
+  const names = named.map(({ id, detail }) => {
     if (cause === 'unusedExclusion') return detail ?? id;
     return detail === undefined ? id : `${id} (${detail})`;
   });
@@ -224,7 +230,9 @@ export function lackReason(
   const explained = problems.length > 1 ? problems.slice(0, MAX_NAMED).map(whose) : problems;
   const dumps = UNDUMPED.includes(cause) ? lastDumpsText(cluster.inventory?.lost ?? []) : undefined;
   const needsPause = lacks.some((lack) => lack.needsPause);
-  const step = lackStep(cause, fix, { needsPause, hasProblem: problems.length > 0 }, cluster);
+  const step =
+    secretsStep(lacks, cluster) ??
+    lackStep(cause, fix, { needsPause, hasProblem: problems.length > 0 }, cluster);
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
@@ -232,6 +240,29 @@ export function lackReason(
     ...nextStep(advise`${step} If this is intended, run ${acknowledgeCause(cluster, ids, cause)}.`),
     ...(needsPause && { needsPause }),
   };
+}
+
+/** Names a node once, with the places that are known to be on it. */
+function groupedByNode(lacks: readonly Lack[]): Lack[] {
+  const nodeOf = ({ id }: Lack) => `node/${id.split('/')[1] ?? ''}`;
+  return lacks.flatMap((lack) => {
+    if (nodeOf(lack) !== lack.id) return lacks.some(({ id }) => id === nodeOf(lack)) ? [] : lack;
+    const places = lacks.filter((other) => other !== lack && nodeOf(other) === lack.id);
+    const ids = places.map(({ id }) => id);
+    const detail = ids.length > 0 ? `with ${truncatedListText(ids)}` : 'its data is not known';
+    return { ...lack, detail };
+  });
+}
+
+function secretsStep(lacks: readonly Lack[], { name, mode }: AdvisedCluster): Advice | undefined {
+  const fields = lacks.flatMap(({ needsFields = [] }) => needsFields);
+  if (fields.length === 0) return undefined;
+  const backUp = backUpAgain(name, mode);
+  const field = '"secretValues": true for the cluster in the configuration';
+  if (!fields.includes('encryption')) return advise`Set ${field}, and ${backUp}.`;
+  const encrypt = commandPart('encrypt', `manage passphrase ${shellWord(name)} --turn-on`);
+  const setField = fields.includes('secretValues') ? `, set ${field}` : '';
+  return advise`Turn encryption on with ${encrypt}${setField}, and ${backUp}.`;
 }
 
 function lackStep(

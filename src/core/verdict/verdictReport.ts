@@ -64,6 +64,8 @@ export function verdictHeadline({ state, backupId, ageSeconds, reasons }: Verdic
   const made = ageSeconds === undefined ? '' : `, made ${ageText(0, ageSeconds * 1000)}`;
   if (reasons.some(({ code }) => code === 'rehearsalFailed'))
     return `At risk: backup ${backupId}${made && `${made},`} could not be restored in its rehearsal.`;
+  if (state === 'atRisk' && reasons.some(({ code }) => code === 'notReached'))
+    return `At risk: backup ${backupId}${made && `${made},`} does not cover all nodes.`;
   const title = state === 'atRisk' ? 'At risk, but restorable' : VERDICT_TITLES[state];
   return `${title} from backup ${backupId}${made}.`;
 }

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rm } from '../../backupFolder/fs/retryingFs';
 import { advise, commandPart } from '../../core/advice';
+import { missingObjectsOf } from '../../core/backups/halfRestored';
+import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
 import { ContentsReader } from '../../core/contents/contentsReader';
 import {
   coreErrors,
@@ -64,6 +66,7 @@ interface Rehearsed extends RehearsalResult {
   untested: string[];
 }
 
+const ABSENCES = ['notReached', 'folderSkipped', 'noSecretValue'];
 const SYSTEM_FAULT = 'core.checkAfterRestore';
 const DATABASE_FAULT = 'database.notRestorable';
 
@@ -89,6 +92,7 @@ export async function rehearseBackup(
   assertNoneCrashed(stored);
   const databases = [...(system.databases ?? []), ...started.databases];
   const notes = [
+    ...lackNotes(stored),
     ...system.notes,
     ...started.notes,
     ...unstartedNotes(stored),
@@ -111,6 +115,20 @@ function assertNoneCrashed({ backup }: StoredSource): void {
   const crashed = reasons.find(({ code }) => code === 'databaseCrashed');
   if (crashed)
     throw databaseErrors.notRestorable({ message: `${crashed.text} Start or restore them first.` });
+}
+
+/** A rehearsal compares only what the backup has, so it passes without these. */
+function lackNotes({ backup }: StoredSource): string[] {
+  if (backup === undefined) return [];
+  const { manifest } = backup;
+  const lacks = (manifest.inventory?.lacking ?? []).filter(({ cause }) => ABSENCES.includes(cause));
+  const names = [
+    ...(missingObjectsOf(manifest) ?? []),
+    ...undecidedFoldersOf(manifest).map(({ path }) => path),
+    ...lacks.map(({ id, cause }) => (cause === 'noSecretValue' ? `the value of ${id}` : id)),
+  ];
+  if (names.length === 0) return [];
+  return [`Not in the backup, and so not rehearsed: ${truncatedListText(names)}.`];
 }
 
 function unstartedNotes({ backup }: StoredSource): string[] {

@@ -12,7 +12,7 @@ import { callEngine } from './engine/callEngine';
 import type { Environment, ReachedEngines } from './cluster/engines';
 import { stoppedServiceWarnings } from './cluster/stoppedServices';
 import { readInterruptedRuns } from './helperContainers/runJournal';
-import { isLeaderlessError, sharedHostNameNotes, swarmHealth } from './cluster/nodes';
+import { isLeaderlessError, nodeNames, sharedHostNameNotes, swarmHealth } from './cluster/nodes';
 import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
@@ -37,6 +37,7 @@ import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './restore/undo/replaceConfig';
 import { dockerSite } from './restore/places/site';
 import { interruptedStops, migrateStops } from './restore/places/earlierJournals';
+import { unreachedNodes } from './inventory/volumes';
 import { existingPlaces } from './inventory/existingPlaces';
 
 /** Creates the adapter for Docker and Docker Swarm, which uses the Engine API and Docker's own environment variables. */
@@ -184,7 +185,13 @@ export async function readStatus(
     warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedNames);
     // Nodes that share a host name have other names in a backup.
     const existing = sharedNames.length === 0 && (await places());
-    return { ...common, ...existing, ...swarmHealth(reached, nodeList) };
+    const unreached = unreachedNodes(reached, nodeNames(nodeList));
+    return {
+      ...common,
+      ...existing,
+      ...(unreached.length > 0 && { unreachedNodes: unreached }),
+      ...swarmHealth(reached, nodeList),
+    };
   } catch (error) {
     if (!isLeaderlessError(error)) throw error;
     return { ...common, ...swarmHealth(reached, undefined) };

@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import type { SecretLookup } from '../../core/config/secrets';
 import { withServer } from '../../runtime/cluster/clusterEntry';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
-import { newDatabaseFields } from '../../core/config/databases';
+import { newClusterFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
 import { newPauseText } from '../../core/protection/allowPause';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -89,7 +89,7 @@ export async function askAndAddCluster(services: Services, machine: Machine) {
   }
   await writeClusterEntry(services, {
     ...cluster,
-    entry: { ...cluster.entry, ...newDatabaseFields(cluster.system) },
+    entry: { ...cluster.entry, ...newClusterFields(cluster.system) },
   });
 
   void finishWalkthroughStep('add');

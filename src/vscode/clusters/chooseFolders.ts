@@ -12,6 +12,7 @@ import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { unreachedNodesText } from '../../sheets/unreachedNodes';
 import { pickFolders } from './pickFolders';
 
 const hasFolders = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.mounts, {
@@ -29,7 +30,10 @@ export async function chooseFolders(services: Services, argument?: ClusterArgume
   const rows = await measure(services, entry, title);
   if (rows === undefined) return;
   if (rows.length === 0) {
-    const text = `${name} mounts no folders that can be backed up.`;
+    const status = entry.health.state === 'known' ? entry.health.status : undefined;
+    const text =
+      unreachedNodesText('mounted folders', status) ??
+      `${name} mounts no folders that can be backed up.`;
     notify(services.ui.info, text, [BACK_UP.button, BACK_UP.command, { entry }]);
     return;
   }

@@ -3,6 +3,7 @@ import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { BackupScope } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
 import { systemById } from '../../systems/registry';
+import { valueAt } from '../../systems/shared/jsonValues';
 import { editorErrors } from '../editorErrors';
 import type { Services } from '../services';
 import { fitDialog } from '../ui/messages/dialog';
@@ -76,7 +77,11 @@ function sensitiveAccessOf(
   scope: BackupScope | undefined,
 ): SensitiveAccess | undefined {
   const definition = systemById(connected.system);
-  const parts = secretParts(definition, scope).map(({ title }) => `The backup contains: ${title}.`);
+  const storesValues =
+    valueAt(connected.connection, 'secretValues') === true && encryption.kind !== 'none';
+  const parts = secretParts(definition, storesValues ? { parts: ['secrets'] } : scope).map(
+    ({ title }) => `The backup contains: ${title}.`,
+  );
   const commands = (definition?.commands?.(connected.connection) ?? []).map(
     (command) => `A container runs: ${command}`,
   );

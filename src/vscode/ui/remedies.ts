@@ -83,6 +83,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   imageNotSaved: REVIEW,
   notExported: REVIEW,
   secretNotStored: REVIEW,
+  noSecretValue: REVIEW,
   changedWhileRead: REVIEW,
   unusedExclusion: REVIEW,
   undated: BACK_UP,

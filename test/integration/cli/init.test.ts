@@ -177,7 +177,13 @@ describe('init, on a machine without an outside connection', function () {
     assert.match(await readFile(file, 'utf8'), /^\/\/ Mine\./);
     assert.deepEqual(await clusters(), {
       old: { system: 'unknown' },
-      docker: { system: 'swarm', host: engine.host, databases: true, pause: true },
+      docker: {
+        system: 'swarm',
+        host: engine.host,
+        databases: true,
+        pause: true,
+        secretValues: true,
+      },
       prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
     });
   });

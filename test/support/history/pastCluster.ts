@@ -7,6 +7,7 @@ import { fromErrorInfo } from '../../../src/core/errors';
 import type { Manifest } from '../../../src/core/model';
 import { backUp } from '../../../src/core/operations/backup/backup';
 import type { BackupSource, RunContext } from '../../../src/core/ports';
+import { withAcknowledgement } from '../../../src/core/protection/acknowledge';
 import { systemById, systems } from '../../../src/systems/registry';
 import { silentLog } from '../../integration/operations/support';
 import { temporaryFolder } from '../../programs/folders';
@@ -46,6 +47,8 @@ export interface HistoryTarget {
 export interface PastCluster {
   /** Without a label, the backup counts as a run of `DAILY_POLICY`. */
   backUp(time: Date, options?: { label?: string; pin?: boolean }): Promise<Manifest>;
+  /** Accepts what the backup lacks. Later backups pass that on. */
+  acknowledge(backup: Manifest): Promise<void>;
   rehearse(backup: Manifest): Promise<void>;
 }
 
@@ -81,6 +84,15 @@ export async function inThePast<T>(
         if (pin) await deps.backupFolder.update(id, (manifest) => ({ ...manifest, pin }));
         newest = Math.max(newest, time.getTime());
         return backup.manifest;
+      }),
+
+    acknowledge: ({ id, inventory = { stored: {} } }) =>
+      withClusterDependencies(cluster, options, silentLog, async (deps) => {
+        const accepted = withAcknowledgement(inventory, {
+          places: inventory.lacking ?? [],
+          how: 'once',
+        });
+        await deps.backupFolder.update(id, (manifest) => ({ ...manifest, inventory: accepted }));
       }),
 
     async rehearse({ id, created }) {

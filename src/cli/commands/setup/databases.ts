@@ -8,6 +8,7 @@ import { changeConfigFile } from '../../../runtime/setup/configFiles';
 import type { WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { listDatabases, printDatabases, tryListingDatabases } from '../../init/initDatabases';
+import { warnOfUnreachedNodes } from '../../init/warnOfUnreachedNodes';
 import { listStoredBackups } from '../../lookup/allBackups';
 import { requireSystem } from '../../secrets';
 
@@ -43,7 +44,9 @@ export function databasesCommand(program: Command, withCli: WithCli): void {
           const databases = await (isChange ? tryListingDatabases : listDatabases)(cli, config);
           const dumps = areDumpsOn(config);
           out.document({ cluster: name, dumps, pause: isPauseOn(config), databases });
-          if (databases?.length === 0) out.text(`No database was found in "${name}".\n`);
+          const isPartial = databases && (await warnOfUnreachedNodes(cli, config, 'databases'));
+          if (databases?.length === 0 && !isPartial)
+            out.text(`No database was found in "${name}".\n`);
           printDatabases(cli, databases);
           const obstacle = dumpsObstacle(config, system);
           if (obstacle !== undefined) out.alert(obstacle);

@@ -14,6 +14,7 @@ import {
   undecidedRows,
   warnOfUndecided,
 } from '../../init/decideFolders';
+import { warnOfUnreachedNodes } from '../../init/warnOfUnreachedNodes';
 import { collectValues } from '../../options/restoreChoices';
 import { requireSystem } from '../../secrets';
 
@@ -50,7 +51,7 @@ export function foldersCommand(program: Command, withCli: WithCli): void {
 
 async function listAndAsk(cli: Cli, config: ClusterConfig, folders: MountedFolders): Promise<void> {
   const found = await listFolders(cli, config);
-  printFolders(cli, config, found);
+  await printFolders(cli, config, found);
   const { include } = await askAboutFolders(cli, config, folders, undecidedRows(found));
   if (include.length > 0) noteBackUp(cli, config);
 }
@@ -70,7 +71,7 @@ async function showEffect(
     cli.out.document({ cluster: config.name });
     return;
   }
-  printFolders(cli, config, found);
+  await printFolders(cli, config, found);
   warnOfUndecided(cli, config, undecidedRows(found));
   const unused = include.filter((path) => !found.some((one) => isAtOrBelow(one.path, path)));
   for (const path of unused) {
@@ -89,10 +90,16 @@ async function readAgain(cli: Cli, config: ClusterConfig): Promise<ClusterConfig
   return parsed?.clusters.find(({ name }) => name === config.name) ?? config;
 }
 
-function printFolders({ out }: Cli, { name }: ClusterConfig, folders: SurveyedFolder[]): void {
-  out.document({ cluster: name, folders });
-  if (folders.length === 0) out.text(`"${name}" mounts no folders that can be backed up.\n`);
-  else out.sheet({ tables: [foldersTable(folders)] });
+async function printFolders(
+  cli: Cli,
+  config: ClusterConfig,
+  folders: SurveyedFolder[],
+): Promise<void> {
+  const { out } = cli;
+  out.document({ cluster: config.name, folders });
+  const isPartial = await warnOfUnreachedNodes(cli, config, 'mounted folders');
+  if (folders.length > 0) out.sheet({ tables: [foldersTable(folders)] });
+  else if (!isPartial) out.text(`"${config.name}" mounts no folders that can be backed up.\n`);
 }
 
 function noteBackUp({ out }: Cli, { name }: ClusterConfig): void {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
-import { newDatabaseFields } from '../../../core/config/databases';
+import { newClusterFields } from '../../../core/config/databases';
 import { addCluster } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
@@ -218,7 +218,7 @@ async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
   const entry = {
     system: system.id,
     ...withSecretReferences(name, fields),
-    ...newDatabaseFields(system),
+    ...newClusterFields(system),
   };
   const before = (await readConfigText(file))?.text ?? '';
   const text = addCluster(before, name, entry);

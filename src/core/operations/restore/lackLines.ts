@@ -10,6 +10,7 @@ const OTHER_CAUSES = new Set([
   ...UNDUMPED,
   'imageNotSaved',
   'noFiles',
+  'noSecretValue',
   'notFound',
   'unusedExclusion',
   'stopped',

@@ -1,6 +1,9 @@
 import { storeNotes, type Note } from '../archive/notes';
 import { assertContentCount } from '../../../core/incremental/contentCount';
 import { defined } from '../../../core/util/defined';
+import type { ServiceUse } from '../../../core/inventory';
+import { applicableEntries } from '../../../core/sheet';
+import { readServiceUses } from '../inventory/serviceUses';
 import type { Manifest } from '../../../core/model';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import { hasCode, messageOf } from '../../../core/errors';
@@ -84,6 +87,10 @@ export interface BackupPlan extends Pick<
   local: DockerEngine | undefined;
   /** The parts that are read from running services. */
   serviceParts: ServiceParts;
+  /** By the ID of a volume. */
+  serviceUses: ReadonlyMap<string, ServiceUse[]>;
+  /** The fields that the configuration lacks to store the values of a swarm's secrets. */
+  secretsNeed: string[];
   raft: { engine: DockerEngine; path: string } | undefined;
   /** The Docker version. */
   version: string | undefined;
@@ -105,6 +112,12 @@ export async function planBackup(
   const reached = await connections.reach(signal, log);
   // A restore deletes no image, and a comparison reads none.
   const parts = requestedParts(scope).filter((part) => part !== 'images' || !request.purpose);
+  const secretsNeed = applicableEntries<string>([
+    (request.encryption?.kind ?? 'none') === 'none' && 'encryption',
+    connections.connection.secretValues !== true && 'secretValues',
+  ]);
+  const addsSecrets = secretsNeed.length === 0 && !request.purpose && parts.includes('definitions');
+  if (addsSecrets && !parts.includes('secrets')) parts.splice(1, 0, 'secrets');
   const notes: Note[] = await checkClusterType(connections, reached.main, signal);
   const objects = await readCluster(reached, parts, notes, signal);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
@@ -246,6 +259,8 @@ export async function planBackup(
       (one) => isOnThisMachine(connections, one) && !connections.folderNames.isDesktop,
     )?.engine,
     unusedExclusions: contents.unusedExclusions,
+    serviceUses: await readServiceUses(reached, cluster, places.contents, signal),
+    secretsNeed,
     serviceParts,
     raft,
     version: reached.main.info.ServerVersion,

@@ -11,6 +11,8 @@ import { patternId } from '../../../core/protection/selection';
 import { textAt } from '../../shared/jsonValues';
 import { findOwnContainerIds } from '../cluster/ownContainer';
 import { listOmissions } from '../objects/omissions';
+import { stackAmounts } from './stackAmounts';
+import { isMountedFile } from '../objects/mountedFiles';
 import { readLocalMounts } from './localMounts';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
@@ -25,7 +27,12 @@ export async function inventoryOf(
 ): Promise<FoundInventory> {
   const { connection } = connections;
   const { manifest } = plan;
-  const stored: Record<string, Amount> = { ...stacksOf(plan), ...amounts };
+  const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
+    [kind, node, name].filter((part) => part !== undefined).join('/');
+  const places = [...plan.definitions.map(({ id }) => id), ...manifest.left.map(idOf)];
+  const stored: Record<string, Amount> = { ...stackAmounts(plan.definitions, places), ...amounts };
+  for (const [id, services] of plan.serviceUses)
+    if (stored[id]) stored[id] = { ...stored[id], services };
   const hasData = manifest.parts.includes('volumes');
   const [local, mounts, outside] = await Promise.all([
     localMountsOf(plan, context.signal),
@@ -41,8 +48,6 @@ export async function inventoryOf(
       kind === 'volume' && plan.recentEngines.has(node) && textAt(value, 'CreatedAt');
     if (instance && stored[id]) stored[id] = { ...stored[id], instance };
   }
-  const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
-    [kind, node, name].filter((part) => part !== undefined).join('/');
   const data = manifest.left.filter(({ kind }) => ['volume', 'folder', 'node'].includes(kind));
   const isExcludedPath = matchesPatterns(connections.folders.exclude);
   const omitted = listOmissions(plan.omissions);
@@ -60,6 +65,7 @@ export async function inventoryOf(
         .filter(({ reason }) => reason === 'notReached')
         .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),
       ...outside,
+      ...secretsWithoutValues(plan),
       ...omitted.lacking,
       ...(local?.stale ?? []),
       ...plan.serviceParts.unsavedImages.map((name) => ({
@@ -92,12 +98,19 @@ async function localMountsOf({ local, groups, engineOf }: BackupPlan, signal: Ab
   return readLocalMounts(local, contents, signal);
 }
 
-/** A project that is down still has its volumes, but no containers and no Compose files. */
-function stacksOf({ definitions }: BackupPlan): Record<string, Amount> {
-  const stacks: Record<string, Amount> = {};
-  for (const { kind, stack } of definitions) {
-    if (stack === undefined || (kind !== 'container' && kind !== 'service')) continue;
-    (stacks[`stack/${stack}`] ??= { files: 0, bytes: 0 }).files++;
-  }
-  return stacks;
+/** A driver provides the values of its secrets again. The files of projects have their own rule. */
+function secretsWithoutValues({ definitions, serviceParts, secretsNeed }: BackupPlan): Lacks {
+  return definitions
+    .filter((definition) => definition.kind === 'secret' && !isMountedFile(definition))
+    .filter(
+      ({ id, value }) => !serviceParts.secrets.has(id) && !textAt(value, 'Spec', 'Driver', 'Name'),
+    )
+    .map(({ id, name }) => {
+      const problem = serviceParts.left.find((secret) => secret.name === name)?.message;
+      return {
+        id,
+        cause: 'noSecretValue',
+        ...(problem ? { problem } : { needsFields: secretsNeed }),
+      };
+    });
 }

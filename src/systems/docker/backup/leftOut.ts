@@ -120,13 +120,17 @@ export async function leftOutUnreachable(
   };
 }
 
-/** Returns one note for each object that was left out. */
+/** Returns one note for each object that was left out. That of a node includes its volumes and folders. */
 export function leftOutNotes({ left }: Pick<LeftOut, 'left'>): Note[] {
-  return left.map((one) => ({
-    kind: 'leftOut',
-    object: one.name,
-    text: `Left out: ${objectText(one)}. ${one.message}`,
-  }));
+  const isOn = (place: LeftOutObject, { kind, name }: LeftOutObject) =>
+    kind === 'node' && place.node === name;
+  return left
+    .filter((object) => !left.some((node) => isOn(object, node)))
+    .map((object) => {
+      const names = [object, ...left.filter((place) => isOn(place, object))].map(objectText);
+      const text = `Left out: ${names.join(', ')}. ${object.message}`;
+      return { kind: 'leftOut', object: object.name, text };
+    });
 }
 
 /** Returns notes on volumes that a chosen service mounts but that do not exist yet. */

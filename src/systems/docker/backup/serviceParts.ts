@@ -197,7 +197,7 @@ function secretNote(count: number): string[] {
   if (count === 0) return [];
   const subject = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
   return [
-    `${subject} not in the backup. A restore asks for them. To include them, add the part "secrets".`,
+    `${subject} not in the backup. A restore asks for them. To include them, encrypt the backups and set "secretValues": true.`,
   ];
 }
 

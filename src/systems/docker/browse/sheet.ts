@@ -180,9 +180,19 @@ function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefine
     ['Only', only?.map(({ kind, name }) => `${kind} ${name}`).join(', ')],
     ['Engine', `${engine.name}, ${engine.version}`, { detail: `API ${engine.apiVersion}` }],
     ['Swarm', swarm?.id, { as: 'code', detail: size }],
+    ['Swarm state', swarm && swarmStateText(manifest), { detail: swarm && RAFT_USE }],
     ['Autolock', swarm?.autolock && 'on'],
     ['Raft state', raft && `of ${raft.node}, ${raft.taken}`, { detail: locked }],
   ];
+}
+
+const RAFT_USE =
+  'The Raft state is needed only to keep the swarm’s ID, its certificates, and secrets whose values are not stored';
+
+function swarmStateText({ parts, only, raft }: SwarmManifest): string {
+  if (raft !== undefined) return 'Covered, with the Raft state';
+  if (!parts.includes('definitions')) return 'Not covered';
+  return only ? 'Covered only for the selected objects' : 'Covered by its definitions';
 }
 
 function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['error']): Notice {

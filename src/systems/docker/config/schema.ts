@@ -67,6 +67,12 @@ export const swarmConnectionSchema = z.object({
     'Volumes that are not backed up: `name` on every node, or `node/name`; `*` stands for any text. Such a ' +
       'backup is complete, and lists what was left out. `--only volume/NAME` backs up such a volume anyway.',
   ),
+  secretValues: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether encrypted backups contain the values of the swarm's secrets, which are read in running tasks. New clusters have it.",
+    ),
   swarmFolder: z
     .string()
     .min(1)

@@ -75,7 +75,9 @@ export async function findUnreachedVolumes(
   for (const { ServiceID, NodeID } of await listTasks(reached.manager.engine, signal)) {
     const service = services.get(ServiceID ?? '');
     if (service === undefined || !NodeID || reachedIds.has(NodeID)) continue;
-    const node = nodes.get(NodeID) ?? NodeID;
+    const node = nodes.get(NodeID);
+    // The history still has the tasks of a node that was removed.
+    if (node === undefined) continue;
     for (const name of sourcesOf(service)) {
       const key = `${node}/${name}`;
       const volume = found.get(key) ?? { node, name, services: [] };

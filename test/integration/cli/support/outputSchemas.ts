@@ -273,6 +273,7 @@ export const outputSchemas = {
             warnings: z.array(z.string()),
             origin: z.record(z.string(), z.string()).optional(),
             existing: z.array(z.string()).optional(),
+            unreachedNodes: z.array(z.string()).optional(),
           })
           .optional(),
         error: error.optional(),

@@ -61,6 +61,7 @@ const FIXES: Record<VerdictReason['code'], keyof typeof commands> = {
   folderSkipped: 'showProtection',
   projectFilesMissing: 'showProtection',
   notExported: 'showProtection',
+  noSecretValue: 'showProtection',
   secretNotStored: 'showProtection',
   changedWhileRead: 'showProtection',
   imageNotSaved: 'showProtection',

@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { RunningEngine } from '../../../programs/docker/engine';
+import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
+import { temporaryFolder } from '../../../programs/folders';
+import { waitFor } from '../../../programs/wait';
+import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { startAgent } from '../../agent/support/runningAgent';
+import { createService, inVolume } from '../support/adapterFixture';
+
+const encryption = { passphrase: { env: 'PASSPHRASE' } };
+
+describe('The verdict of a swarm whose stack has its data on a worker @repeatable', function () {
+  this.timeout(240_000);
+  let swarm: RunningSwarm;
+  let manager: RunningEngine;
+  let worker: RunningEngine;
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let at: CliWorkspace;
+
+  before(async () => {
+    folder = await temporaryFolder('verdict-nodes');
+    swarm = await startSwarm(2, { workers: 1 });
+    [manager = assert.fail(), worker = assert.fail()] = swarm.engines;
+    for (const engine of swarm.engines) await engine.importBusybox('shell:1');
+    const key = join(folder.path, 'key');
+    await writeFile(key, 'hush');
+    await manager.docker('secret', 'create', 'key', key);
+    await inVolume(worker, 'files', 'seq 1000 > orders');
+    await createService(manager, 'web', [
+      ...['--label', 'com.docker.stack.namespace=shop', '--secret', 'key'],
+      ...['--mount', 'source=files,target=/files', '--stop-grace-period', '0s'],
+      ...['--constraint', 'node.role==worker', '--no-resolve-image', '--update-monitor', '1s'],
+    ]);
+  });
+  after(() => Promise.all([swarm.stop(), folder.remove()]));
+
+  function configure(name: string, fields: object = {}): Promise<void> {
+    at = new CliWorkspace(join(folder.path, name), { PASSPHRASE: 'a passphrase for tests' });
+    const engines = [{ host: worker.host }];
+    return at.configure({ prod: { system: 'swarm', host: manager.host, engines, ...fields } });
+  }
+
+  /** Checks the exit code, and returns the output as one line. */
+  async function run(command: string, exitCode = 0): Promise<string> {
+    const { code, out, err } = await at.run(command.split(' '));
+    assert.equal(code, exitCode, out + err);
+    return (out + err).replace(/\s+/g, ' ');
+  }
+
+  it('says what is not known without the worker’s engine', async () => {
+    await configure('manager', { engines: [] });
+    await run('backup prod', 4);
+    const status = await run('status prod', 4);
+    assert.match(status, /does not cover all nodes/);
+    assert.match(status, /backed up: node\/\S+ \(with volume\/\S+\/files\)\./);
+    assert.match(status, /stack\/shop not protected node not reached/);
+    assert.match(await run('verify prod --restore'), /not rehearsed: volume\/\S+\/files/);
+    for (const subject of ['databases', 'folders']) {
+      const listed = await run(`manage ${subject} prod`);
+      assert.match(listed, new RegExp(`${subject} on ${worker.hostname} are not known`));
+      assert.doesNotMatch(listed, /No database was found|mounts no folders/);
+    }
+  });
+
+  it('reports a secret without its value until that is acknowledged', async () => {
+    await configure('plain', { secretValues: true });
+    await run('backup prod');
+    const status = await run('status prod', 4);
+    assert.match(status, /manage passphrase prod --turn-on", and back up/);
+    assert.match(status, /secret\/key not protected.*stack\/shop not protected/);
+    await run('repair prod --acknowledge secret/key --yes');
+    await run('backup prod');
+    assert.match(await run('status prod'), /stack\/shop protected/);
+  });
+
+  it('says on the backup’s page whether the swarm’s own state is covered', async () => {
+    await configure('page');
+    await run('backup prod');
+    await run('export prod ./exported.swarm.tar');
+    assert.match(
+      await run('show ./exported.swarm.tar'),
+      /Swarm state:? Covered by its definitions/,
+    );
+  });
+
+  it('reads no secret unless the configuration asks for it', async () => {
+    await configure('earlier', { encryption });
+    await run('backup prod');
+    assert.match(await run('status prod', 4), /Set "secretValues": true/);
+  });
+
+  it('is green after a scheduled backup with the values of secrets', async () => {
+    const policy = { schedules: [{ interval: '1d', count: 2 }] };
+    await configure('scheduled', { encryption, secretValues: true, policy });
+    const agent = startAgent(at);
+    try {
+      await agent.waitForOutput(/prod: made /);
+      assert.match(await run('status prod'), /stack\/shop protected/);
+    } finally {
+      await agent.end('SIGTERM');
+    }
+  });
+
+  it('says where the data of a moved service is, with a command that moves it back', async () => {
+    await configure('moved', { encryption, secretValues: true });
+    await run('backup prod');
+    await manager.docker('node', 'update', '--availability', 'drain', worker.hostname);
+    await manager.docker(
+      ...['service', 'update', '--constraint-rm', 'node.role==worker'],
+      ...['--constraint-add', `node.hostname != ${worker.hostname}`, 'web'],
+    );
+    await run('backup prod', 4);
+    const status = await run('status prod', 4);
+    assert.ok(status.includes(`its data is still on ${worker.hostname}`), status);
+    const [, command = assert.fail(status)] = /run "(docker [^"]+)"/.exec(status) ?? [];
+    const docker = `docker() { "${manager.cli}" --host "${manager.host}" "$@"; }`;
+    await promisify(execFile)('sh', ['-ec', `${docker}; ${command}`]);
+    await waitFor('the task', async () => (await worker.docker('ps', '-q')).trim() || undefined, {
+      timeoutMs: 60_000,
+    });
+    await run('backup prod');
+    await run('status prod');
+  });
+});
