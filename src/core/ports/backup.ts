@@ -20,6 +20,9 @@ export interface BackupRequest extends BackupChoices {
   repositories?: Repositories | undefined;
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
   purpose?: 'safety' | 'comparison';
+  isScheduled?: boolean;
+  /** The Raft index of the newest complete backup, to notice a server that has older data. */
+  newestIndex?: () => Promise<number | undefined>;
   /** A safety backup stores these, and reports them as its `tables`. */
   countedTables?: TablesByServer;
   /** Set for the safety backup of data. Each of its places that is not stored completely is `incomplete`. */

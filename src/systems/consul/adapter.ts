@@ -3,10 +3,11 @@ import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
 import {
   loadHttpSettings,
-  resolveTarget,
+  resolveTargets,
   type ConsulTarget,
   type Environment,
 } from './api/connection';
+import { chooseAgent } from './api/chooseAgent';
 import { ConsulClient } from './api/client';
 import type { ConsulConnections } from './connections';
 import { countClusterObjects, toInventory } from './inventory';
@@ -21,7 +22,7 @@ export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment)
 
 class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly connections: ConsulConnections;
-  readonly #clients: Promise<ConsulClient>[] = [];
+  readonly #clients: ConsulClient[] = [];
   #client: Promise<ConsulClient> | undefined;
   #wholeRestore: WholeRestore | undefined;
   #objectRestore: ObjectRestore | undefined;
@@ -30,23 +31,27 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     private readonly cluster: ConnectedCluster,
     private readonly env: Environment,
   ) {
-    this.connections = { name: cluster.name, client: () => this.#defaultClient() };
+    this.connections = { name: cluster.name, client: (signal) => this.#defaultClient(signal) };
   }
 
   readonly status: WholeAdapter['status'] = async ({ signal }) => {
-    const all = await readStatus(await this.#defaultClient(), signal);
+    const all = await readStatus(await this.#defaultClient(signal), signal);
     const { healthView: _, index: __, serverIds: ___, ...status } = all;
     return status;
   };
 
   readonly testAccess = async (_mode: unknown, { signal }: RunContext): Promise<void> =>
-    testSnapshotAccess(await this.#defaultClient(), signal);
+    testSnapshotAccess(await this.#defaultClient(signal), signal);
 
   readonly backup: WholeAdapter['backup'] = async (request, context) =>
-    (await import('./backup')).startBackup(await this.#defaultClient(), request, context);
+    (await import('./backup')).startBackup(
+      await this.#defaultClient(context.signal),
+      request,
+      context,
+    );
 
   readonly inventory: WholeAdapter['inventory'] = async ({ signal }): Promise<Inventory> => {
-    const client = await this.#defaultClient();
+    const client = await this.#defaultClient(signal);
     const status = await readStatus(client, signal);
     return toInventory(await countClusterObjects(client, status, signal), status.index);
   };
@@ -61,32 +66,33 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     (await this.#getWholeRestore()).check(request, secrets, context);
 
   readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>
-    (await this.#getObjectRestore()).plan(request, context);
+    (await this.#getObjectRestore(context)).plan(request, context);
 
   readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
-    (await this.#getObjectRestore()).apply(request, context);
+    (await this.#getObjectRestore(context)).apply(request, context);
 
   readonly close: WholeAdapter['close'] = async () => {
     const clients = this.#clients.splice(0);
     this.#client = undefined;
-    const closed = clients.map(async (client) => (await client.catch(() => undefined))?.close());
-    await Promise.all(closed);
+    await Promise.all(clients.map((client) => client.close()));
   };
 
   async #getWholeRestore(): Promise<WholeRestore> {
     const { WholeRestore } = await import('./restore/wholeRestore');
-    return (this.#wholeRestore ??= new WholeRestore((secrets) => this.#clientWithSecrets(secrets)));
+    return (this.#wholeRestore ??= new WholeRestore((secrets, signal) =>
+      this.#clientWithSecrets(secrets, signal),
+    ));
   }
 
   /** Planning and applying share one instance, because the writes depend on the state read for the plan. */
-  async #getObjectRestore(): Promise<ObjectRestore> {
+  async #getObjectRestore({ signal }: RunContext): Promise<ObjectRestore> {
     const { ObjectRestore } = await import('./restore/restoreObjects');
-    return (this.#objectRestore ??= new ObjectRestore(await this.#defaultClient()));
+    return (this.#objectRestore ??= new ObjectRestore(await this.#defaultClient(signal)));
   }
 
-  #defaultClient(): Promise<ConsulClient> {
+  #defaultClient(signal?: AbortSignal): Promise<ConsulClient> {
     if (this.#client === undefined) {
-      const opened = this.#openClient({});
+      const opened = this.#openClient({}, signal);
       this.#client = opened;
       // Do not cache the failure: an unreadable file may be readable next time.
       opened.catch(() => {
@@ -96,17 +102,26 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     return this.#client;
   }
 
-  #clientWithSecrets(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
-    return Object.keys(secrets).length === 0 ? this.#defaultClient() : this.#openClient(secrets);
+  #clientWithSecrets(
+    secrets: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<ConsulClient> {
+    return Object.keys(secrets).length === 0
+      ? this.#defaultClient(signal)
+      : this.#openClient(secrets, signal);
   }
 
-  #openClient(secrets: Readonly<Record<string, string>>): Promise<ConsulClient> {
-    const opened = (async () => {
-      const target = withSecrets(resolveTarget(this.cluster, this.env), secrets);
-      return new ConsulClient(target, await loadHttpSettings(target, this.env));
-    })();
-    this.#clients.push(opened);
-    return opened;
+  async #openClient(
+    secrets: Readonly<Record<string, string>>,
+    signal = new AbortController().signal,
+  ): Promise<ConsulClient> {
+    const clients: ConsulClient[] = [];
+    for (const configured of resolveTargets(this.cluster, this.env)) {
+      const target = withSecrets(configured, secrets);
+      clients.push(new ConsulClient(target, await loadHttpSettings(target, this.env)));
+    }
+    this.#clients.push(...clients);
+    return chooseAgent(clients, signal);
   }
 }
 

@@ -1,9 +1,11 @@
 import { defined } from '../../core/util/defined';
-import { coreErrors, hasCode } from '../../core/errors';
+import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { fixedPauses, retry } from '../../core/util/retry';
+import { shellWord } from '../../text/escape';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
+import { dataAgeOf, type DataAge } from './dataAge';
 import { consulErrors } from './errors';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
@@ -36,13 +38,18 @@ export async function startBackup(
   }
   const stale = request.mode === 'stale';
   context.progress({ phase: 'Checking the status of the cluster' });
+  // A backup folder that can't be listed must not stop a rescue.
+  const storedIndex = stale ? await request.newestIndex?.().catch(() => undefined) : undefined;
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
   const explain = timeTransfer(context);
   const { status, reply } = await sendRequest(client, context).catch((error: unknown) => {
     throw explain(error);
   });
   try {
-    const notes = stale ? checkStaleness(reply, client) : assertKnownLeader(reply, target.where);
+    if (!stale) assertKnownLeader(reply, target.where);
+    const { notes, incomplete }: DataAge = stale
+      ? dataAgeOf(reply, target, request)
+      : { notes: [], incomplete: [] };
     if (status.health !== 'healthy') {
       const note = `The cluster was ${unhealthyText(status)}`;
       notes.push(note);
@@ -58,8 +65,14 @@ export async function startBackup(
       needs: licenceNeeds('CONSUL', status.version),
       ...(Number.isSafeInteger(size) && size > 0 && { size }),
       notes,
-      // The core reads the notes once this has returned.
-      validate: (report) => void notes.push(...snapshotRemarks(report).map(remarkText)),
+      incomplete,
+      // The core reads both lists once this has returned.
+      validate(report) {
+        notes.push(...snapshotRemarks(report).map(remarkText));
+        // With a leader, a lower index is that of a new cluster.
+        if (status.health === 'noLeader' && (report.identity.index ?? 0) < (storedIndex ?? 0))
+          incomplete.push('writes that an earlier backup contains');
+      },
     };
   } catch (error) {
     reply.body.on('error', () => undefined).destroy();
@@ -72,7 +85,14 @@ async function requestFromAnyServer(
   context: RunContext,
 ): Promise<SnapshotResponse> {
   const status = await readStatus(client, context.signal);
-  return { status, reply: await requestSnapshot(client, true, context) };
+  try {
+    return { status, reply: await requestSnapshot(client, true, context) };
+  } catch (error) {
+    if (status.health !== 'noLeader' || !hasCode(error, /^consul\./)) throw error;
+    throw rewordError(error, () => ({
+      next: `A server that was restarted without a leader may make no snapshot, and accept no token. To copy its data folder instead, follow the steps of "cluster-backup repair ${shellWord(client.target.name)}".`,
+    }));
+  }
 }
 
 /** Retries once after a pause, because Consul still reports a lost leader for a few seconds. */
@@ -111,39 +131,14 @@ function assertHasLeader(status: ConsulStatus, where: string): void {
   throw consulErrors.noLeader({ message: `${where} has no leader. ${status.reason ?? ''}`.trim() });
 }
 
-function assertKnownLeader(reply: HttpReply, where: string): string[] {
-  if (reply.headers['x-consul-knownleader'] !== 'false') return [];
+function assertKnownLeader(reply: HttpReply, where: string): void {
+  if (reply.headers['x-consul-knownleader'] !== 'false') return;
   throw consulErrors.noLeader({
     message: `${where} lost its leader while it sent the snapshot, so the snapshot would not be consistent.`,
   });
 }
 
-/** Enforces the stale limit, and returns notes on how old the data is. */
-function checkStaleness(reply: HttpReply, client: ConsulClient): string[] {
-  const { where, staleLimit } = client.target;
-  const header = reply.headers['x-consul-lastcontact'];
-  const lastContactMs = Number(header ?? Number.NaN);
-  if (!Number.isFinite(lastContactMs)) return ['The server did not report how old its data was.'];
-  if (lastContactMs > staleLimit) {
-    throw consulErrors.staleTooOld({
-      message: `${where} last heard from a leader ${formatSeconds(lastContactMs)} ago; the limit is ${formatSeconds(staleLimit)}.`,
-    });
-  }
-  const notes: string[] = [];
-  if (reply.headers['x-consul-knownleader'] === 'false') {
-    notes.push('The server that made the snapshot knew no leader.');
-  }
-  if (lastContactMs > 0) {
-    notes.push(`Made by a server that had last heard from the leader ${lastContactMs} ms earlier.`);
-  }
-  return notes;
-}
-
 function unhealthyText(status: ConsulStatus): string {
   const state = status.health === 'noLeader' ? 'without a leader' : 'degraded';
   return `${state}. ${status.reason ?? ''}`.trim();
-}
-
-function formatSeconds(milliseconds: number): string {
-  return `${Math.round(milliseconds / 100) / 10} s`;
 }

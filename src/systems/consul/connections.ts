@@ -5,5 +5,5 @@ export interface ConsulConnections {
   /** The cluster's name in the configuration. */
   name: string;
   /** Opens the client on first use. The adapter closes it. */
-  client: () => Promise<ConsulClient>;
+  client: (signal?: AbortSignal) => Promise<ConsulClient>;
 }

@@ -56,17 +56,26 @@ export const TLS_VARIABLES: TlsVariables = {
   insecureSkipVerify: 'CONSUL_HTTP_SSL_VERIFY',
 };
 
+const addressSchema = nonEmptyText.superRefine((text, check) => {
+  const problem = addressProblem(text);
+  if (problem !== undefined) check.addIssue(problem);
+});
+
+/** CONSUL_HTTP_SSL does not apply to a list, so an address without a scheme would silently lose its TLS. */
+const listedAddressSchema = addressSchema.refine(
+  (text) => text.includes('://'),
+  'In a list, start each address with https://, http:// or unix://.',
+);
+
 /** The Consul-specific fields of a cluster in cluster-backup.jsonc. */
 export const consulConnectionSchema = z.object({
-  address: nonEmptyText
-    .superRefine((text, check) => {
-      const problem = addressProblem(text);
-      if (problem !== undefined) check.addIssue(problem);
-    })
+  address: z
+    .union([addressSchema, z.array(listedAddressSchema).min(1)])
     .optional()
     .describe(
       'Address of a Consul agent: `https://host:8501`, `http://host:8500`, `host:8500` or `unix:///path`. ' +
         'A path after the host is put in front of every request path. ' +
+        'Of a list of addresses, the first that responds with a leader is used. ' +
         'Default: the environment variable CONSUL_HTTP_ADDR, else 127.0.0.1:8500.',
     ),
   datacenter: nonEmptyText
@@ -93,7 +102,7 @@ export const consulConnectionSchema = z.object({
     .default(300)
     .describe(
       'For mode "stale": how long ago the server may have last heard from the leader, in seconds. ' +
-        'The default allows backups while an election fails, but not from a server that was cut off long ago.',
+        'With older data, a manual backup is marked as incomplete, and a scheduled backup fails.',
     ),
   timeouts: timeoutsField({
     prepare: seconds
@@ -106,6 +115,11 @@ export const consulConnectionSchema = z.object({
 });
 
 export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
+
+/** Empty if the environment decides. */
+export function configuredAddresses({ address = [] }: ConsulConnection): string[] {
+  return [address].flat();
+}
 
 /** The definition of HashiCorp Consul: everything that needs no connection. */
 export const consul: SystemDefinition = {
@@ -151,17 +165,18 @@ export const consul: SystemDefinition = {
   setup: consulSetup,
   find: async (env) => (await import('./find')).findConsul(env),
   secretBinding(connection) {
-    const { address, insecureSkipVerify } = consulConnectionSchema.parse(connection);
+    const entry = consulConnectionSchema.parse(connection);
     // Without a configured address, the user's environment decides, which no workspace file can change.
     const where =
-      address === undefined ? 'the address in CONSUL_HTTP_ADDR' : normalizeAddress(address);
-    return insecureSkipVerify ? `${where} (certificate not verified)` : where;
+      configuredAddresses(entry).map(normalizeAddress).join(', ') ||
+      'the address in CONSUL_HTTP_ADDR';
+    return entry.insecureSkipVerify ? `${where} (certificate not verified)` : where;
   },
   warnings(connection) {
     const entry = consulConnectionSchema.parse(connection);
-    const address = parseAddress(entry.address ?? DEFAULT_ADDRESS);
+    const addresses = configuredAddresses(entry).map(parseAddress);
     return connectionWarnings({
-      address: endpointOf(address, address.tls ?? false).address,
+      addresses: addresses.map((address) => endpointOf(address, address.tls ?? false).address),
       isUnverified: entry.insecureSkipVerify === true,
       sendsSecret: (entry.token ?? entry.tokenFile ?? entry.httpAuth) !== undefined,
     });
@@ -174,17 +189,17 @@ export const consul: SystemDefinition = {
 
 /** Returns the warnings about a connection, as configured or as completed by the environment. */
 export function connectionWarnings({
-  address,
+  addresses,
   isUnverified,
   sendsSecret,
 }: {
-  address: string;
+  addresses: readonly string[];
   isUnverified: boolean;
   sendsSecret: boolean;
 }): string[] {
   return [
     ...(isUnverified ? [UNVERIFIED_TLS_WARNING] : []),
-    ...(sendsSecret ? unencryptedWarnings('The token and the backups are', address) : []),
+    ...(sendsSecret ? unencryptedWarnings('The token and the backups are', ...addresses) : []),
   ];
 }
 
@@ -198,7 +213,9 @@ function manualRestoreSteps(
   entry: ConsulConnection,
   { plain, env }: Pick<ManualRestore, 'plain' | 'env'>,
 ): ManualStep[] {
-  const address = parseAddress(entry.address ?? (env['CONSUL_HTTP_ADDR'] || DEFAULT_ADDRESS));
+  const address = parseAddress(
+    configuredAddresses(entry)[0] ?? (env['CONSUL_HTTP_ADDR'] || DEFAULT_ADDRESS),
+  );
   const flags: [string, string | undefined][] = [
     ['http-addr', addressText(address, address.tls ?? false)],
     ['datacenter', entry.datacenter],

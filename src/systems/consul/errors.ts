@@ -1,6 +1,11 @@
 import { UNCONFIRMED_RESTORE_ADVICE } from '../../core/advice';
 import { errorTable } from '../../core/errors';
 
+export const START_NEW_SERVERS =
+  'If all servers are lost, start empty ones with the same Consul version, datacenter, gossip key and TLS certificates, and restore a backup.';
+export const BOOTSTRAP_ACLS =
+  'On new servers, run "consul acl bootstrap", and use its SecretID as the token until the restore is done.';
+
 /**
  * HashiCorp Consul. `consul.restoreUnconfirmed` is the only error that leaves it unknown whether a restore changed
  * the cluster.
@@ -24,7 +29,7 @@ export const consulErrors = errorTable('consul', {
   /** The token does not exist in this Consul cluster. */
   tokenUnknown: {
     category: 'refused',
-    next: 'Enter a token that is valid in this cluster.',
+    next: `Enter a token that is valid in this cluster. ${BOOTSTRAP_ACLS}`,
   },
   /** The cluster has no leader, so consistent backups and restores are not possible. */
   noLeader: {
@@ -36,10 +41,10 @@ export const consulErrors = errorTable('consul', {
     category: 'refused',
     next: 'Correct `datacenter`, or leave it out to use the one of the agent.',
   },
-  /** In mode `stale`, the server has had no contact with a leader for longer than `staleLimit`. */
+  /** A scheduled backup in mode `stale` was not made, because the server has had no contact with a leader for longer than `staleLimit`. */
   staleTooOld: {
     category: 'refused',
-    next: 'Use a server that is connected to the leader, or raise `staleLimit` to accept older data.',
+    next: 'To save the old data, back up by hand in mode "stale". Then reconnect the server, or recover the quorum.',
   },
   /** An earlier version has refused a consistent backup, because a server was not healthy. */
   degraded: {
@@ -82,7 +87,7 @@ export const consulErrors = errorTable('consul', {
     next: 'The cluster is unchanged. Check that the token has acl = "write" (without it, Consul closes the connection), then try again.',
   },
   /**
-   * The restore is complete, but the token in use is no longer valid, so the result was not compared with the
+   * The restore is complete, but the token for the check is not valid, so the result was not compared with the
    * backup.
    */
   restoreUnchecked: {

@@ -3,7 +3,9 @@ import { coreErrors } from '../../core/errors';
 import type { RunContext, Recovery, RecoveryStep } from '../../core/ports';
 import { shellWord } from '../../text/escape';
 import { counted, listText } from '../../text/figures';
+import { unlessDenied } from './api/client';
 import type { ConsulConnections } from './connections';
+import { BOOTSTRAP_ACLS, START_NEW_SERVERS } from './errors';
 import { readSettledStatus } from './status';
 
 const selfSchema = z.looseObject({
@@ -19,6 +21,7 @@ const membersSchema = z.array(
   }),
 );
 const ALIVE = 1;
+const BY_HAND = { destructive: false, automatic: false };
 
 /** A running server, with the fields that `raft/peers.json` needs. */
 interface RemainingServer {
@@ -38,61 +41,113 @@ export async function readRecovery(
   { signal }: RunContext,
 ): Promise<Recovery> {
   const cluster = connections.name;
-  const client = await connections.client();
-  const { health } = await readSettledStatus(client, signal);
+  const client = await connections.client(signal);
+  const { health, servers } = await readSettledStatus(client, signal);
   if (health !== 'noLeader') {
     throw coreErrors.unsupported({
       message: `"${cluster}" has a leader, so there is nothing to recover.`,
       next: 'To go back to an earlier state, restore a backup.',
     });
   }
+  if (servers.length === 0) return newClusterRecovery(cluster);
   const options = { purpose: 'recover its quorum', signal };
-  const self = await client.json('/v1/agent/self', selfSchema, options).catch(() => undefined);
-  const members = await client.json('/v1/agent/members', membersSchema, options);
+  // A server that was restarted without a leader can't resolve tokens.
+  const [self, members = []] = await Promise.all([
+    unlessDenied(client.json('/v1/agent/self', selfSchema, options)),
+    unlessDenied(client.json('/v1/agent/members', membersSchema, options)),
+  ]);
   const remaining = members.flatMap(({ Name, Addr, Status, Tags }): RemainingServer[] => {
     const { role, id, port } = Tags ?? {};
     if (Status !== ALIVE || role !== 'consul' || id === undefined) return [];
     const host = Addr.includes(':') ? `[${Addr}]` : Addr;
     return [{ name: Name, id, address: `${host}:${port ?? 8300}` }];
   });
+  const running =
+    remaining.length === 0
+      ? 'Consul does not show which servers still run'
+      : `${counted(remaining.length, 'server')} still ${remaining.length === 1 ? 'runs' : 'run'} (${listText(remaining.map(({ name }) => name))})`;
   return {
-    summary: `No leader can be elected: ${counted(remaining.length, 'server')} still ${remaining.length === 1 ? 'runs' : 'run'} (${listText(remaining.map(({ name }) => name))}). If the others will come back, start them instead.`,
+    summary: `No leader can be elected: ${running}. If the others will come back, start them instead.`,
     state: 'lost',
-    steps: recoverySteps(cluster, remaining, self?.DebugConfig.DataDir ?? '/opt/consul'),
+    steps: recoverySteps(cluster, remaining, self?.DebugConfig.DataDir),
+  };
+}
+
+/** Empty servers have no Raft state that `peers.json` could recover. */
+function newClusterRecovery(cluster: string): Recovery {
+  return {
+    summary: 'Consul lists no voters: its servers are new, or this agent reaches none of them.',
+    state: 'lost',
+    steps: [
+      {
+        ...BY_HAND,
+        id: 'start',
+        title: 'Start the servers',
+        detail: `${START_NEW_SERVERS} They elect a leader when as many have joined as "bootstrap_expect" says.`,
+        state: 'next',
+        commands: [],
+      },
+      {
+        ...BY_HAND,
+        id: 'restore',
+        title: 'If the servers are empty, restore the last backup',
+        detail: `With ACLs, you need a token. ${BOOTSTRAP_ACLS}`,
+        state: 'waiting',
+        commands: [`cluster-backup restore ${shellWord(cluster)}`],
+      },
+    ],
+  };
+}
+
+/** @param folder as a word for the shell */
+function peersStep(remaining: readonly RemainingServer[], folder: string): RecoveryStep {
+  const peers = remaining.map(({ id, address }) => ({ id, address, non_voter: false }));
+  const file = `${folder}/raft/peers.json`;
+  const isKnown = peers.length > 0;
+  const print = isKnown
+    ? `printf '%s\\n' ${shellWord(JSON.stringify(peers))}`
+    : `printf '[{"id":"%s","address":"%s","non_voter":false}]\\n' "$(cat ${folder}/node-id)" "\${address:?}"`;
+  return {
+    ...BY_HAND,
+    id: 'peers',
+    title: 'Tell the remaining servers that they are the only ones',
+    detail: isKnown
+      ? 'When the copy is complete, run these commands on each remaining server.'
+      : 'When the copy is complete, set the address of the server, e.g. address=10.0.0.1:8300, and run these commands. If several servers remain, each needs the entries of all in its file.',
+    state: 'waiting',
+    commands: [`${print} > ${file}`, `chown --reference=${folder}/node-id ${file}`],
   };
 }
 
 function recoverySteps(
   cluster: string,
   remaining: readonly RemainingServer[],
-  folder: string,
+  dataDir: string | undefined,
 ): RecoveryStep[] {
-  const peers = remaining.map(({ id, address }) => ({ id, address, non_voter: false }));
-  const file = shellWord(`${folder}/raft/peers.json`);
-  const byHand = { destructive: false, automatic: false };
-  const servers = listText(remaining.map(({ name }) => name));
+  const folder = dataDir === undefined ? '"${data:?}"' : shellWord(dataDir.replace(/\/+$/, ''));
+  const servers = listText(remaining.map(({ name }) => name)) || 'each remaining server';
+  const setFolder = dataDir === undefined ? ' Set its data folder, e.g. data=/opt/consul.' : '';
   return [
     {
-      ...byHand,
+      ...BY_HAND,
       id: 'save',
       title: 'Back up the remaining data',
-      detail: 'A backup in the mode "stale" needs no leader.',
+      detail:
+        'A backup in the mode "stale" needs no leader. If it is incomplete or fails, continue with the next step.',
       state: 'next',
       commands: [`cluster-backup backup ${shellWord(cluster)} --mode stale`],
     },
     {
-      ...byHand,
-      id: 'peers',
-      title: 'Tell the remaining servers that they are the only ones',
-      detail: `Stop Consul on ${servers}. Then run these commands ${remaining.length === 1 ? 'there' : 'on each of them, with its own data folder'}.`,
+      ...BY_HAND,
+      id: 'copy',
+      title: 'Stop Consul, and copy its data folder',
+      detail: `Stop Consul on ${servers}.${setFolder} Then copy the data folder of each server, because the next steps rewrite it. If they fail, put the copy back.`,
       state: 'next',
-      commands: [
-        `printf '%s\\n' ${shellWord(JSON.stringify(peers))} > ${file}`,
-        `chown --reference=${shellWord(`${folder}/node-id`)} ${file}`,
-      ],
+      commands: [`copy=$(mktemp -d ${folder}.copy-XXXXXX) && cp -a ${folder}/. "$copy"`],
     },
+    peersStep(remaining, folder),
     {
-      ...byHand,
+      ...BY_HAND,
       id: 'start',
       title: 'Start Consul on them',
       detail:
@@ -101,16 +156,13 @@ function recoverySteps(
       commands: [],
     },
     {
-      ...byHand,
+      ...BY_HAND,
       id: 'compare',
       title: 'Compare the cluster with the last backup',
       detail:
-        'Data that only the lost servers had is missing. To see what, plan a restore of the last backup; it changes nothing.',
+        'Data that only the lost servers had is missing. To see what, plan a restore of the last complete backup; it changes nothing. If that is the backup of step 1, also plan a restore of the backup before it.',
       state: 'waiting',
-      commands: [
-        'cluster-backup list',
-        `cluster-backup restore BACKUP --to ${shellWord(cluster)} --dry-run`,
-      ],
+      commands: [`cluster-backup restore ${shellWord(cluster)} --dry-run`],
     },
   ];
 }

@@ -80,6 +80,11 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   if (missing.length > 0) {
     warnings.add(`The token can't read everything: ${missing.join(' and ')} is missing.`);
   }
+  if (hasNoSpareVoter(servers)) {
+    warnings.add(
+      'If one more server is lost, the cluster loses its quorum. Start or add a server.',
+    );
+  }
   const ownDatacenter = agent?.Datacenter ?? soleItem(datacenters);
   const datacenter = target.datacenter ?? ownDatacenter;
   const forwarded = ownDatacenter !== undefined && ownDatacenter !== datacenter;
@@ -203,6 +208,7 @@ async function readServers(
       purpose,
       signal,
       query: { stale: '' },
+      ...(leader === '' && { headersTimeout: LEADERLESS_TIMEOUT_MS }),
     }),
   );
   const healthy = leader !== '';
@@ -235,8 +241,15 @@ function assessHealth(
   servers: ServerStatus[],
 ): Pick<ClusterStatus, 'health' | 'reason'> {
   if (leader === '') {
-    const reason = `There is no leader: more than half of the ${servers.length} voters must be alive.`;
-    return { health: 'noLeader', reason: servers.length > 0 ? reason : 'There is no leader.' };
+    const voters = servers.filter(({ voter }) => voter).length;
+    const needed =
+      voters > 1
+        ? `${majorityOf(voters)} of the ${voters} voters`
+        : 'more than half of the servers';
+    return {
+      health: 'noLeader',
+      reason: `To elect a leader, ${needed} must run and reach each other.`,
+    };
   }
   if (health === undefined) return { health: 'healthy' };
   const down = health.Servers.filter((server) => !server.Healthy);
@@ -251,6 +264,17 @@ function assessHealth(
   return { health: 'degraded', reason };
 }
 
+function majorityOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+/** A single server is a choice, and has no quorum to warn about. */
+function hasNoSpareVoter(servers: readonly ServerStatus[]): boolean {
+  const voters = servers.filter(({ voter }) => voter);
+  const working = voters.filter(({ healthy }) => healthy);
+  return voters.length > 1 && working.length === majorityOf(voters.length);
+}
+
 function quorumOf(
   servers: ServerStatus[],
   health: AutopilotHealth | undefined,
@@ -260,7 +284,7 @@ function quorumOf(
   const alive = health.Servers.filter(
     (s) => s.Voter && s.Healthy && s.SerfStatus === 'alive',
   ).length;
-  return { quorum: { needed: Math.floor(total / 2) + 1, alive, total } };
+  return { quorum: { needed: majorityOf(total), alive, total } };
 }
 
 /** Rethrows errors that mean that no Consul responds, even to a request that needs no leader. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -7,6 +8,7 @@ import { startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import type { FaultProxy } from '../../support/faultProxy';
 import { startFaultProxy } from '../../support/faultProxy';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import {
   MASTER_TOKEN,
   adapterFor,
@@ -175,15 +177,55 @@ describe('Consul: over a faulty connection', function () {
       },
       { when: isSave },
     );
-    const { notes } = await save(adapter(), 'stale');
-    assert.equal(notes.length, 2);
-    assert.match(notes[0] ?? '', /server .*no leader/);
-    assert.match(notes[1] ?? '', /last heard .*leader 4000 ms/);
-    proxy.inject(
-      { kind: 'headers', headers: { 'x-consul-lastcontact': '300001' } },
-      { when: isSave },
-    );
-    await refused(save(adapter(), 'stale'), 'consul.staleTooOld');
+    const { notes, incomplete } = await save(adapter(), 'stale');
+    assert.match(notes.join(), /last contact with a leader: 4 seconds before/);
+    assert.deepEqual(incomplete, []);
+  });
+
+  it('saves old data as an incomplete backup, but not on a schedule', async () => {
+    const reportAge = (ms: string) =>
+      proxy.inject({ kind: 'headers', headers: { 'x-consul-lastcontact': ms } }, { when: isSave });
+    reportAge('10800000');
+    assert.deepEqual((await save(adapter(), 'stale')).incomplete, [
+      'any writes of the last 3 hours',
+    ]);
+    reportAge('9223372036854');
+    assert.deepEqual((await save(adapter(), 'stale')).incomplete, ['any recent writes']);
+    reportAge('300001');
+    await refused(save(adapter(), 'stale', { isScheduled: true }), 'consul.staleTooOld');
+  });
+
+  it('marks a backup without a leader as incomplete if an earlier backup has newer data', async () => {
+    const at = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });
+    const backUp = async (address: string) => {
+      await at.configure({ prod: { system: 'consul', address, token: { env: 'TOKEN' } } });
+      return at.run(['backup', 'prod', '--mode', 'stale']);
+    };
+    const when = (_: string, path: string) => path.startsWith('/v1/status/leader');
+    const loseLeader = () => proxy.inject({ kind: 'answer', status: 200, body: '""' }, { when });
+    const ahead = await startConsul();
+    try {
+      loseLeader();
+      assert.equal((await backUp(proxy.address)).code, 0);
+      const { index = 0 } = (await save(adapter())).report.identity;
+      for (let write = 0; write < index + 20; write++)
+        await requestOk(ahead, 'PUT', '/v1/kv/a', write);
+      assert.equal((await backUp(ahead.address)).code, 0);
+    } finally {
+      await ahead.stop();
+    }
+    loseLeader();
+    const { code, err } = await backUp(proxy.address);
+    assert.equal(code, 4);
+    assert.match(err, /writes that an earlier backup contains/);
+  });
+
+  it('prefers an address with a leader to an earlier address without', async () => {
+    const when = (_: string, path: string) => path.startsWith('/v1/status/leader');
+    proxy.inject({ kind: 'answer', status: 200, body: '""' }, { when });
+    const both = adapterFor({ address: [proxy.address, consul.address] }, 'mistyped');
+    const { message } = await refused(save(both), 'consul.tokenUnknown');
+    assert.ok(message.includes(consul.address), message);
   });
 
   it('reports a datacenter that no server can reach', async () => {

@@ -241,8 +241,10 @@ describe('Consul: backup and restore of a cluster with all record types @repeata
         { ...wholeRequest(report), stream: Readable.from([bytes]), size: bytes.length },
         context(),
       );
+      const unchecked = await newer.checkRestored(wholeRequest(report), {}, context());
+      assert.ok(unchecked.length > 0 && unchecked.every(({ found }) => found === undefined));
       const error = await refused(
-        newer.checkRestored(wholeRequest(report), {}, context()),
+        newer.checkRestored(wholeRequest(report), { token: 'mistyped' }, context()),
         'consul.restoreUnchecked',
       );
       assert.match(error.next, /The restore is complete/);

@@ -5,6 +5,7 @@ import { createConsulAdapter } from '../../../src/systems/consul/adapter';
 import { consulConnectionSchema } from '../../../src/systems/consul/definition';
 import type { ClusterBackupError } from '../../../src/core/errors';
 import type {
+  BackupRequest,
   WholeAdapter,
   ConnectedCluster,
   RunContext,
@@ -60,13 +61,15 @@ export async function closeAdapters(): Promise<void> {
 export async function save(
   adapter: WholeAdapter,
   mode = 'consistent',
+  request: Partial<BackupRequest> = {},
 ): Promise<{
   bytes: Buffer;
   report: SnapshotReport;
   notes: string[];
+  incomplete?: string[] | undefined;
   version: string | undefined;
 }> {
-  const source = await adapter.backup({ mode }, context());
+  const source = await adapter.backup({ ...request, mode }, context());
   const checker = (await formatById('consul')).checker();
   const chunks: Buffer[] = [];
   try {
@@ -77,7 +80,13 @@ export async function save(
     const report = await checker.finish();
     source.validate?.(report);
     const bytes = Buffer.concat(chunks);
-    return { bytes, report, notes: source.notes, version: source.systemVersion };
+    return {
+      bytes,
+      report,
+      notes: source.notes,
+      incomplete: source.incomplete,
+      version: source.systemVersion,
+    };
   } finally {
     checker.destroy();
   }

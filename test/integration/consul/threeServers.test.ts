@@ -45,7 +45,7 @@ describe('Consul: three servers @repeatable', function () {
   it('notes how far behind the follower was that made a stale backup', async () => {
     const leader = await consul.waitForLeader();
     const { notes, report } = await save(adapter((leader + 1) % 3), 'stale');
-    assert.match(notes.join(), /^([^,]*last heard [^,]*leader \d+ ms[^,]*)?$/);
+    assert.match(notes.join(), /^([^,]*last contact with a leader: [^,]*second[^,]*)?$/);
     assert.ok((report.counts['KVS'] ?? 0) >= 1);
   });
 
@@ -73,7 +73,7 @@ describe('Consul: three servers @repeatable', function () {
     }
   });
 
-  it('reports lost quorum quickly, and makes a stale backup unless it is too old', async () => {
+  it('reports lost quorum quickly, and makes a stale backup', async () => {
     const other = [0, 1, 2].find(
       (index) => index !== survivor && consul.pids()[index] !== undefined,
     );
@@ -86,7 +86,7 @@ describe('Consul: three servers @repeatable', function () {
       },
       { timeoutMs: 60_000 },
     );
-    assert.match(status.reason ?? '', /There is no leader/);
+    assert.match(status.reason ?? '', /To elect a leader, 2 of the [23] voters/);
     const toStatus = await quickest(() => adapter(survivor).status(context()));
     assert.ok(toStatus < 5000, `the status took ${toStatus} ms`);
     const began = Date.now();
@@ -94,12 +94,7 @@ describe('Consul: three servers @repeatable', function () {
     assert.ok(Date.now() - began < 30_000, `the refusal took ${Date.now() - began} ms`);
     const { report, notes } = await save(adapter(survivor), 'stale');
     assert.ok((report.counts['KVS'] ?? 0) >= 1);
-    assert.match(notes.join(), /knew no leader/);
-    const error = await refused(
-      adapter(survivor, { staleLimit: 1 }).backup({ mode: 'stale' }, context()),
-      'consul.staleTooOld',
-    );
-    assert.match(error.message, /ago; the limit is 1 s/);
+    assert.match(notes.join(), /without a leader/);
     const toCount = await quickest(async () => {
       const { counts } = await adapter(survivor).inventory(context());
       assert.equal(counts['KVS'], report.counts['KVS']);

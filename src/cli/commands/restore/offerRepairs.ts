@@ -90,7 +90,9 @@ async function findingsOf(cli: Cli, report: ClusterReport): Promise<Findings> {
   const recovering = recovery && {
     code: 'health',
     text: recovery.summary,
-    next: `Follow the steps below. To run a step, use "cluster-backup repair ${name} --step ID".`,
+    next: recovery.steps.some(({ automatic }) => automatic)
+      ? `Follow the steps below. To run a step, use "cluster-backup repair ${name} --step ID".`
+      : 'Follow the steps below.',
     steps: recoverySteps(name, recovery),
   };
   const files = await checkUnfinishedFiles(config).catch(() => []);

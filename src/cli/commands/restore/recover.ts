@@ -51,7 +51,6 @@ export async function recover(cli: Cli, name: string, options: RecoverOptions): 
   if (id === undefined && answer.length + answerEnv.length > 0) {
     throw cliErrors.usage({ message: '--answer needs --step.', next: 'Add --step ID.' });
   }
-  if (id !== undefined) assertCanConfirm(cli, yes, 'A step of a recovery');
   const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
   const operations = await cli.operations();
   const before = await operations.recovery({ cluster }, context);
@@ -61,6 +60,7 @@ export async function recover(cli: Cli, name: string, options: RecoverOptions): 
     return;
   }
   const step = findRunnableStep(before, id);
+  assertCanConfirm(cli, yes, 'A step of a recovery');
   const answers = await collectAnswers(cli, step, options, yes ?? false);
   if (!yes) out.note(`${step.title}: ${step.consequence ?? step.detail}`);
   const warning = step.destructive ? 'This cannot be undone. ' : '';

@@ -117,6 +117,8 @@ export async function backUpLocked(
       knownFolders,
       knownDatabases,
       purpose,
+      isScheduled: options.origin?.kind === 'schedule' || undefined,
+      newestIndex: () => newestIndexOf(deps),
       standstill: options.standstill,
       countedTables: options.countedTables,
     });
@@ -265,6 +267,15 @@ async function writeAndCommit(
     await writer.abort();
     throw error;
   }
+}
+
+async function newestIndexOf({
+  backupFolder,
+  name,
+}: ClusterDependencies): Promise<number | undefined> {
+  const manifests = (await backupFolder.list(name)).map(({ manifest }) => manifest);
+  return manifests.find((manifest) => isCompared(manifest) && !manifest.incomplete)?.snapshot
+    ?.index;
 }
 
 /** Newest first. On a new machine, only the copies show what the cluster had. */

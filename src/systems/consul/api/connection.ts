@@ -10,7 +10,12 @@ import {
 } from '../../shared/raft/connection';
 import { addressText, DEFAULT_ADDRESS, endpointOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
-import { connectionWarnings, consulConnectionSchema, TLS_VARIABLES } from '../definition';
+import {
+  configuredAddresses,
+  connectionWarnings,
+  consulConnectionSchema,
+  TLS_VARIABLES,
+} from '../definition';
 import type { ConsulConnection } from '../definition';
 import { consulErrors } from '../errors';
 import { clusterTitle } from '../../../core/clusterTitle';
@@ -35,18 +40,32 @@ export interface ConsulTarget extends TlsFields {
   timeouts: ConsulConnection['timeouts'];
 }
 
+/** Returns a target for each address of the cluster. @throws `consul.badConnection` */
+export function resolveTargets(cluster: ConnectedCluster, env: Environment): ConsulTarget[] {
+  const addresses = configuredAddresses(consulConnectionSchema.parse(cluster.connection));
+  if (addresses.length === 0) return [resolveTarget(cluster, env)];
+  return addresses.map((_, position) => resolveTarget(cluster, env, position));
+}
+
 /**
  * Fills in missing settings from the environment, like the Consul CLI (hashicorp/consul api/api.go, `defaultConfig` and
  * `NewClient`). The configuration takes precedence.
  *
  * @throws `consul.badConnection`
  */
-export function resolveTarget(cluster: ConnectedCluster, env: Environment): ConsulTarget {
+export function resolveTarget(
+  cluster: ConnectedCluster,
+  env: Environment,
+  position = 0,
+): ConsulTarget {
   const entry = consulConnectionSchema.parse(cluster.connection);
-  const text = entry.address ?? nonEmpty(env['CONSUL_HTTP_ADDR']) ?? DEFAULT_ADDRESS;
+  const addresses = configuredAddresses(entry);
+  const text = addresses[position] ?? nonEmpty(env['CONSUL_HTTP_ADDR']) ?? DEFAULT_ADDRESS;
   const address = parseAddress(text);
   const { own: envSecrets, tlsFiles: envTls } =
-    entry.address === undefined ? { own: env, tlsFiles: env } : environmentFor(address, env);
+    entry.address === undefined
+      ? { own: env, tlsFiles: env }
+      : environmentFor(addresses.map(parseAddress), env);
   // A configured scheme is final. The environment can only turn TLS on.
   const envWantsTls = parseGoBool(envSecrets['CONSUL_HTTP_SSL']) ?? false;
   const tls =
@@ -98,20 +117,22 @@ export async function loadHttpSettings(
 /** Returns warnings about the merged settings, e.g. if the environment disables certificate verification. */
 export function targetWarnings(target: ConsulTarget): string[] {
   return connectionWarnings({
-    address: endpointOf(target.address, target.tls).address,
+    addresses: [endpointOf(target.address, target.tls).address],
     isUnverified: target.tls && target.insecureSkipVerify === true,
     sendsSecret: (target.token ?? target.tokenFile ?? target.auth) !== undefined,
   });
 }
 
-function environmentFor(address: ConsulAddress, env: Environment) {
+function environmentFor(addresses: readonly ConsulAddress[], env: Environment) {
   const variable = 'CONSUL_HTTP_ADDR';
   const tls =
     /^\s*https:\/\//i.test(env[variable] ?? '') || parseGoBool(env['CONSUL_HTTP_SSL']) === true;
   const normalize = (text: string) => addressText(parseAddress(text), tls);
-  return applicableEnvironment(env, { variable, fallback: DEFAULT_ADDRESS, normalize }, [
-    addressText(address, address.tls ?? tls),
-  ]);
+  return applicableEnvironment(
+    env,
+    { variable, fallback: DEFAULT_ADDRESS, normalize },
+    addresses.map((address) => addressText(address, address.tls ?? tls)),
+  );
 }
 
 async function readToken({ token, tokenFile, where }: ConsulTarget): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import { readTokenAccess, type TokenAccess } from '../inventory';
 import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnapshot';
 import { readSettledStatus, type ConsulStatus } from '../status';
 import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
+import { BOOTSTRAP_ACLS } from '../errors';
 import { checkedNeedLines } from '../needs';
 import { versionItems, type Versions } from './versionItems';
 
@@ -62,6 +63,15 @@ export function restorePlanItems(
 ): RestorePlanItem[] {
   const general = [
     ...healthItems(status),
+    // Not a blocker: a proxy may refuse only the request that shows the token.
+    ...applicableLines(
+      token.refused &&
+        warning(
+          'consul.tokenRefused',
+          'The cluster does not accept the token in use',
+          BOOTSTRAP_ACLS,
+        ),
+    ),
     ...versionItems(content, { ...backup, target: status.version }),
     ...datacenterItems(
       content,

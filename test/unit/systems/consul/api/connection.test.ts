@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import {
   loadHttpSettings,
   resolveTarget,
+  resolveTargets,
   targetWarnings,
 } from '../../../../../src/systems/consul/api/connection';
 import type { ConsulTarget, Environment } from '../../../../../src/systems/consul/api/connection';
@@ -261,6 +262,19 @@ describe('the protection of a Consul token', () => {
   it('binds it in the same way for different spellings of one address', () => {
     assert.equal(binding({ address: 'https://There.example:443/' }), 'https://there.example');
     assert.equal(binding({ address: 'https://there.example' }), 'https://there.example');
+  });
+
+  it('sends neither a stored token nor that of the environment to an added address', () => {
+    const address = [there, 'https://added.example'];
+    assert.equal(binding({ address: [there] }), binding({ address: there }));
+    assert.notEqual(binding({ address }), binding({ address: there }));
+    const env = { CONSUL_HTTP_ADDR: there, CONSUL_HTTP_TOKEN: 'envtoken' };
+    const tokens = resolveTargets(consulCluster({ address }), env).map(({ token }) => token);
+    assert.deepEqual(tokens, [undefined, undefined]);
+  });
+
+  it('requires a scheme for each address of a list', () => {
+    assert.throws(() => binding({ address: [there, 'added.example:8501'] }), /start each address/);
   });
 
   it('binds it to host, scheme, port, prefix and certificate verification', () => {
