@@ -202,19 +202,17 @@ describe('Consul: over a faulty connection', function () {
       return at.run(['backup', 'prod', '--mode', 'stale']);
     };
     const when = (_: string, path: string) => path.startsWith('/v1/status/leader');
-    const loseLeader = () => proxy.inject({ kind: 'answer', status: 200, body: '""' }, { when });
+    proxy.inject({ kind: 'answer', status: 200, body: '""' }, { when });
     const ahead = await startConsul();
     try {
-      loseLeader();
       assert.equal((await backUp(proxy.address)).code, 0);
-      const { index = 0 } = (await save(adapter())).report.identity;
+      const { index = 0 } = (await save(adapter(), 'stale')).report.identity;
       for (let write = 0; write < index + 20; write++)
         await requestOk(ahead, 'PUT', '/v1/kv/a', write);
       assert.equal((await backUp(ahead.address)).code, 0);
     } finally {
       await ahead.stop();
     }
-    loseLeader();
     const { code, err } = await backUp(proxy.address);
     assert.equal(code, 4);
     assert.match(err, /writes that an earlier backup contains/);

@@ -27,7 +27,10 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
   let at: CliWorkspace;
 
   beforeEach(async () => {
-    consul = await startConsul({ servers: 3, tls: true, acl: { masterToken: MASTER_TOKEN } });
+    // The fastest timing loses its leader on a busy machine.
+    const config = { performance: { raft_multiplier: 3 } };
+    const acl = { masterToken: MASTER_TOKEN };
+    consul = await startConsul({ servers: 3, tls: true, acl, config });
     at = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });
     await at.configure({
       prod: {
@@ -141,7 +144,7 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
     await consul.startServer(0);
     const step = await printedSteps(/servers are new/);
     await Promise.all(SERVERS.map(consul.startServer));
-    await statusWith(/does not know this token/);
+    await statusWith(/healthy.*does not know this token/);
     const early = await command('restore', 'prod', '--yes');
     assert.equal(early.code, 3);
     assert.match(early.text, /"consul acl bootstrap"/);
