@@ -60,7 +60,7 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
       await workbench.contextMenu(VIEW, row, 'Back Up Now', warns ? workbench.dialog() : done);
       if (warns) await workbench.answerDialog(/^Back Up$/);
       await done.waitFor();
-      await workbench.row(VIEW, /^prod.*just now/);
+      await workbench.row(VIEW, cluster.backedUpRow ?? /^prod.*just now/);
       await workbench.hideNotifications();
     });
 

@@ -16,6 +16,8 @@ export interface JourneyCluster {
   row?: RegExp;
   /** A backup asks first, because it disturbs the cluster. */
   warns?: true;
+  /** The cluster's row after a backup, if it is at risk. */
+  backedUpRow?: RegExp;
   /** What the page of a new backup says without a policy. */
   kept: RegExp;
   damage?(): unknown;
@@ -56,6 +58,7 @@ async function swarmCluster(): Promise<JourneyCluster> {
       await workbench.pick('None');
     },
     kept: UNTIL_DELETED,
+    backedUpRow: /^prod.*secret without its value/,
     damage: () => docker('service', 'rm', 'shop_queue'),
     async assertRestored() {
       assert.match(await docker('service', 'ls'), /shop_queue.* 1\/1/);
