@@ -35,6 +35,12 @@ export function openConflicts(plan: DecidablePlan, { conflict, conflicts = {} }:
   );
 }
 
+/** Returns the questions of a warning whose proposed option applies only if the user confirms it. */
+export function proposalsOf({ severity, questions = [] }: PlanLine): PlanQuestion[] {
+  if (severity !== 'warning') return [];
+  return questions.filter(({ value, options, action }) => value && options && action);
+}
+
 /** Runs the checks of a plan. Their refusal gets the command that continues, if options are enough for that. */
 export function withAcceptingCommand(
   argv: readonly string[],
@@ -57,7 +63,12 @@ function acceptingCommands(
   plan: DecidablePlan,
   decided: Decisions,
 ): string | undefined {
-  const codes = new Set(acceptableChanges(plan, decided).map(({ code }) => code));
+  const proposals = plan.items
+    .flatMap(proposalsOf)
+    .filter(({ answer }) => !decided.answers?.[answer]);
+  // The answers may solve the problems of objects, so those are not accepted yet.
+  const problems = proposals.length > 0 ? [] : acceptableChanges(plan, decided);
+  const codes = new Set(problems.map(({ code }) => code));
   const questions = new Map<string, PlanQuestion>();
   const secrets = (plan.changes ?? []).flatMap(({ id, chosen, action, asks }) =>
     chosen && action === 'cannot' && asks?.given === false ? id : [],
@@ -71,6 +82,7 @@ function acceptingCommands(
   }
   const replaces = openConflicts(plan, decided).length > 0;
   const common = [
+    ...proposals.flatMap(({ answer, value = '' }) => ['--answer', `${answer}=${value}`]),
     ...[...codes].flatMap((code) => ['--accept', code]),
     ...secrets.flatMap((id) => ['--secret', `${secretName(id)}=FILE`]),
     ...(replaces ? ['--conflict', 'replace'] : []),

@@ -2,13 +2,14 @@ import type { PlanLine } from '../../core/plan';
 import { firstOpenQuestion } from '../../core/backupQuestions';
 import type { Cli } from '../cli';
 import { planNotices } from '../../sheets/planLines';
+import { proposalsOf } from './blockedPlan';
 import { promptLine } from './prompt';
 
 type Answers = Readonly<Record<string, string>>;
 
 /**
- * Prompts for the answers to a plan's blockers and offers, and plans again after each answer. An empty answer leaves
- * the plan as it would be in a script.
+ * Prompts for the answers to a plan's blockers, proposals and offers, and plans again after each answer. An empty
+ * answer leaves the plan as it would be in a script.
  */
 export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>(
   cli: Cli,
@@ -21,8 +22,10 @@ export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>
   while (cli.interactive) {
     const unanswered = firstOpenQuestion(
       plan.items.filter(
-        ({ severity, questions = [] }) =>
-          severity === 'blocker' || questions.some(({ offered }) => offered),
+        (line) =>
+          line.severity === 'blocker' ||
+          proposalsOf(line).length > 0 ||
+          line.questions?.some(({ offered }) => offered),
       ),
       answers,
     );

@@ -53,6 +53,10 @@ export interface TargetNode {
   labels: Readonly<Record<string, string>>;
   /** Whether its engine is connected, so that volumes can be restored on it. */
   reached: boolean;
+  /** The swarm has lost contact with it. */
+  isDown?: boolean;
+  /** It is drained or paused, so it gets no new task. */
+  isUnavailable?: boolean;
 }
 
 /** The current state of the cluster that is restored to. */

@@ -91,6 +91,8 @@ function swarmNodes(
       role: textAt(value, 'Spec', 'Role') ?? 'worker',
       labels: specLabels(value.Spec),
       reached: engines.has(name),
+      isDown: textAt(value, 'Status', 'State') === 'down',
+      isUnavailable: textAt(value, 'Spec', 'Availability') !== 'active',
     }));
 }
 

@@ -22,6 +22,7 @@ import { serviceImage } from '../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
 import { restorePlanNotices } from './plan/notices';
 import { lostTimeNotices } from './volumes/lostTimes';
+import { keptServiceNotices } from '../swarm/restore/placement';
 import { lostVolumes } from '../swarm/restore/lostData';
 import {
   acceptsBlocker,
@@ -114,6 +115,7 @@ async function planSelection(
     ...loadNotices(changes, input),
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
+    ...keptServiceNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes, withoutParent),

@@ -41,7 +41,9 @@ import {
 } from '../swarm/restore/applyObjects';
 import { applyFiles, areVolumeFileChanges } from './singleFiles/restoreFiles';
 import { namedServices, nameUnnamedVolumes } from './volumes/nameVolumes';
-import { checkApplied, reportUnnamedMounts, reportRunningTasks } from './apply/results';
+import { checkApplied, reportUnnamedMounts } from './apply/results';
+import { reportTasks } from './apply/reportTasks';
+import { placeService } from '../swarm/restore/placement';
 import { buildRestoreSource } from '../changes/source';
 import { readTarget } from '../changes/target';
 import {
@@ -67,6 +69,8 @@ class RestoreRun extends RunState {
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
   private readonly databases = new DatabaseRun(this);
+  /** The services that were stopped for a change, and may start again. */
+  private readonly released: { change: string; name: string }[] = [];
   private restic: NodeRestic | undefined;
   private sparse: SparseWriters | undefined;
 
@@ -228,7 +232,7 @@ class RestoreRun extends RunState {
       for (const name of kind === 'volume' ? stops : []) {
         const id = definitionId('service', name);
         if (problems.has(id) || replacement.waitsFor({ id, places: [] }).length > 0) continue;
-        this.results.appendMessage(change, `The service ${name} was started again.`);
+        this.released.push({ change, name });
       }
     }
   }
@@ -267,7 +271,7 @@ class RestoreRun extends RunState {
 
   /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
   private async restoreServices(): Promise<void> {
-    const { source, request } = this;
+    const { source, request, planning } = this;
     const services = this.active.filter(({ kind }) => kind === 'service');
     if (services.length === 0) return;
     const names = new TargetNames(request.changes);
@@ -287,21 +291,28 @@ class RestoreRun extends RunState {
       }
       const id = definitionId('service', change.target ?? change.name);
       if (this.waitsForData({ ...this.definition(change.id), id }, change)) continue;
-      await this.applyChange(change, () => applyService(this.changeTask(change), ids));
+      const definition = placeService(this.definition(change.id), planning).placed;
+      await this.applyChange(change, () =>
+        applyService({ ...this.changeTask(change), definition }, ids),
+      );
     }
   }
 
   private async verifyRestored(): Promise<void> {
-    const { swarm, request, source, active, results, context } = this;
+    const { request, source, active, results, context } = this;
     context.progress({ phase: 'Checking the restored objects' });
-    const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+    await this.readTargetAgain();
     const { choices, payloads } = request;
     checkApplied(
-      { source, target: { ...live.target, records: [] }, choices, payloads },
+      { source, target: { ...this.live.target, records: [] }, choices, payloads },
       active,
       results,
     );
-    await reportRunningTasks(live.reached, active, results, context);
+    const notWorking = await reportTasks(this);
+    for (const { change, name } of this.released) {
+      if (!notWorking.includes(name))
+        results.appendMessage(change, `The service ${name} was started again.`);
+    }
     reportUnnamedMounts(source, active, results);
   }
 

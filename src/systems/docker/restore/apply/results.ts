@@ -1,22 +1,11 @@
 import { defined } from '../../../../core/util/defined';
 import type { PlannedChange } from '../../../../core/plan';
 import type { ChangeResult } from '../../../../core/model';
-import type { RunContext } from '../../../../core/ports';
 import { isActiveChange, staysMissing } from '../../../../core/restoreChoices';
 import { failedWrite } from '../../../shared/objects/outcomes';
-import { callEngine } from '../../engine/callEngine';
-import type { ReachedEngines } from '../../cluster/engines';
-import { nodesSchema, serviceStatesSchema } from '../../engine/apiSchemas';
-import type { DockerEngine } from '../../engine/engine';
 import { definitionId } from '../../archive/layout';
-import {
-  BLOCKER_CODES,
-  type PlanInput,
-  type RestoreSource,
-  type VolumeState,
-} from '../../changes/model';
+import type { PlanInput, RestoreSource, VolumeState } from '../../changes/model';
 import { compareObjects } from '../plan/planner';
-import { poll } from '../../changes/changeTask';
 import { isUnnamedVolume } from '../../inventory/unnamedVolumes';
 import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../../changes/unnamed';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
@@ -148,82 +137,6 @@ export function checkApplied(
     const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
     results.failed(id, `It was restored, but differs from the backup: ${differences}.`);
   }
-}
-
-/** The time that services get to start before the restore ends. */
-const START_TIMEOUT_SECONDS = 30;
-
-/** The numbers of running and desired tasks. */
-interface TaskCounts {
-  running: number;
-  desired: number;
-}
-
-/** Waits briefly, then adds the number of running tasks to the result of each restored service that can start. */
-export async function reportRunningTasks(
-  { manager }: ReachedEngines,
-  active: readonly PlannedChange[],
-  results: RestoreResults,
-  context: RunContext,
-): Promise<void> {
-  if (manager === undefined) return;
-  const startable = active.filter(
-    ({ id, kind, code }) =>
-      kind === 'service' &&
-      results.isDone(id) &&
-      code !== BLOCKER_CODES.imageMissing &&
-      code !== BLOCKER_CODES.nodeLabelGone,
-  );
-  const nameOf = ({ name, target }: PlannedChange) => target ?? name;
-  const nodes = await callEngine(
-    manager.engine,
-    (docker) => docker.listNodes(),
-    { purpose: 'see whether a node takes tasks', signal: context.signal },
-    nodesSchema,
-  );
-  const hasActiveNode = nodes.some(({ Spec }) => Spec.Availability === 'active');
-  const seconds = hasActiveNode ? START_TIMEOUT_SECONDS : 0;
-  const states = await waitForServices(manager.engine, startable.map(nameOf), context, seconds);
-  for (const change of startable) {
-    const state = states.get(nameOf(change));
-    if (state === undefined) continue;
-    results.appendMessage(change.id, `${state.running} of ${state.desired} tasks run.`);
-  }
-}
-
-/** Waits briefly for services to run, and returns their task counts. Engines before API 1.41 do not report them. */
-async function waitForServices(
-  manager: DockerEngine,
-  names: readonly string[],
-  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
-  seconds: number,
-): Promise<Map<string, TaskCounts>> {
-  const states = new Map<string, TaskCounts>();
-  if (names.length === 0) return states;
-  const wanted = new Set(names);
-  await poll(
-    async () => {
-      const request = { purpose: 'see whether its services run', signal };
-      const services = await callEngine(
-        manager,
-        (docker) => docker.listServices({ status: true }),
-        request,
-        serviceStatesSchema,
-      );
-      states.clear();
-      for (const { Spec, ServiceStatus } of services) {
-        if (!wanted.has(Spec.Name) || ServiceStatus === undefined) continue;
-        const { RunningTasks: running = 0, DesiredTasks: desired = 0 } = ServiceStatus;
-        states.set(Spec.Name, { running, desired });
-      }
-      const up = [...states.values()].filter(({ running, desired }) => running >= desired).length;
-      const phase = `Waiting for services: ${up} of ${states.size} running`;
-      progress({ phase, done: up, total: states.size, unit: 'records' });
-      return up === states.size ? true : undefined;
-    },
-    { seconds, every: 0.5, signal },
-  );
-  return states;
 }
 
 /** Adds to the results of unnamed volumes which service mounts them now. */

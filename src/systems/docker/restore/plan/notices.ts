@@ -22,6 +22,7 @@ import {
 import { projectFileNotices } from '../../compose/files/decideFile';
 import { isMountedFileId } from '../../objects/mountedFiles';
 import { targetNodeFor, backupNodeNames } from '../../changes/targetNode';
+import { replacementQuestions } from './replacementNodes';
 import { processorNotices } from './processorNotices';
 
 /** Reports which nodes replace which, and which are missing. */
@@ -44,21 +45,12 @@ function* nodeNotices(
     );
     if (isNeeded) missing.push(name);
   }
-  const options = target.nodes.map(({ name, reached }) => ({
-    value: name,
-    label: reached ? name : `${name} (its engine is not connected)`,
-  }));
   if (missing.length > 0) {
-    const questions = missing.map((name) => ({
-      answer: `node:${name}`,
-      title: `Replacement for node ${name}`,
-      options,
-    }));
     yield warning(
       'swarm.nodeMissing',
       `Missing or not connected: ${shortListText(missing)}`,
       'Their objects are not restored, unless you choose replacement nodes.',
-      { questions },
+      { questions: replacementQuestions(missing, input) },
     );
   }
   if (target.unreached.length > 0) {
@@ -109,7 +101,7 @@ function* swarmNotices(
       yield blocker(
         'swarm.notInSwarm',
         `The engine of ${name} is in no swarm`,
-        `A swarm can be created on it, or join it to one first. A new swarm keeps the address at which its nodes reach each other, so it is asked: an IP address of this machine that they all can reach${proposed === undefined ? '; none can be told from here.' : '.'}`,
+        'Join it to a swarm, or create one. A new swarm needs an IP address of this machine that all other nodes can reach.',
         { questions: [question] },
       );
       return;

@@ -10,7 +10,6 @@ import {
 } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { findDefinition } from '../../archive/layout';
-import { constrainedNode } from '../../objects/references';
 import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
 import {
   isSamePath,
@@ -19,7 +18,6 @@ import {
   unnamedVolumesByService,
   type UnnamedVolume,
 } from '../../changes/unnamed';
-import { targetNodeFor } from '../../changes/targetNode';
 
 type Input = Pick<PlanInput, 'source' | 'target' | 'choices'>;
 
@@ -41,10 +39,7 @@ export function nameUnnamedVolumes(input: Input, services: ReadonlySet<string>):
     for (const { names: own } of mounts) for (const [id, name] of own) names.set(id, name);
     const definition = findDefinition(source.definitions, 'service', service);
     if (definition === undefined) continue;
-    changed.set(
-      definition.id,
-      withMounts(definition, mounts, nodeConstraintFor(definition, volumes, input)),
-    );
+    changed.set(definition.id, withMounts(definition, mounts));
   }
   if (names.size === 0) return source;
   const definitions = source.definitions.map((one) => {
@@ -103,11 +98,7 @@ function withVolumeName(volume: Definition, name: string): Definition {
   return { ...volume, name, value: { ...volume.value, Name: name, Labels } };
 }
 
-function withMounts(
-  service: Definition,
-  mounts: readonly NamedMount[],
-  pin: string | undefined,
-): Definition {
+function withMounts(service: Definition, mounts: readonly NamedMount[]): Definition {
   const value = cloneJson(service.value as JsonObject) as JsonObject;
   const task = objectAt(value, 'Spec', 'TaskTemplate');
   const container = objectAt(task, 'ContainerSpec');
@@ -118,36 +109,7 @@ function withMounts(
     else all.push({ Type: 'volume', Source: source, Target: path });
   }
   container.Mounts = all;
-  if (pin !== undefined) {
-    const placement = objectAt(task, 'Placement');
-    task.Placement = { ...placement, Constraints: [...listAt(placement, 'Constraints'), pin] };
-  }
   return { ...service, value };
-}
-
-/**
- * Returns the constraint that keeps a replicated service's tasks on the node with their volumes. On other nodes they
- * would start with empty ones. Undefined if there is no other node, or the service is already pinned.
- */
-function nodeConstraintFor(
-  service: Definition,
-  volumes: readonly UnnamedVolume[],
-  input: Input,
-): string | undefined {
-  const [first, ...others] = new Set(volumes.map(({ node }) => targetNodeFor(node, input)));
-  if (input.target.nodes.length < 2 || first === undefined || others.length > 0) return undefined;
-  if (volumes.every(({ slot }) => slot === undefined)) return undefined;
-  const task = objectAt(service.value, 'Spec', 'TaskTemplate');
-  const constraints = listAt(task, 'Placement', 'Constraints');
-  const isPinned = constraints.some(
-    (one) =>
-      typeof one === 'string' &&
-      one.includes('==') &&
-      (constrainedNode(one) !== undefined || /^\s*node\.hostname\b/i.test(one)),
-  );
-  const node = volumes[0]?.node ?? '';
-  const nodeId = [...input.source.names.node].find(([, name]) => name === node)?.[0];
-  return isPinned ? undefined : `node.id==${nodeId ?? node}`;
 }
 
 /**

@@ -20,7 +20,8 @@ import {
   unnamedVolumesByService,
   type UnnamedVolume,
 } from '../../changes/unnamed';
-import type { TargetNode } from '../../changes/model';
+import { unmetConstraints } from './constraints';
+import { mayMissData, placeService } from './placement';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
 import { modeText } from '../../objects/serviceMode';
 
@@ -56,7 +57,26 @@ function mountBlocker(source: string, planning: Planning): ObjectBlocker | undef
 
 /** Decides how to restore a service. Its dependencies must be decided first. */
 export function decideService(definition: Definition, planning: Planning): Decision {
-  return decideByRules(definition, planning, serviceRules(definition, planning));
+  const { placed, unpinned, obstacle, note } = placeService(definition, planning);
+  const rules = serviceRules(placed, planning);
+  return decideByRules(placed, planning, {
+    ...rules,
+    differences(live, isRenamed) {
+      const found = rules.differences(live, isRenamed);
+      if (found.length === 0 || placed === unpinned || mayMissData(definition, planning))
+        return found;
+      // A service that stays with its data is not restarted just for a constraint.
+      return serviceRules(unpinned, planning).differences(live, isRenamed).length === 0
+        ? []
+        : found;
+    },
+    create(target) {
+      const blockers = serviceBlockers(placed, target, planning);
+      if (obstacle !== undefined)
+        blockers.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason: obstacle });
+      return createUnlessBlocked(blockers, planning, note);
+    },
+  });
 }
 
 /** Returns the rules for writing a service. An undo follows them too. */
@@ -112,15 +132,6 @@ function serviceBlockers(
     if (problem !== undefined) found.push(problem);
   }
   found.push(...missingServiceFolders(definition, planning));
-  // The swarm schedules each task again, possibly on another node.
-  const volumes = taskVolumes(definition, planning);
-  const nodes = [...new Set(volumes.map(({ node }) => planning.nodeFor(node)?.name ?? node))];
-  if (nodes.length > 1) {
-    const reason =
-      `Its tasks had volumes without a name on ${shortListText(nodes)}. A task that starts on another node than before finds ` +
-      'an empty volume, or that of another task.';
-    found.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason });
-  }
   const image = serviceImage(definition, planning);
   if (image !== undefined && planning.facts.images.get(image) === 'missing') {
     found.push({
@@ -171,74 +182,4 @@ function takenPort(body: JsonObject, target: string, planning: Planning): string
     }
   }
   return undefined;
-}
-
-const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
-
-/** Lists a service's placement constraints. */
-function placementConstraints(spec: unknown): string[] {
-  const placement = objectAt(spec, 'TaskTemplate', 'Placement');
-  return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
-}
-
-/** Whether a node meets a constraint. Unknown keys count as met. Follows swarmkit `manager/constraint`. */
-function meetsConstraint(
-  constraint: string,
-  node: TargetNode,
-  labels: Readonly<Record<string, string>>,
-): boolean {
-  const [, key = '', operator, wanted = ''] = CONSTRAINT.exec(constraint) ?? [];
-  const matches = (found: string): boolean =>
-    (found.toLowerCase() === wanted.toLowerCase()) === (operator === '==');
-  const lower = key.toLowerCase();
-  if (lower === 'node.hostname') return matches(node.name);
-  // A node that does not exist yet has no ID.
-  if (lower === 'node.id') return node.id === undefined || matches(node.id);
-  if (lower === 'node.role') return matches(node.role);
-  if (lower.startsWith('node.labels.'))
-    return matches(labels[key.slice('node.labels.'.length)] ?? '');
-  return true;
-}
-
-/**
- * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their
- * combination excludes every node.
- */
-function unsatisfiableConstraints(
-  constraints: readonly string[],
-  nodes: readonly TargetNode[],
-  labelsOf: (node: TargetNode) => Readonly<Record<string, string>>,
-): string[] {
-  const test = (constraint: string, node: TargetNode) =>
-    meetsConstraint(constraint, node, labelsOf(node));
-  if (nodes.some((node) => constraints.every((constraint) => test(constraint, node)))) return [];
-  const alone = constraints.filter((constraint) => !nodes.some((node) => test(constraint, node)));
-  return alone.length > 0 ? alone : [...constraints];
-}
-
-/**
- * Returns the constraints to test nodes against, and the required nodes that do not exist. In this spec, `node.id`
- * constraints contain node names, which are converted back to IDs. Every node meets `!=` for a node that has left.
- */
-function resolveConstraints(spec: JsonObject, { target, source }: Planning) {
-  const constraints: string[] = [];
-  const gone: string[] = [];
-  for (const constraint of placementConstraints(spec)) {
-    const [, head, operator, name = ''] =
-      /^(\s*node\.id\s*(==|!=)\s*)(\S+)\s*$/i.exec(constraint) ?? [];
-    const node = target.nodes.find((one) => one.name === name);
-    if (head === undefined) constraints.push(constraint);
-    else if (node?.id !== undefined) constraints.push(`${head}${node.id}`);
-    else if (node === undefined && operator === '==') {
-      gone.push(`node ${source.names.node.get(name) ?? name}`);
-    }
-  }
-  return { constraints, gone };
-}
-
-/** Lists the placement requirements that no target node meets. The service's tasks would stay pending. */
-function unmetConstraints(spec: JsonObject, planning: Planning): string[] {
-  const { constraints, gone } = resolveConstraints(spec, planning);
-  const labels = (node: TargetNode) => planning.labelsOf(node);
-  return [...gone, ...unsatisfiableConstraints(constraints, planning.target.nodes, labels)];
 }

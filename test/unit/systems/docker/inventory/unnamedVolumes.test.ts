@@ -149,9 +149,7 @@ describe('anonymous volumes of a swarm', () => {
   it('pin their task to its node, and block the service if they were on several nodes', () => {
     const source = backupOf({ [A]: db(1) });
     const two = targetWith({ nodes: [node('node1'), node('node2')] });
-    const { named } = plan(source, two);
-    const text = JSON.stringify(named.definitions.find(({ id }) => id === 'service/store'));
-    assert.match(text, /"node\.id==id-node1"/);
+    assert.match(plan(source, two).byId['service/store']?.reason ?? '', /keeps it on node1/);
 
     const both = backupOf({ [A]: db(1), [B]: db(2) }, 2);
     const toNode2 = <T extends { id: string; name: string }>(one: T): T =>
@@ -159,6 +157,12 @@ describe('anonymous volumes of a swarm', () => {
     const spread = {
       ...both,
       definitions: both.definitions.map(toNode2),
+      contents: new Map(
+        [...both.contents].map(([id, content]) => [
+          id.replace(`node1/${B}`, `node2/${B}`),
+          content,
+        ]),
+      ),
       manifest: { ...both.manifest, volumes: both.manifest.volumes.map(toNode2) },
     };
     const change = plan(spread, two).byId['service/store'];

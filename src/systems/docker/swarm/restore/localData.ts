@@ -1,0 +1,73 @@
+import type { PlannedChange } from '../../../../core/plan';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { textAt, valueAt } from '../../../shared/jsonValues';
+import type { Definition } from '../../archive/layout';
+import type { Planning, TargetNode } from '../../changes/model';
+import { serviceMounts } from '../../changes/unnamed';
+import { mountMatchesVolume } from '../../inventory/volumes';
+import { foldersMountedBy } from '../../objects/folders/mounts';
+import { externalStorageOf } from '../../objects/volumeStorage';
+
+/** A volume or folder of the backup, and its node on the target. */
+export interface NodePlace {
+  saved: Definition;
+  node: TargetNode;
+}
+
+/** A mount whose data only some nodes have. */
+export interface LocalMount {
+  /** The name of a volume or folder. That of a volume may be a template. */
+  name: string;
+  places: NodePlace[];
+}
+
+/** Lists the mounts of a service whose content is in the backup, and is restored to single nodes. */
+export function localMountsOf(service: Definition, planning: Planning): LocalMount[] {
+  const { definitions, contents, manifest } = planning.source;
+  const mountOf = (name: string, candidates: readonly Definition[]): LocalMount => {
+    const places = candidates.flatMap((saved) => {
+      if (!contents.has(saved.id) || !mountMatchesVolume(name, saved.name)) return [];
+      const node = planning.nodeFor(saved.node ?? '');
+      return node?.reached ? { saved, node } : [];
+    });
+    return { name, places };
+  };
+  // The data that the service really uses may be the part that the backup lacks.
+  const isPartial = (source: string) =>
+    manifest.left.some(
+      ({ kind, name }) => /^(volume|folder)$/.test(kind) && mountMatchesVolume(source, name),
+    );
+  const volumeNames = serviceMounts(service)
+    .filter((mount) => textAt(mount, 'Type') === 'volume')
+    .flatMap((mount) => textAt(mount, 'Source') ?? []);
+  // Replicas expect the same folder on each node, and a node that lacks it rejects their tasks.
+  const folders = replicasOf(service) > 1 ? [] : foldersMountedBy(service, definitions);
+  const folderNames = new Set(folders.map(({ name }) => name));
+  return [
+    ...volumeNames.map((name) => mountOf(name, definitions.filter(isNodeVolume))),
+    ...[...folderNames].map((name) => mountOf(name, folders)),
+  ].filter(({ name, places }) => places.length > 0 && !isPartial(name));
+}
+
+export function replicasOf({ value }: Definition): number {
+  return Number(valueAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas') ?? 1);
+}
+
+/** A share, or the volume of a plugin, has the same data on all nodes. */
+function isNodeVolume(definition: Definition): boolean {
+  if (definition.kind !== 'volume') return false;
+  const isBound = /\br?bind\b/.test(textAt(definition.value, 'Options', 'o') ?? '');
+  return isBound || externalStorageOf(definition) === undefined;
+}
+
+/** Lists the services of the target that a restore keeps, each with a change that writes its data. */
+export function keptServices(changes: readonly PlannedChange[], planning: Planning) {
+  const inPlace = changes.filter((change) => isActiveChange(change) && change.target === undefined);
+  const written = new Set(inPlace.map(({ id }) => id));
+  return planning.target.definitions.flatMap((service) => {
+    if (service.kind !== 'service' || written.has(service.id)) return [];
+    const places = localMountsOf(service, planning).flatMap((mount) => mount.places);
+    const place = places.find(({ saved }) => written.has(saved.id));
+    return place === undefined ? [] : { service, changeId: place.saved.id };
+  });
+}

@@ -1,0 +1,159 @@
+// The swarm chooses a task's node without regard to its data, and creates an empty volume where there is none.
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import { warning } from '../../../../core/planLines';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
+import { definitionId, type Definition } from '../../archive/layout';
+import { shortListText } from '../../changes/decideNetwork';
+import { expectedService } from '../../changes/expectedState';
+import type { Planning } from '../../changes/model';
+import { modeText } from '../../objects/serviceMode';
+import {
+  allowedNodes,
+  placementConstraints,
+  withConstraints,
+  withTargetHostName,
+} from './constraints';
+import { keptServices, localMountsOf, replicasOf, type NodePlace } from './localData';
+
+/** Empty if the tasks find their data wherever they start. */
+interface Placement {
+  /** A constraint has to keep the tasks on the node of this place. */
+  home?: NodePlace;
+  /** Why no constraint can keep the tasks with their data, and what to do. */
+  obstacle?: string;
+}
+
+interface PlacedService {
+  /** With the host names of replacement nodes. */
+  unpinned: Definition;
+  /** Also with the constraint for the node of its data, if it needs that. */
+  placed: Definition;
+  obstacle: string | undefined;
+  /** Says how the constraints differ from the backup. */
+  note: string | undefined;
+}
+
+/** Returns a service of the backup with the constraints that it needs on the target. */
+export function placeService(service: Definition, planning: Planning): PlacedService {
+  const saved = placementConstraints(service.value.Spec);
+  const constraints = saved.map((constraint) => withTargetHostName(constraint, planning));
+  const notes = constraints
+    .filter((constraint) => !saved.includes(constraint))
+    .map((constraint) => `Its constraint becomes ${constraint}.`);
+  const unpinned = withConstraints(service, constraints);
+  const { spec } = expectedService(unpinned, service.name, planning);
+  const { home, obstacle } = findPlacement(service, spec, planning);
+  let placed = unpinned;
+  if (home !== undefined) {
+    // The request converts the name in the backup to the ID on the target.
+    placed = withConstraints(service, [...constraints, `node.id==${home.saved.node ?? ''}`]);
+    notes.push(`A new constraint keeps it on ${home.node.name}, where its data is.`);
+  }
+  if (notes.length > 0 && service.stack !== undefined)
+    notes.push('Make the same change in the stack file.');
+  return { unpinned, placed, obstacle, note: notes.join(' ') || undefined };
+}
+
+/** @param spec has the constraints as they are on the target */
+function findPlacement(service: Definition, spec: JsonObject, planning: Planning): Placement {
+  if (planning.target.nodes.length < 2) return {};
+  const mounts = localMountsOf(service, planning);
+  const ofOldNode = mounts.find(
+    ({ name, places }) =>
+      /\{\{\s*\.Node\./.test(name) && places.some(({ saved, node }) => saved.node !== node.name),
+  );
+  if (ofOldNode !== undefined)
+    return {
+      obstacle: `It mounts ${ofOldNode.name}, which is another volume on a replacement node. Rename the volume to match.`,
+    };
+  if (mounts.length === 0 || modeText(service).includes('global')) return {};
+  const allowed = allowedNodes(spec, planning);
+  // Unmet constraints have their own blocker.
+  if (allowed.length === 0) return {};
+  const replicas = replicasOf(service);
+  const places = mounts.flatMap((mount) => mount.places);
+  const needs = [...new Set(places.map(({ saved }) => saved.name))].map((name) => {
+    const named = places.filter(({ saved }) => saved.name === name);
+    // A task that was on a node for a moment leaves an empty volume behind.
+    const filled = named.filter(
+      ({ saved }) => planning.source.contents.get(saved.id)?.fileBytes !== 0,
+    );
+    return filled.length >= Math.max(replicas, 1) ? filled : named;
+  });
+  const homes = (needs[0] ?? []).filter(
+    ({ node }) =>
+      allowed.includes(node) && needs.every((need) => need.some((place) => place.node === node)),
+  );
+  const nodes = [...new Set(needs.flat().map(({ node }) => node.name))];
+  const where = `Its data is on ${shortListText(nodes)}`;
+  const [home] = homes;
+  if (home !== undefined && homes.length === 1) {
+    if (replicas > 0 && staysUnavailable(home, planning))
+      return {
+        obstacle: `${where}, and ${home.node.name} is drained or paused. Make that node active first.`,
+        home,
+      };
+    const limit = Number(valueAt(spec, 'TaskTemplate', 'Placement', 'MaxReplicas') ?? 0);
+    if (limit > 0 && limit < replicas)
+      return {
+        obstacle: `${where}, and a node may run only ${limit} of its ${replicas} tasks. The others start without that data.`,
+      };
+    return allowed.length > 1 ? { home } : {};
+  }
+  if (replicas === 0 || (homes.length === allowed.length && replicas >= homes.length)) return {};
+  if (nodes.length === 1)
+    return {
+      obstacle: `${where}, which its constraints exclude. Choose a replacement node that meets them.`,
+    };
+  const next =
+    home === undefined
+      ? 'To keep them together, choose one of these nodes as the replacement for the others.'
+      : 'After the restore, add a constraint for the nodes with the right data.';
+  return {
+    obstacle: `${where}. A task that starts on another node than before finds an empty volume, or other data. ${next}`,
+  };
+}
+
+function staysUnavailable({ saved, node }: NodePlace, planning: Planning): boolean {
+  const id = definitionId('node', saved.node ?? '');
+  const change = planning.changeOf(id);
+  if (change === undefined || !isActiveChange(change)) return node.isUnavailable === true;
+  const restored = planning.source.definitions.find((definition) => definition.id === id);
+  return textAt(restored?.value, 'Spec', 'Availability') !== 'active';
+}
+
+/** Whether the data of a service is written, or the service has used a node without that data. */
+export function mayMissData(service: Definition, planning: Planning): boolean {
+  const { nodes, volumeUsers } = planning.target;
+  const places = localMountsOf(service, planning).flatMap((mount) => mount.places);
+  const others = nodes.filter((node) => places.every((place) => place.node !== node));
+  return places.some(({ saved }) => {
+    const change = planning.changeOf(saved.id);
+    if (change !== undefined && isActiveChange(change)) return true;
+    const users = others.flatMap(
+      ({ name }) => volumeUsers.get(definitionId('volume', saved.name, name)) ?? [],
+    );
+    return users.includes(`service ${service.name}`);
+  });
+}
+
+/** Warns of the services that are kept as they are, and may run without their restored data. */
+export function keptServiceNotices(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+): PlanLine[] {
+  return keptServices(changes, planning).flatMap(({ service }) => {
+    const spec = objectAt(service.value, 'Spec');
+    // Restored labels can change which nodes are allowed.
+    const getsLabels = changes.some((change) => change.kind === 'node' && isActiveChange(change));
+    const isStuck = !getsLabels && allowedNodes(spec, planning).length === 0;
+    const { home, obstacle } = findPlacement(service, spec, planning);
+    if (!isStuck && home === undefined && obstacle === undefined) return [];
+    return warning(
+      'swarm.awayFromData',
+      `The service ${service.name} may not run where its data is`,
+      obstacle ?? 'Restore the service as well, with "replace".',
+    );
+  });
+}

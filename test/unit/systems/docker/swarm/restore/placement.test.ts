@@ -1,0 +1,240 @@
+import assert from 'node:assert/strict';
+import type { RestoreChoices } from '../../../../../../src/core/model';
+import type { PlanInput } from '../../../../../../src/systems/docker/changes/model';
+import { WITHOUT_CONTAINERS } from '../../../../../../src/systems/docker/changes/rehearsal';
+import {
+  emptyPlanning,
+  planObjects,
+} from '../../../../../../src/systems/docker/restore/plan/planner';
+import { replacementQuestions } from '../../../../../../src/systems/docker/restore/plan/replacementNodes';
+import { localMountsOf } from '../../../../../../src/systems/docker/swarm/restore/localData';
+import { keptServiceNotices } from '../../../../../../src/systems/docker/swarm/restore/placement';
+import {
+  rejectionProblem,
+  taskProblem,
+} from '../../../../../../src/systems/docker/swarm/restore/taskProblems';
+import { definitionsOf } from '../../../../../support/swarm/definitions';
+import {
+  node,
+  service,
+  sourceWith,
+  targetWith,
+  volume,
+  type ServiceShape,
+} from '../../../../../support/swarm/restoring';
+
+interface Scene {
+  web?: ServiceShape;
+  /** The volume on each node of the backup. */
+  data?: Record<string, string>;
+  volumeFields?: Record<string, unknown>;
+  emptyOn?: string;
+  /** The service on the target. With it, the target has the volumes too. */
+  live?: ServiceShape;
+  isChanged?: boolean;
+  nodes?: string[];
+  down?: string[];
+  drained?: string;
+  choices?: RestoreChoices;
+}
+
+const SAVED_NODES = ['m1', 'w1', 'w2'];
+const TWO = { Replicated: { Replicas: 2 } };
+const SLOTS: Scene = {
+  web: { volumes: ['data-{{.Task.Slot}}'], mode: TWO },
+  data: { w1: 'data-1', w2: 'data-2' },
+};
+const W1_TO_W2 = { answers: { 'node:w1': 'w2' } };
+
+const nodesOf = (names: string[]) =>
+  names.map((name) => node(name, { Role: name.startsWith('m') ? 'manager' : 'worker' }));
+const webOf = (shape?: ServiceShape) => service('web', { volumes: ['data'], ...shape });
+
+function inputOf(scene: Scene): PlanInput {
+  const { data = { w1: 'data' }, nodes = SAVED_NODES, down = [], choices = {}, live } = scene;
+  const volumes = Object.entries(data).flatMap(([on, name]) =>
+    definitionsOf({ volumes: [volume(name, scene.volumeFields)] }, on),
+  );
+  const source = sourceWith({ nodes: nodesOf(SAVED_NODES), services: [webOf(scene.web)] });
+  const target = targetWith({ nodes: nodesOf(nodes), services: live ? [webOf(live)] : [] });
+  const contentOn = (on?: string) => ({
+    folder: '',
+    sha256: '',
+    bytes: 2048,
+    fileBytes: on === scene.emptyOn ? 0 : 9,
+  });
+  return {
+    source: {
+      ...source,
+      definitions: [...source.definitions, ...volumes],
+      contents: new Map(volumes.map((saved) => [saved.id, contentOn(saved.node)])),
+    },
+    target: {
+      ...target,
+      definitions: [...target.definitions, ...(live ? volumes : [])],
+      nodes: target.nodes.map((found) => ({
+        ...found,
+        isDown: down.includes(found.name),
+        isUnavailable: found.name === scene.drained,
+      })),
+    },
+    facts: {
+      images: new Map(),
+      contents: new Map(volumes.map(({ id }) => [id, scene.isChanged ? 'differs' : 'same'])),
+    },
+    choices,
+    payloads: {},
+  };
+}
+
+describe('the placement of a restored service', () => {
+  const onW1 = { constraints: ['node.hostname==W1'] };
+  const both = { w1: 'data', w2: 'data' };
+  const cases: [string, Scene, RegExp][] = [
+    ['keeps it on the node of its data', {}, /^create .*keeps it on w1/],
+    ['follows its data to a replacement', { choices: W1_TO_W2 }, /^create .*keeps it on w2/],
+    ['adds nothing to a sufficient constraint', { web: onW1 }, /^create$/],
+    ['adds nothing to a global service', { web: { mode: { Global: {} } } }, /^create$/],
+    ['adds nothing on a single node', { nodes: ['w1'] }, /^create$/],
+    [
+      'adds nothing for a share',
+      {
+        volumeFields: { Options: { type: 'nfs', device: ':/data' } },
+        choices: { accept: ['mountedElsewhere'] },
+      },
+      /^create$/,
+    ],
+    [
+      'changes a replaced host name',
+      { web: onW1, choices: W1_TO_W2 },
+      /^create .* node.hostname == w2\.$/,
+    ],
+    [
+      'changes the host name of an existing service',
+      { web: onW1, live: onW1, choices: { ...W1_TO_W2, conflict: 'replace' } },
+      /^update .* == w2/,
+    ],
+    [
+      'keeps host names in a rehearsal',
+      {
+        web: onW1,
+        nodes: ['w2'],
+        choices: { answers: { ...W1_TO_W2.answers, [WITHOUT_CONTAINERS]: 'yes' } },
+      },
+      /nodeLabelGone/,
+    ],
+    ['leaves a service whose data is unchanged', { live: {} }, /^leave$/],
+    [
+      'leaves a service that an earlier restore has placed',
+      { live: { constraints: ['node.id==id-w1'] } },
+      /^leave$/,
+    ],
+    [
+      'places a service whose data is replaced',
+      { live: {}, isChanged: true, choices: { conflict: 'replace' } },
+      /^update .*keeps it on w1/,
+    ],
+    ['ignores an empty volume of the same name', { data: both, emptyOn: 'w1' }, /keeps it on w2/],
+    ['blocks one task with data on two nodes', { data: both }, /^cannot volumeSplit/],
+    [
+      'accepts replicas whose nodes all have data',
+      { data: both, web: { mode: TWO, constraints: ['node.role==worker'] } },
+      /^create$/,
+    ],
+    ['blocks replicas that could swap nodes', SLOTS, /^cannot volumeSplit .*w1.* w2/],
+    [
+      'places replicas whose volumes go to one node',
+      { ...SLOTS, choices: W1_TO_W2 },
+      /^create .*keeps it on w2/,
+    ],
+    [
+      'blocks constraints that exclude the data',
+      { web: { constraints: ['node.role==manager'] } },
+      /^cannot volumeSplit .*exclude/,
+    ],
+    ['blocks data on a drained node', { drained: 'w1' }, /^cannot volumeSplit .*drained/],
+    [
+      'blocks a volume that is named after a replaced node',
+      { web: { volumes: ['data-{{.Node.Hostname}}'] }, data: { w1: 'data-w1' }, choices: W1_TO_W2 },
+      /^cannot volumeSplit .*another volume/,
+    ],
+  ];
+  for (const [title, scene, expected] of cases) {
+    it(title, () => {
+      const change = planObjects(inputOf(scene)).find(({ kind }) => kind === 'service');
+      assert.match(
+        [change?.action, change?.code, change?.reason].filter(Boolean).join(' '),
+        expected,
+      );
+    });
+  }
+
+  it('warns if only the data is restored, and the service may run elsewhere', () => {
+    const warningsFor = (live: ServiceShape) => {
+      const input = inputOf({
+        live,
+        isChanged: true,
+        choices: { conflict: 'replace', only: [{ kind: 'volume', name: 'data' }] },
+      });
+      return keptServiceNotices(planObjects(input), emptyPlanning(input)).map(({ code }) => code);
+    };
+    assert.deepEqual(warningsFor({}), ['swarm.awayFromData']);
+    assert.deepEqual(warningsFor({ constraints: ['node.id==id-w1'] }), []);
+  });
+});
+
+describe('the proposed replacement of a node', () => {
+  const proposals = (missing: string[], scene: Scene) =>
+    replacementQuestions(missing, inputOf(scene)).map(({ value }) => value);
+
+  it('is a new worker before an old one, and no dead node is offered', () => {
+    const [question] = replacementQuestions(
+      ['w1'],
+      inputOf({ nodes: [...SAVED_NODES, 'w3', 'w4'], down: ['w1', 'w3'] }),
+    );
+    assert.equal(question?.value, 'w4');
+    assert.deepEqual(
+      question.options?.map(({ value }) => value),
+      ['w4', 'w2', 'm1'],
+    );
+  });
+
+  it('differs for each lost node', () => {
+    assert.deepEqual(proposals(SAVED_NODES, { nodes: ['m7', 'w8', 'w9'] }), ['m7', 'w8', 'w9']);
+    const choices = { answers: { 'node:w1': 'w8' } };
+    assert.deepEqual(proposals(['w2'], { nodes: ['m1', 'w8', 'w9'], choices }), ['w9']);
+  });
+
+  it('is no drained node', () => {
+    assert.deepEqual(proposals(['w1'], { down: ['w1'], drained: 'w2' }), ['m1']);
+  });
+
+  it('is absent for a node that is up', () => {
+    assert.deepEqual(proposals(['w1'], {}), [undefined]);
+  });
+});
+
+describe('a task after a restore', () => {
+  const problemOf = (task: object) => {
+    const input = inputOf(SLOTS);
+    const web = input.source.definitions.find(({ kind }) => kind === 'service');
+    assert.ok(web);
+    return taskProblem(task, localMountsOf(web, emptyPlanning(input)), input.target.nodes);
+  };
+
+  it('needs the volume of its own slot', () => {
+    assert.equal(problemOf({ Slot: 1, NodeID: 'id-w1' }), undefined);
+    assert.match(problemOf({ Slot: 2, NodeID: 'id-w1' }) ?? '', /runs on w1, .* data-2 is on w2/);
+  });
+
+  it('has the reason of the swarm if it is pending or rejected', () => {
+    assert.match(
+      problemOf({ Status: { State: 'pending', Err: 'no suitable node' } }) ?? '',
+      /no suitable node/,
+    );
+    assert.match(
+      rejectionProblem([{ Status: { State: 'rejected', Err: 'No such image' } }]) ?? '',
+      /No such image/,
+    );
+  });
+});
