@@ -41,10 +41,7 @@ export function withMovedServices(
     // Its files are intact on the earlier node, so a restore would only lose the newest writes.
     if (was.cause === undefined && moves.some((move) => followsFrom(loss, move)))
       return { ...loss, cause: 'unread' };
-    if (loss.cause !== 'gone') return loss;
-    return !isInterim(was) && isReplacedElsewhere(was, volumes)
-      ? { ...loss, cause: 'replaced' }
-      : loss;
+    return loss.cause === 'gone' ? judgeGoneVolume(loss, was, volumes, isInterim(was)) : loss;
   });
   return [...moves, ...others];
 }
@@ -63,14 +60,17 @@ function hasLeft({ name, runsOn }: ServiceUse, was: State, volumes: Volumes): bo
   return nodeIn(was) === node && !isScaledDown;
 }
 
-/** Whether a volume has vanished, usually with its node, while its service runs on. */
-function isReplacedElsewhere(was: State, volumes: Volumes): boolean {
-  if (was.services === undefined) return false;
+/** A volume that has vanished, usually with its node, counts as replaced once its service runs without it. */
+function judgeGoneVolume(loss: Loss, was: State, volumes: Volumes, isInterim: boolean): Loss {
+  if (was.services === undefined) return loss;
   const uses = Object.entries(volumes.now)
     .filter(([id]) => volumeOf(id).name === volumeOf(was.id).name)
     .flatMap(([, { services = [] }]) => services);
-  // A replica that was only removed stays quiet in later backups too.
-  return was.cause !== 'gone' && uses.some((use) => hasLeft(use, was, volumes));
+  if (!isInterim && uses.some((use) => hasLeft(use, was, volumes)))
+    return { ...loss, cause: 'replaced' };
+  // A replica that was only removed stays quiet in later backups too. A pending service may still start elsewhere.
+  const { services: _, ...settled } = loss;
+  return isInterim || uses.length > 0 ? settled : loss;
 }
 
 /** A new database can be as large as one with a few rows. */

@@ -14,7 +14,12 @@ describe('A database service with a volume on node a', () => {
   let day: number;
 
   /** Only node a has the tables. Returns the labels of the reasons. */
-  function backUp(running: string[], nodes = ['a', 'b'], moves: MovedPlace[] = []): string[] {
+  function backUp(
+    running: string[],
+    nodes = ['a', 'b'],
+    moves: MovedPlace[] = [],
+    isRead = running.length > 0,
+  ): string[] {
     const [first] = running;
     const stored: Inventory['stored'] = { 'volume/z/other': { files: 1, bytes: 1 } };
     for (const node of nodes) {
@@ -37,7 +42,7 @@ describe('A database service with a volume on node a', () => {
       origin: { kind: 'manual' },
       inventory,
     } as const;
-    const found = { stored, isExcluded: () => false, isUnread: () => first === undefined };
+    const found = { stored, isExcluded: () => false, isUnread: () => !isRead };
     inventory = nextInventory(found, [previous], { moves });
     day++;
     return inventoryReasons({ inventory }, 'prod').map(({ label }) => label);
@@ -72,6 +77,16 @@ describe('A database service with a volume on node a', () => {
   it('is not reported if a restore has filled the new volume', () => {
     const write = { from: volumeOn('a'), to: volumeOn('b'), at: dayOf(day + 1) };
     assert.deepEqual(backUp(['b'], ['a', 'b'], [write]), []);
+  });
+
+  it('needs a restore if it was pending when its node was found gone', () => {
+    backUp([], [], [], true);
+    assert.ok(backUp(['b'], ['b']).includes('data was replaced'));
+  });
+
+  it('stays quiet if a replica was removed with its node', () => {
+    backUp(['a', 'b']);
+    assert.deepEqual([backUp(['a'], ['a']), backUp(['a'], ['a'])], [[], []]);
   });
 
   it('needs a restore if the node is gone', () => {
