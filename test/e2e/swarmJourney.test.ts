@@ -237,6 +237,6 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.page.keyboard.press('Enter');
     await workbench.row(VIEW, /^prod.*1 folder not backed up yet/);
     await workbench.answerNotification('include 1 folder, and exclude 1 folder', 'Back Up Now');
-    await workbench.row(VIEW, /^prod.*secret without its value/);
+    await workbench.row(VIEW, /^prodSecret without its value/);
   });
 });

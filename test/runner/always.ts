@@ -54,6 +54,8 @@ const CRASHES_AND_EMERGENCIES = [
   'compose/waysOut',
   'compose/recoverySheet',
   'consul/runbook',
+  'consul/lostQuorum',
+  'swarm/restore/lostWorker',
   'etcd/printedSteps',
   'modules/core/operations/replace/sequences',
 ];

@@ -58,7 +58,7 @@ async function swarmCluster(): Promise<JourneyCluster> {
       await workbench.pick('None');
     },
     kept: UNTIL_DELETED,
-    backedUpRow: /^prod.*secret without its value/,
+    backedUpRow: /^prodSecret without its value/,
     damage: () => docker('service', 'rm', 'shop_queue'),
     async assertRestored() {
       assert.match(await docker('service', 'ls'), /shop_queue.* 1\/1/);

@@ -227,13 +227,13 @@ describe('The plan of a restore of UCP', () => {
         answers: { uninstall: '3.8.1' },
       };
       const asked = line(given, 'ucp.uninstall').questions?.map(({ answer }) => answer);
-      assert.deepEqual(asked, ['networkPlugin']);
+      assert.deepEqual(asked, ['uninstall', 'networkPlugin']);
       assert.equal(keepsNetworkPlugin(facts(given)), false);
       assert.equal(keepsNetworkPlugin({ answers: { networkPlugin: 'own' } }), true);
       assert.ok(uninstallArguments('id', true).includes('--unmanaged-cni'));
       assert.deepEqual(uninstallArguments('id'), ['--jsonlog', '--id', 'id']);
       const older = { ...both, answers: { uninstall: '3.2.5' } };
-      assert.equal(line(older, 'ucp.uninstall').questions?.length, 0);
+      assert.equal(line(older, 'ucp.uninstall').questions?.length, 1);
     });
 
     it('needs the image of the installed version', () => {
