@@ -5,6 +5,8 @@ import { dockerConnectionSchema, enginesField } from '../engine/connectionFields
 import { dumpsField } from './dumpsField';
 import { databasesField, pauseField } from '../../shared/databases/field';
 
+export const RELAY_IMAGE = 'node:22-alpine';
+
 const seconds = z.number().positive().max(86_400);
 
 /** The fields of a cluster of the type Docker in cluster-backup.jsonc. */
@@ -62,6 +64,19 @@ export const swarmConnectionSchema = z.object({
     "The node's",
     "Engines of the other nodes. A volume is stored on its node, and only that node's engine can read it.",
   ),
+  relay: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether nodes that are not in `engines` are reached through a temporary service, which has access to Docker on each node.',
+    ),
+  relayImage: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      `The image of the relay, such as a copy in a private registry. It needs Node.js 18 or later. Default: ${RELAY_IMAGE}.`,
+    ),
   ...dockerSchema.shape,
   excludeVolumes: dockerSchema.shape.excludeVolumes.describe(
     'Volumes that are not backed up: `name` on every node, or `node/name`; `*` stands for any text. Such a ' +
