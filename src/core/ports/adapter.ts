@@ -66,6 +66,8 @@ export interface Adapter {
   ): Promise<TablesByServer>;
   /** Lists the work that an interrupted run left, e.g. services to restart. It works also if the cluster is down. */
   interrupted?(): Promise<string[]>;
+  /** Says that this adapter only serves a check that runs often, which must start nothing in the cluster. */
+  expectRoutineCheck?(): void;
   /** Finishes that work, and returns messages about it. The caller has the cluster's lock. */
   resume?(context: RunContext): Promise<string[]>;
   /** Set if the type has volumes, folders or claims. */

@@ -24,11 +24,11 @@ interface ResumeParams extends ActivityParams {
 
 /** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ options, onCluster, asActivity }: Runtime) {
-  const hasLeftovers = onCluster(
-    async (deps, p: ResumeParams, c) =>
-      (await interruptedWork(deps.adapter)).length > 0 ||
-      (p.isLocalOnly !== true && (await hasRestoreRecords(deps, c))),
-  );
+  const hasLeftovers = onCluster(async (deps, p: ResumeParams, c) => {
+    if (p.isLocalOnly === true) deps.adapter.expectRoutineCheck?.();
+    if ((await interruptedWork(deps.adapter)).length > 0) return true;
+    return p.isLocalOnly !== true && hasRestoreRecords(deps, c);
+  });
   const resume = asActivity(
     (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),
     () => ({ kind: 'resume' }),

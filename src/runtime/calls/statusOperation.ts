@@ -21,6 +21,7 @@ interface StatusParams {
 export function createStatusOperation(environment: AdapterEnvironment) {
   return (p: StatusParams, c: RunContext) =>
     withAdapter(p.cluster, environment, async (adapter, definition): Promise<ClusterStatus> => {
+      adapter.expectRoutineCheck?.();
       const asked = c.clock.now();
       const status = await adapter.status(c);
       const cluster = { name: p.cluster.connected.name, backupFolder: p.cluster.backupFolder };

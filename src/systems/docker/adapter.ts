@@ -17,7 +17,8 @@ import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
 } from './cluster/resume';
-import { nodesSchema, serviceSchema, swarmSchema } from './engine/apiSchemas';
+import { nodesSchema, serviceSchema, swarmSchema, type SwarmNode } from './engine/apiSchemas';
+import { findObstacle } from './relay/relay';
 import { startBackup } from './backup/startBackup';
 import { DockerConnections } from './cluster/connections';
 import { interruptedReplacements, resumeReplacements } from './compose/containers/replace';
@@ -86,19 +87,24 @@ export function createDockerAdapter(
     applyChanges: (request, context) => applyChanges(swarm, request, context),
     reuse: () => swarm.reuse(),
     expectRestore: () => void (swarm.preparation.expectsRestore = true),
+    expectRoutineCheck() {
+      swarm.startsRelay = false;
+    },
     close: () => swarm.close(),
   };
 }
 
 /** The time that the engines get to report paused containers. Everything else works without that report. */
 const PAUSE_CHECK_TIMEOUT_MS = 10_000;
+const RELAY_START_MS = 20_000;
 
 /**
  * Lists what interrupted runs left behind, from this machine's journals and from the records that backups of any
  * machine write on the engines. Engines that do not respond are skipped.
  */
 async function interruptedRuns(connections: DockerConnections): Promise<string[]> {
-  const signal = AbortSignal.timeout(PAUSE_CHECK_TIMEOUT_MS);
+  const relayStartMs = connections.startsRelay ? RELAY_START_MS : 0;
+  const signal = AbortSignal.timeout(PAUSE_CHECK_TIMEOUT_MS + relayStartMs);
   const dead = await interruptedRunIds(connections);
   const [here, left] = await Promise.all([
     interruptedHere(connections),
@@ -185,7 +191,11 @@ export async function readStatus(
     warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedNames);
     // Nodes that share a host name have other names in a backup.
     const existing = sharedNames.length === 0 && (await places());
-    const unreached = unreachedNodes(reached, nodeNames(nodeList));
+    const isRelayed = (node: SwarmNode) =>
+      connections.connection.relay === true && findObstacle(node, node.ID) === undefined;
+    const names = nodeNames(nodeList);
+    for (const { ID } of nodeList.filter(isRelayed)) names.delete(ID);
+    const unreached = unreachedNodes(reached, names);
     return {
       ...common,
       ...existing,

@@ -8,7 +8,7 @@ import { runInContainer } from '../../../src/systems/docker/engine/exec';
 import { readFirstTarFile } from '../../../src/systems/docker/engine/readFirstFile';
 import { extractSingleFile } from '../../../src/systems/shared/tar/singleFile';
 import type { Definition } from '../../../src/systems/docker/archive/layout';
-import { pullImage } from '../../../src/systems/docker/images/engineImages';
+import { pullImage } from '../../../src/systems/docker/engine/pullImage';
 import { EngineEvents } from '../../../src/systems/docker/data/pause/engineEvents';
 import {
   MAX_SECRET_BYTES,

@@ -1,5 +1,7 @@
 import { cp, mkdir, mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { RELAY_IMAGE } from '../../../src/systems/docker/config/schema';
+import type { RunningEngine } from './engine';
 import { repositoryRoot } from '../folders';
 import { run } from '../processes';
 
@@ -37,4 +39,11 @@ export async function nodeImageFiles(work: string, { hasNpm = false } = {}): Pro
   await tar('-c', '-C', root, '.');
   if (hasNpm) await tar('-r', '-C', repositoryRoot, '--transform=s,^,opt/,S', 'node_modules/');
   return file;
+}
+
+/** Gives each engine the stand-in for the image of a swarm's relay. */
+export async function importRelayImage(engines: readonly RunningEngine[]): Promise<void> {
+  if (engines[0] === undefined) return;
+  const files = await nodeImageFiles(engines[0].folder);
+  await Promise.all(engines.map((engine) => engine.docker('import', files, RELAY_IMAGE)));
 }

@@ -7,8 +7,13 @@ import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/
 import { resolveEngineTarget, type EngineTarget } from '../engine/target';
 import { swarmErrors } from '../errors';
 import { journalFolder } from '../../shared/journal';
-import { infoSchema } from '../engine/apiSchemas';
-import type { EngineInfo } from '../engine/apiSchemas';
+import { objectAt, textAt } from '../../shared/jsonValues';
+import { untilCancelled } from '../../../core/util/untilCancelled';
+import { RELAY_IMAGE } from '../config/schema';
+import { Relay, type RelayedNode } from '../relay/relay';
+import { nodeNames } from './nodes';
+import { infoSchema, nodesSchema } from '../engine/apiSchemas';
+import type { EngineInfo, SwarmNode } from '../engine/apiSchemas';
 import { withDesktopPaths } from '../desktop/desktopEngine';
 import { PodmanAwareEngine } from '../podman/podmanEngine';
 import { FolderNames } from '../desktop/folderNames';
@@ -35,6 +40,8 @@ interface UnreachedEngine {
   where: string;
   node: string | undefined;
   reason: string;
+  /** The node works, but takes no task of the relay. */
+  runsNoTasks?: boolean;
 }
 
 export interface ReachedEngines {
@@ -49,10 +56,14 @@ export interface ReachedEngines {
 /** The configured engines of one cluster. They connect on first use, and are closed together. */
 export class ClusterEngines {
   readonly folderNames = new FolderNames();
+  /** Work that runs often and needs no other node, such as a health check, turns this off. */
+  startsRelay: boolean;
   readonly #entries: readonly [EngineEntry, ...EngineEntry[]];
   readonly #backgroundWork = new Set<Promise<void>>();
   readonly #opened = new Map<number, Promise<DockerEngine>>();
   readonly #targets = new WeakMap<DockerEngine, EngineTarget>();
+  #relay: Relay | undefined;
+  #relayed: Promise<RelayedNode[]> | undefined;
 
   constructor(
     readonly cluster: ConnectedCluster,
@@ -61,6 +72,7 @@ export class ClusterEngines {
     readonly state: string,
   ) {
     this.#entries = engineEntries(cluster.connection);
+    this.startsRelay = objectAt(cluster, 'connection')['relay'] === true;
   }
 
   /** The folder with this cluster's journals. */
@@ -105,20 +117,9 @@ export class ClusterEngines {
         return undefined;
       }),
       Promise.all(
-        additional.map(async ({ node }, index) => {
-          let where = `engines[${index}]`;
-          try {
-            const engine = await this.#open(index + 1);
-            where = engine.where;
-            const found = await identifyNode(engine, signal);
-            return { where, node, found, reason: '' };
-          } catch (error) {
-            if (isCancellation(error)) throw error;
-            const reason = messageOf(error);
-            log?.warn(`Could not connect to the engine ${where}: ${reason}`);
-            return { where, node, reason, found: undefined };
-          }
-        }),
+        additional.map(({ node }, index) =>
+          tryEngine(this.#open(index + 1), { where: `engines[${index}]`, node }, signal, log),
+        ),
       ),
     ]);
     const main = first ?? others.find(({ found }) => found !== undefined)?.found;
@@ -128,19 +129,62 @@ export class ClusterEngines {
       first === undefined
         ? [{ where: 'the main engine', node: undefined, reason: messageOf(mainError) }]
         : [];
-    for (const { where, node, found, reason } of others) {
-      if (found === undefined) {
-        unreached.push({ where, node, reason });
-        continue;
-      }
-      assertExpectedNode(main, found, node);
-      if (all.some((known) => isSameNode(known, found))) continue;
-      // Two machines may have the same host name.
-      const taken = all.some((known) => known.node === found.node);
-      const id = found.nodeId ?? found.info.ID ?? String(all.length);
-      all.push(taken ? { ...found, node: `${found.node}.${id}` } : found);
+    const add = ({ found, ...engine }: EngineAttempt) => {
+      if (found === undefined) unreached.push(engine);
+      else if (!all.some((known) => isSameNode(known, found))) all.push(withUniqueName(found, all));
+    };
+    for (const attempt of others) {
+      if (attempt.found !== undefined) assertExpectedNode(main, attempt.found, attempt.node);
+      add(attempt);
     }
+    for (const attempt of await this.#reachRelayed(all, signal, log)) add(attempt);
     return { main, all, manager: newestManager(all), unreached };
+  }
+
+  /** Tries the nodes that have no configured engine. Their relay starts once, and runs until `close`. */
+  async #reachRelayed(
+    reached: readonly NodeEngine[],
+    signal: AbortSignal,
+    log: Log | undefined,
+  ): Promise<EngineAttempt[]> {
+    const manager = reached.find(({ info }) => Number(info.Swarm?.['Nodes']) > 1);
+    if (this.startsRelay && manager !== undefined && this.#relayed === undefined) {
+      const request = { purpose: 'list its nodes', signal };
+      const nodes = await callEngine(
+        manager.engine,
+        (docker) => docker.listNodes(),
+        request,
+        nodesSchema,
+      );
+      this.#startRelay(manager, nodes, reached, log);
+    }
+    if (this.#relayed === undefined) return [];
+    const attempts = (await untilCancelled(this.#relayed, signal)).map(async (relayed) => {
+      if ('reason' in relayed) return relayed;
+      this.#targets.set(relayed.engine, relayed.target);
+      return tryEngine(relayed.engine, relayed, signal, log);
+    });
+    return Promise.all(attempts);
+  }
+
+  #startRelay(
+    { engine, nodeId = '' }: NodeEngine,
+    nodes: readonly SwarmNode[],
+    reached: readonly NodeEngine[],
+    log: Log | undefined,
+  ): void {
+    const target = this.targetOf(engine);
+    // Another stage may have started it meanwhile.
+    if (this.#relay !== undefined || target === undefined) return;
+    const image = textAt(this.cluster.connection, 'relayImage') ?? RELAY_IMAGE;
+    const relay = new Relay({ engine, target, nodeId }, image, this.env, log);
+    const names = nodeNames(nodes);
+    const skipped = reached.flatMap((known) => known.nodeId ?? []);
+    const others = nodes.filter(({ ID }) => !skipped.includes(ID));
+    this.#relay = relay;
+    this.#relayed = Promise.all(
+      others.map((node) => relay.reach(node, names.get(node.ID) ?? node.ID, skipped)),
+    );
   }
 
   /** Returns the connection settings of an engine, for another process. They contain a private key: never log them. */
@@ -169,6 +213,9 @@ export class ClusterEngines {
     try {
       await this.cleanUp?.();
     } finally {
+      await this.#relay?.close();
+      this.#relay = undefined;
+      this.#relayed = undefined;
       const opened = [...this.#opened.values()];
       this.#opened.clear();
       await Promise.all(
@@ -202,6 +249,34 @@ export class ClusterEngines {
     this.#targets.set(engine, target);
     return engine;
   }
+}
+
+/** `reason` counts only if no engine was found. */
+type EngineAttempt = UnreachedEngine & { found?: NodeEngine };
+
+async function tryEngine(
+  opening: DockerEngine | Promise<DockerEngine>,
+  { where, node }: Pick<UnreachedEngine, 'where' | 'node'>,
+  signal: AbortSignal,
+  log: Log | undefined,
+): Promise<EngineAttempt> {
+  let address = where;
+  try {
+    const engine = await opening;
+    address = engine.where;
+    return { where: address, node, reason: '', found: await identifyNode(engine, signal) };
+  } catch (error) {
+    if (isCancellation(error)) throw error;
+    const reason = messageOf(error);
+    log?.warn(`Could not connect to the engine ${address}: ${reason}`);
+    return { where: address, node, reason };
+  }
+}
+
+/** Two machines may have the same host name. */
+function withUniqueName(found: NodeEngine, known: readonly NodeEngine[]): NodeEngine {
+  if (!known.some(({ node }) => node === found.node)) return found;
+  return { ...found, node: `${found.node}.${found.nodeId ?? found.info.ID ?? known.length}` };
 }
 
 async function identifyNode(engine: DockerEngine, signal: AbortSignal): Promise<NodeEngine> {

@@ -24,6 +24,7 @@ import {
   purposeText,
   isStatus,
 } from './errors';
+import { withoutRelayObjects } from './relayObjects';
 import { isRepeatable } from './repeatable';
 import { readEngineResponse } from './responseText';
 import type { EngineTarget, Environment } from './target';
@@ -60,7 +61,7 @@ class EngineClient implements ProbedEngine {
     this.#name = `Docker at ${target.where}`;
     if (target.host.kind !== 'socket')
       this.#link = new Link(this.#name, (signal) => this.#ping({ purpose: 'reach it', signal }));
-    this.#pool = createEnginePool(target, env, this.#link?.watch);
+    this.#pool = createEnginePool(target, env, this.#link?.watch, openEngine);
   }
 
   apiVersion(signal: AbortSignal): Promise<string> {
@@ -103,6 +104,7 @@ class EngineClient implements ProbedEngine {
     } catch (cause) {
       throw this.#badResponseError('what is no JSON', request.purpose, cause);
     }
+    if (request.listsRelay !== true) value = withoutRelayObjects(value);
     if (schema === undefined) return value as T;
     const parsed = schema.safeParse(value);
     if (parsed.success) return parsed.data;

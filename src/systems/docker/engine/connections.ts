@@ -3,7 +3,9 @@ import { NO_PROMPTS, sshArguments } from '../../../network/ssh/command';
 import { SshClient } from '../../../network/ssh/sharedLogins';
 import { ConnectionPool } from '../../shared/http/connectionPool';
 import type { HttpSettings } from '../../shared/http/settings';
+import type { DockerEngine } from './engine';
 import { portOf } from './host';
+import { RelayPool } from './relayPool';
 import type { EngineTarget, Environment } from './target';
 
 /** Reading a swarm takes eight parallel requests, and each new ssh connection starts a program on both machines. */
@@ -24,11 +26,12 @@ function dial(socket: string | undefined): string[] {
   ];
 }
 
-/** Creates the pool of connections to an engine, over a socket, TCP or ssh. No proxy is used. */
+/** Creates the pool of connections to an engine, over a socket, TCP, ssh or a relay. No proxy is used. */
 export function createEnginePool(
   target: EngineTarget,
   env: Environment,
   onConnection: HttpSettings['onConnection'],
+  openManager: (target: EngineTarget, env: Environment) => DockerEngine,
 ): ConnectionPool {
   const { host, tls, timeouts, where } = target;
   // An engine ignores the host name in a request, but a proxy in front of its TCP port may not.
@@ -53,6 +56,8 @@ export function createEnginePool(
       };
       return new SshPool(settings, new SshClient({ args, env }, service));
     }
+    case 'relay':
+      return new RelayPool(settings, host, openManager(host.manager, env));
     case 'tcp': {
       const address = `${host.host}:${portOf(host, tls !== undefined)}`;
       return tls === undefined

@@ -7,6 +7,7 @@ import { readSmallText, unreadableReasonText } from '../../../backupFolder/fs/sm
 import type { TlsFields } from '../../shared/http/fields';
 import type { TlsSettings } from '../../shared/http/settings';
 import { readTls } from '../../shared/http/tlsFiles';
+import { textAt } from '../../shared/jsonValues';
 import { dockerErrors } from './errors';
 
 /** A named engine, as the Docker CLI stores it. */
@@ -194,4 +195,20 @@ const MISSING_FILE_CODES = ['ENOENT', 'ENOTDIR'];
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'unknown';
+}
+
+/** Returns the header with what `docker login` has stored in config.json for an image's registry. No credential helper is run. */
+export async function readRegistryLogin(
+  configFolder: string,
+  image: string,
+): Promise<Record<string, string>> {
+  const [serveraddress = ''] = image.split('/');
+  const text = await readSmallText(join(configFolder, 'config.json')).catch(() => '');
+  const stored = textAt(tryParseJson(text), 'auths', serveraddress, 'auth');
+  if (stored === undefined) return {};
+  const [username, ...rest] = Buffer.from(stored, 'base64').toString().split(':');
+  const login = JSON.stringify({ username, password: rest.join(':'), serveraddress });
+  // The engine needs the padding, which Node's base64url lacks.
+  const encoded = Buffer.from(login).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+  return { 'x-registry-auth': encoded };
 }

@@ -11,6 +11,8 @@ export interface EngineRequest {
   headers?: Readonly<Record<string, string>>;
   /** For `json` and `stream`: an older API, which reports what the newest has dropped. */
   api?: string;
+  /** Keeps the objects of relays in a list. */
+  listsRelay?: boolean;
   /** For error messages: "list its services". */
   purpose: string;
   signal: AbortSignal;

@@ -27,13 +27,24 @@ const PROBE_TIMEOUT_MS = 1_000;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The way to an engine behind a swarm's relay. */
+export interface RelayHost {
+  kind: 'relay';
+  manager: EngineTarget;
+  /** The name of the relay's container on that manager. */
+  gateway: string;
+  /** Of the node's task, on the relay's network. */
+  address: string;
+  node: string;
+}
+
 /** The resolved connection settings of an engine. They contain a private key: never log them. */
 export interface EngineTarget {
   /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
   where: string;
   /** The source of the address, for messages: `the entry's host`, `the context "prod"`, `DOCKER_HOST`. */
   from: string;
-  host: EngineHost;
+  host: EngineHost | RelayHost;
   /** The user's custom headers, sent with each request. */
   headers?: Readonly<Record<string, string>>;
   tls: TlsSettings | undefined;
@@ -67,7 +78,7 @@ export async function resolveEngineTarget(
   entry: DockerConnection,
   env: Environment,
   overrides: SocketOverrides = {},
-): Promise<EngineTarget> {
+): Promise<EngineTarget & { host: EngineHost }> {
   assertConsistentFields(entry);
   const source = await findEngineSource(entry, env, overrides);
   const { host, from } = source;

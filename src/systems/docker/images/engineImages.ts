@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { isCancellation } from '../../../core/errors';
-import type { RunContext } from '../../../core/ports';
 import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
-import { dockerErrors, isStatus, unlessNotFound } from '../engine/errors';
-import { readEngineResponse } from '../engine/responseText';
+import { unlessNotFound } from '../engine/errors';
 import {
   compareCodeUnits,
   listAt,
@@ -14,13 +12,9 @@ import {
   textAt,
   type JsonObject,
 } from '../../shared/jsonValues';
-import { isImageName, parseImageName, withTag } from './imageNames';
+import { isImageName, parseImageName } from '../engine/imageNames';
 
 const REGISTRY_TIMEOUT_SECONDS = 10;
-/** The time that a registry gets to deliver an image. */
-const PULL_TIMEOUT_SECONDS = 3600;
-/** The maximum total size (bytes) and duration (milliseconds) of a pull's progress messages. */
-const PULL_LIMITS = { size: 128 << 20, time: 6 * 3_600_000 };
 
 /** What identifies an image, also on another engine. */
 export interface ImageIdentity {
@@ -152,38 +146,6 @@ export async function askRegistry(
     if (signal.aborted || isCancellation(error)) throw error;
     return undefined;
   }
-}
-
-/** Makes an engine pull an image. @throws `docker.*` */
-export async function pullImage(
-  engine: DockerEngine,
-  image: string,
-  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
-  platform?: string,
-): Promise<void> {
-  progress({ phase: `Pulling the image ${image}` });
-  const purpose = `fetch the image ${image}`;
-  const failure = (problem: string) =>
-    dockerErrors.status({
-      message: `The image ${image} can't be fetched: ${problem}`,
-      next: `Run \`docker pull ${image}\` on that machine, after \`docker login\` if the registry needs it. Then restore again.`,
-    });
-  const { body } = await engine
-    .stream('/images/create', {
-      method: 'POST',
-      // Without a tag, the engine pulls all tags.
-      query: { fromImage: withTag(image), platform },
-      purpose,
-      signal,
-      timeout: PULL_TIMEOUT_SECONDS,
-      idle: PULL_TIMEOUT_SECONDS,
-    })
-    .catch((error: unknown) => {
-      throw isStatus(error, 401, 403, 404, 500) ? failure(error.engineMessage) : error;
-    });
-  const output = await readEngineResponse(body, { where: engine.where, purpose, ...PULL_LIMITS });
-  const problem = /"error"\s*:\s*"((?:[^"\\]|\\.)*)"/.exec(output.slice(-65_536))?.[1];
-  if (problem !== undefined) throw failure(problem);
 }
 
 export async function tagImage(

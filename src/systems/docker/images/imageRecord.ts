@@ -15,7 +15,7 @@ import {
   type EngineImage,
   type ImageIdentity,
 } from './engineImages';
-import { isImageName, isTag, parseImageName } from './imageNames';
+import { isImageName, isTag, parseImageName } from '../engine/imageNames';
 
 /** The field that is added to a container's definition. Earlier backups lack it. */
 const RECORD_FIELD = 'ImageRecord';

@@ -9,7 +9,7 @@ import type { NodeEngine } from '../cluster/engines';
 import { compareCodeUnits, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { askRegistry, inspectImage, isPodman, usesContainerdStore } from './engineImages';
-import { shortImageId } from './imageNames';
+import { shortImageId } from '../engine/imageNames';
 import { mountedImages, recordedImage } from './imageRecord';
 
 const LOOKUP_CONCURRENCY = 4;

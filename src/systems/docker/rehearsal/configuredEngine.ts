@@ -147,6 +147,7 @@ async function assertNotInCluster(
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
+  cluster.startsRelay = false;
   try {
     const { all, manager } = await cluster.reach(signal, log, { anyMain: true });
     const request = { purpose: 'list its nodes', signal };

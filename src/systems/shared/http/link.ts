@@ -1,10 +1,10 @@
-import type { Socket } from 'node:net';
 import { hasCode, isCancellation } from '../../../core/errors';
 import { fixedPauses, retry, sleepUnlessCancelled } from '../../../core/util/retry';
 import { withTimeLimit } from '../../../core/util/timeLimit';
 import { untilCancelled } from '../../../core/util/untilCancelled';
 import { SshError } from '../../../network/ssh/failures';
 import { httpErrors, timeoutText } from './httpErrors';
+import type { WatchedConnection } from './settings';
 
 /** Few, because over ssh each probe is a login. */
 const PROBE_PAUSES_MS = [1000, 7000, 12_000];
@@ -36,7 +36,7 @@ export class Link {
   #waiting: Promise<void> | undefined;
   #closed = new AbortController();
   /** With the bytes that each had received at the last check. */
-  readonly #sockets = new Map<Socket, number>();
+  readonly #sockets = new Map<WatchedConnection, number>();
   #checking: NodeJS.Timeout | undefined;
   #silentChecks = 0;
 
@@ -63,7 +63,7 @@ export class Link {
   }
 
   /** Ends the connection if the whole link is silent. A command may be quiet for hours, while probes get responses. */
-  readonly watch = (socket: Socket): void => {
+  readonly watch = (socket: WatchedConnection): void => {
     if (this.#sockets.size === 0) {
       this.#silentChecks = 0;
       this.#checking = setInterval(() => this.#check(), CHECK_MS).unref();

@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { defined } from '../../../core/util/defined';
 import { proxyFor } from '../../../network/proxy';
 import type { Environment, HttpProxy, ProxyRules } from '../../../network/proxy';
@@ -21,7 +21,7 @@ export type Probe = (path: string) => Promise<string | undefined>;
 
 export interface HttpSettings {
   /** Gets each new connection. */
-  onConnection?: ((socket: Socket) => void) | undefined;
+  onConnection?: ((socket: WatchedConnection) => void) | undefined;
   /** Scheme, host and port. */
   origin: string;
   /** A unix socket to connect to instead of the origin's host. */
@@ -96,3 +96,5 @@ export function parseGoBool(text: string | undefined): boolean | undefined {
   if (/^(0|f|F|FALSE|false|False)$/.test(text)) return false;
   return undefined;
 }
+
+export type WatchedConnection = Duplex & { bytesRead: number };

@@ -3,7 +3,7 @@ import type { Definition } from '../../archive/layout';
 import { composeService } from '../../objects/containers/order';
 import { BLOCKER_CODES, type ObjectBlocker, type PlanInput } from '../model';
 import { isSameImage } from '../../images/engineImages';
-import { isTag, shortImageId, shortImageName } from '../../images/imageNames';
+import { isTag, shortImageId, shortImageName } from '../../engine/imageNames';
 import { recordedImage, withImageId } from '../../images/imageRecord';
 import { allowsTag, nameToRun, wantsTag } from './locateImage';
 

@@ -5,7 +5,7 @@ import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
 import type { TargetFacts } from '../model';
 import { askRegistry, inspectImage } from '../../images/engineImages';
-import { parseImageName, withTag } from '../../images/imageNames';
+import { parseImageName, withTag } from '../../engine/imageNames';
 
 const LOOKUP_CONCURRENCY = 4;
 

@@ -11,7 +11,7 @@ import {
   isPodman,
   isSameImage,
 } from '../../images/engineImages';
-import { isTag, parseImageName } from '../../images/imageNames';
+import { isTag, parseImageName } from '../../engine/imageNames';
 import { recordedImage, type RecordedImage } from '../../images/imageRecord';
 import type { ImageLocation, ImageSource } from './imageLocation';
 

@@ -5,7 +5,7 @@ import { objectAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import type { PlanInput } from '../model';
 import { findImage, inspectImage, isSameImage, tagImage } from '../../images/engineImages';
-import { isTag, shortImageId } from '../../images/imageNames';
+import { isTag, shortImageId } from '../../engine/imageNames';
 import {
   pinnedToImage,
   recordedImage,

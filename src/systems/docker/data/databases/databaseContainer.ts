@@ -8,7 +8,8 @@ import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
 import type { HelperMount } from '../../helperContainers/helperContainers';
 import { withRunningHelper, type ImageHost } from '../../helperContainers/runningHelper';
-import { findImage, inspectImage, pullImage, type ImageIdentity } from '../../images/engineImages';
+import { findImage, inspectImage, type ImageIdentity } from '../../images/engineImages';
+import { pullImage } from '../../engine/pullImage';
 import { normalizedPath } from '../../objects/folders/mounts';
 
 export type DatabaseImage = StoredDatabase['image'] &

@@ -6,7 +6,7 @@ import { infoSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import { Demultiplexer } from '../../engine/demultiplex';
 import type { DockerEngine } from '../../engine/engine';
-import type { EngineHost } from '../../engine/host';
+import type { EngineTarget } from '../../engine/target';
 import type { HelperContainers } from '../../helperContainers/helperContainers';
 import { unpauseContainer } from './containers';
 import script from './guardContainer.sh';
@@ -28,7 +28,7 @@ export class GuardContainer implements PauseGuard {
 
   constructor(
     private readonly engine: DockerEngine,
-    private readonly host: EngineHost,
+    private readonly host: EngineTarget['host'],
     private readonly helpers: HelperContainers,
   ) {}
 

@@ -47,7 +47,7 @@ export async function buildPauseRules(
   const sockets = [...DEFAULT_SOCKETS];
   for (const { host, tls } of targets) {
     if (host.kind === 'socket') sockets.push(host.path);
-    else
+    else if (host.kind !== 'relay')
       ports.set(
         host.kind === 'ssh' ? (host.port ?? 22) : portOf(host, tls !== undefined),
         'an engine',

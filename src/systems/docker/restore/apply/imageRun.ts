@@ -7,7 +7,8 @@ import type { ContentSink } from '../../archive/walkArchive';
 import type { RunState } from './runState';
 import type { PlanInput } from '../../changes/model';
 import { serviceImage } from '../../swarm/restore/decideService';
-import { findImage, inspectImage, pullImage } from '../../images/engineImages';
+import { findImage, inspectImage } from '../../images/engineImages';
+import { pullImage } from '../../engine/pullImage';
 import { findImages } from '../../changes/images/findImages';
 import { mountedImages, recordedImage, type RecordedImage } from '../../images/imageRecord';
 import { loadImage } from '../../images/loadImage';
@@ -97,7 +98,8 @@ async function pullFor(
   if (source?.from === 'registry') {
     try {
       // Another container may have the same image.
-      if (!(await isPresent())) await pullImage(engine, source.name, context, image.platform);
+      if (!(await isPresent()))
+        await pullImage(engine, source.name, context, { platform: image.platform });
       return;
     } catch (error) {
       if (isCancellation(error) || !allowsTag(image, input)) throw error;
@@ -106,7 +108,7 @@ async function pullFor(
   }
   const mayPull = source !== undefined || allowsTag(image, input);
   if (mayPull && (await inspectImage(engine, name, signal)) === undefined) {
-    await pullImage(engine, name, context, image.platform);
+    await pullImage(engine, name, context, { platform: image.platform });
   }
   if (!allowsTag(image, input) && !(await isPresent())) throw imageLostError(image);
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { shortImageName } from '../../../../../src/systems/docker/images/imageNames';
+import { shortImageName } from '../../../../../src/systems/docker/engine/imageNames';
 
 describe("An image's name in a plan", () => {
   it('has only the start of a digest, and the whole tag', () => {

@@ -3,7 +3,8 @@ import { incrementalSettingsOf } from '../../../../../core/incremental/settings'
 import type { RunContext } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 import type { DockerConnections } from '../../../cluster/connections';
-import { askRegistry, inspectImage, isPodman, pullImage } from '../../../images/engineImages';
+import { askRegistry, inspectImage, isPodman } from '../../../images/engineImages';
+import { pullImage } from '../../../engine/pullImage';
 import type { HelperHost } from './resticHelper';
 
 /** Pulls the image if the engine lacks it. @throws `restic.noHelper` */

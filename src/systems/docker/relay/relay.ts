@@ -1,0 +1,179 @@
+import { randomBytes } from 'node:crypto';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import type { Log } from '../../../core/ports';
+import { sleepUnlessCancelled } from '../../../core/util/retry';
+import { listAt, textAt } from '../../shared/jsonValues';
+import { tasksSchema, type SwarmNode } from '../engine/apiSchemas';
+import { openEngine } from '../engine/client';
+import { readRegistryLogin } from '../engine/dockerFiles';
+import type { DockerEngine } from '../engine/engine';
+import { EngineStatusError, isFound } from '../engine/errors';
+import { pullImage } from '../engine/pullImage';
+import { dockerConfigFolder, type EngineTarget, type Environment } from '../engine/target';
+import {
+  LEASE_SECONDS,
+  networkDefinition,
+  serviceDefinition,
+  type RelayIdentity,
+} from './definitions';
+import { Gateway } from './gateway';
+
+const POLL_MS = 150;
+const START_SECONDS = 60;
+/** For a task that is "preparing", which pulls the image. */
+const PULL_SECONDS = 600;
+const ENDED_STATES = ['complete', 'shutdown', 'failed', 'rejected', 'orphaned'];
+const IMAGE_ADVICE = 'Set "relayImage" to an image of Node.js that each node has or can pull.';
+
+interface Manager {
+  engine: DockerEngine;
+  target: EngineTarget;
+  nodeId: string;
+}
+
+/** A node's engine, or why the relay does not reach it. */
+export type RelayedNode = { node: string; where: string } & (
+  { engine: DockerEngine; target: EngineTarget } | { reason: string; runsNoTasks?: boolean }
+);
+
+/** A temporary service through which a manager reaches the engines of the other nodes. See ../README.md. */
+export class Relay {
+  readonly #identity: RelayIdentity;
+  readonly #gateway: Gateway;
+  readonly #closed = new AbortController();
+  readonly #request = { purpose: 'start the relay', signal: this.#closed.signal };
+  readonly #engines: DockerEngine[] = [];
+  #started: Promise<void> | undefined;
+  #nextTasks: Promise<unknown[]> | undefined;
+
+  constructor(
+    private readonly manager: Manager,
+    image: string,
+    private readonly env: Environment,
+    private readonly log: Log | undefined,
+  ) {
+    const name = `cluster-backup-relay-${randomBytes(6).toString('hex')}`;
+    this.#identity = { name, image, managerId: manager.nodeId };
+    this.#gateway = new Gateway(manager.engine, this.#identity);
+  }
+
+  /**
+   * Connects to a node, and starts the relay for the first one. A failure is that node's result.
+   *
+   * @param skippedNodes the IDs of the nodes that are reached in another way
+   */
+  async reach(
+    swarmNode: SwarmNode,
+    node: string,
+    skippedNodes: readonly string[],
+  ): Promise<RelayedNode> {
+    const where = `${node} (through the relay)`;
+    const obstacle = findObstacle(swarmNode, node);
+    if (obstacle !== undefined) return { node, where, ...obstacle };
+    try {
+      this.#started ??= this.#start(skippedNodes).catch((cause: unknown) => {
+        const problem = cause instanceof EngineStatusError ? cause.engineMessage : messageOf(cause);
+        throw new Error(`The relay did not start: ${problem.replace(/\.?$/, '.')}`, { cause });
+      });
+      await this.#started;
+      const address = await this.#waitForTask(swarmNode.ID, node);
+      const manager = this.manager.target;
+      const host = { kind: 'relay', manager, gateway: this.#identity.name, address, node } as const;
+      const target = { ...manager, where, host, headers: {}, tls: undefined, warnings: [] };
+      const engine = openEngine(target, this.env);
+      this.#engines.push(engine);
+      const info = await engine.json('/info', this.#request);
+      if (textAt(info, 'Swarm', 'NodeID') === swarmNode.ID) return { node, where, engine, target };
+      const reason = `/var/run/docker.sock on ${node} leads to another engine. Add the node to "engines".`;
+      return { node, where, reason };
+    } catch (error) {
+      return { node, where, reason: messageOf(error) };
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    if (this.#started === undefined) return;
+    await this.#started.catch(() => undefined);
+    await Promise.all(this.#engines.map((engine) => engine.close()));
+    await this.#gateway.stop().catch((error: unknown) => {
+      this.log?.warn(
+        `The relay was not removed, and ends by itself after ${LEASE_SECONDS} seconds: ${messageOf(error)}`,
+      );
+    });
+  }
+
+  async #start(skippedNodes: readonly string[]): Promise<void> {
+    const { engine } = this.manager;
+    const { signal } = this.#closed;
+    const { name, image } = this.#identity;
+    this.log?.info(`Starting the relay ${name}.`);
+    const headers = await readRegistryLogin(dockerConfigFolder(this.env), image);
+    if (!(await isFound(engine.json(`/images/${image}/json`, this.#request)))) {
+      const context = { signal, progress: () => undefined };
+      await pullImage(engine, image, context, { headers }).catch((cause: unknown) => {
+        throw new Error(`${messageOf(cause)}. ${IMAGE_ADVICE}`, { cause });
+      });
+    }
+    const gateway = this.#gateway;
+    const secretId = await gateway.start(signal);
+    await gateway.post('/networks/create', { body: networkDefinition(this.#identity) });
+    throwIfCancelled(signal);
+    const body = serviceDefinition(this.#identity, secretId, skippedNodes);
+    await gateway.post('/services/create', { body, headers });
+    await gateway.joinNetwork();
+  }
+
+  /** @returns the address of the node's task, when that runs */
+  async #waitForTask(nodeId: string, node: string): Promise<string> {
+    let state = 'missing';
+    let since = performance.now();
+    for (;;) {
+      const task = (await this.#pollTasks()).find((listed) => textAt(listed, 'NodeID') === nodeId);
+      const current = textAt(task, 'Status', 'State') ?? 'missing';
+      const [address] = listAt(listAt(task, 'NetworksAttachments')[0], 'Addresses');
+      if (current === 'running' && typeof address === 'string') return address.replace(/\/.*/, '');
+      if (current !== state) since = performance.now();
+      state = current;
+      const seconds = state === 'preparing' ? PULL_SECONDS : START_SECONDS;
+      const hasEnded = ENDED_STATES.includes(state) || textAt(task, 'DesiredState') === 'shutdown';
+      if (!hasEnded && performance.now() - since < seconds * 1000) continue;
+      const problem = textAt(task, 'Status', 'Err') ?? `its task is ${state}`;
+      const advice = /image/i.test(problem)
+        ? IMAGE_ADVICE
+        : 'Check Docker on that node, or add the node to "engines".';
+      throw new Error(`The relay did not start on ${node}: ${problem}. ${advice}`);
+    }
+  }
+
+  /** All nodes wait for the same request. */
+  #pollTasks(): Promise<unknown[]> {
+    const query = { filters: { service: [this.#identity.name] } };
+    const request = { ...this.#request, query, listsRelay: true };
+    this.#nextTasks ??= sleepUnlessCancelled(POLL_MS, request.signal)
+      .then(() => this.manager.engine.json('/tasks', request, tasksSchema))
+      .finally(() => {
+        this.#nextTasks = undefined;
+      });
+    return this.#nextTasks;
+  }
+}
+
+/** Says why a node can't get a task of the relay. */
+export function findObstacle({ ID, Spec, Status, Description }: SwarmNode, node: string) {
+  // Docker does not know the name that tells two nodes with one host name apart.
+  const name = node === Description?.Hostname ? node : ID;
+  if (Status?.State === 'down') {
+    return {
+      reason: `${node} is down. Start it. If it is lost, restore its data on another node, then run "docker node rm ${name}".`,
+    };
+  }
+  if (textAt(Description, 'Platform', 'OS') === 'windows')
+    return { reason: `The relay needs Linux. Add ${node} to "engines".`, runsNoTasks: true };
+  if (Spec.Availability === 'active') return undefined;
+  const state = Spec.Availability === 'drain' ? 'drained' : 'paused';
+  return {
+    reason: `${node} is ${state}, so the relay can't run on it. Run "docker node update --availability active ${name}", or add the node to "engines".`,
+    runsNoTasks: true,
+  };
+}
