@@ -18,6 +18,8 @@ export const commands = {
   recoverCluster: 'clusterBackup.cluster.recover',
   resolveRestore: 'clusterBackup.cluster.resolveRestore',
   pruneCluster: 'clusterBackup.cluster.prune',
+  allowRelay: 'clusterBackup.cluster.allowRelay',
+  allowSecretValues: 'clusterBackup.cluster.allowSecretValues',
   dumpDatabases: 'clusterBackup.cluster.dumpDatabases',
   chooseFolders: 'clusterBackup.cluster.chooseFolders',
   acknowledgeLoss: 'clusterBackup.cluster.acknowledge',

@@ -145,6 +145,10 @@ export const MANAGE_GROUPS: CommandGroups = {
       summary: 'list the databases of a cluster, and protect them',
       load: async () => (await import('./commands/setup/databases')).databasesCommand,
     },
+    allow: {
+      summary: 'let backups reach all nodes, or read secrets',
+      load: async () => (await import('./commands/setup/allow')).allowCommand,
+    },
     servers: {
       summary: 'list your servers, or remove one',
       load: async () => (await import('./commands/setup/servers')).serversCommand,

@@ -1,6 +1,8 @@
 /** What advice can ask for. The editor has a command for each action. */
 export const ADVICE_ACTIONS = [
   'acknowledge',
+  'allowRelay',
+  'allowSecretValues',
   'backUp',
   'chooseFolders',
   'copy',

@@ -104,6 +104,8 @@ export interface ItemSelector {
 export interface BackupScope {
   /** IDs of parts. Default: the parts with `byDefault`. */
   parts?: string[] | undefined;
+  /** Parts to leave out even if the configuration adds them. Not stored in the manifest. */
+  declined?: string[] | undefined;
   /** Only these objects and their dependencies. Default: all. */
   only?: ItemSelector[] | undefined;
   /** Files that count as secrets even if the cluster does not show it, as `NODE/PATH`. This selects nothing. */

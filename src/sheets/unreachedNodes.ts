@@ -7,5 +7,5 @@ export function unreachedNodesText(
   { unreachedNodes = [] }: Pick<ClusterStatus, 'unreachedNodes'> = {},
 ): string | undefined {
   if (unreachedNodes.length === 0) return undefined;
-  return `The ${subject} on ${truncatedListText(unreachedNodes, 3)} are not known: check "engines" in the configuration.`;
+  return `The ${subject} on ${truncatedListText(unreachedNodes, 3)} are not known: check "relay" or "engines" in the configuration.`;
 }

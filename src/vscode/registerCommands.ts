@@ -117,6 +117,12 @@ const HANDLERS: Record<CommandId, Handler> = {
   ),
   [commands.getRestic]: async (s, a) =>
     (await import('./clusters/getRestic')).getRestic(s, a as ClusterArgument | undefined),
+  [commands.allowRelay]: clusterCommand(async (s, a) =>
+    (await import('./clusters/allow')).allow(s, 'relay', a),
+  ),
+  [commands.allowSecretValues]: clusterCommand(async (s, a) =>
+    (await import('./clusters/allow')).allow(s, 'secretValues', a),
+  ),
   [commands.dumpDatabases]: clusterCommand(async (s, a) =>
     (await import('./clusters/dumpDatabases')).dumpDatabases(s, a),
   ),

@@ -1,5 +1,6 @@
 import { refillHelps } from '../../core/backups/policyBackup';
 import type { ClusterConfig } from '../../core/config/parse';
+import { PERMISSIONS } from '../../core/config/permissions';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { Recovery } from '../../core/ports';
 import { canBeNormal } from '../../core/protection/normalLosses';
@@ -61,8 +62,10 @@ export function stepsOfReason(reason: VerdictReason, report: ClusterReport): Ste
   const { name } = report.config;
   const pause =
     reason.needsPause && step('Allow a short pause', 'manage', 'databases', name, '--pause');
+  const field = reason.needsPermission;
   return applicableEntries([
     pause,
+    field && step(PERMISSIONS[field].title, 'manage', 'allow', name, field),
     ...(fixesOf(reason, report) ?? []),
     ...acceptSteps(reason, report),
   ]);

@@ -115,6 +115,8 @@ export function toFields(cli: Cli, system: SystemDefinition, pairs: [string, str
         next: `Use one of: ${known.join(', ')}.`,
       });
     }
+    const isSwitch = system.schema.partial().safeParse({ [field]: true }).success;
+    if (isSwitch && /^(true|false)$/.test(value)) return [field, value === 'true'];
     return [field, system.pathFields.includes(field) ? resolve(cli.terminal.cwd, value) : value];
   });
   return Object.fromEntries(entries);

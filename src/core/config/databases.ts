@@ -1,7 +1,7 @@
 import type { SystemDefinition } from '../ports';
 import { editConfig } from './edit';
 import type { ClusterConfig } from './parse';
-import { clusterSchema } from './schema';
+import { offersPermission } from './permissions';
 
 /** An object with settings turns dumps on too. */
 export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): boolean {
@@ -17,7 +17,7 @@ export function withDumpsOn(text: string, config: Pick<ClusterConfig, 'name' | '
 export function newClusterFields(system: SystemDefinition): Record<string, true> {
   return {
     ...(system.capabilities.databases && { databases: true, pause: true }),
-    ...('secretValues' in clusterSchema(system).shape && { secretValues: true }),
+    ...(offersPermission(system, 'secretValues') && { secretValues: true }),
   };
 }
 

@@ -93,7 +93,7 @@ function withoutQueries(servers: Fields, off: OffSetting[]): Fields {
 
 /** A single word names a part of the cluster, such as its region. Only an image is a program. */
 function isName(field: string, value: unknown): boolean {
-  return field !== 'image' && typeof value === 'string' && /^[\w-]+$/.test(value);
+  return !/image$/i.test(field) && typeof value === 'string' && /^[\w-]+$/.test(value);
 }
 
 function isSameLocation(one: string, other: string): boolean {

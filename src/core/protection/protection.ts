@@ -295,7 +295,7 @@ function lackingPlaces(
     const isPending = cause === 'liveDatabase' && selection?.areDumpsOn === true;
     const reason = isPending
       ? dumpsPendingReason(own, backUp)
-      : lackReason(cause, own, { name, mode: policy?.mode, inventory });
+      : lackReason(cause, own, { name, mode: policy?.mode, inventory }, selection?.allowed);
     return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
   });
 }

@@ -2,6 +2,7 @@ import { shellWord } from '../../text/escape';
 import { truncatedListText } from '../../text/figures';
 import { advise, cliOnly, commandPart, nextStep } from '../advice';
 import type { Advice, AdvicePart, NextStep } from '../advice';
+import { allowPart, PERMISSION_FIELDS, PERMISSIONS, type Permission } from '../config/permissions';
 import type { Inventory, Lack, LackCause, Loss } from '../inventory';
 import { isDumpId } from '../dumpId';
 import { lacksOf } from './dumpProof';
@@ -27,6 +28,8 @@ export interface ProtectionReason extends NextStep {
   text: string;
   /** Allowing the short pause would end it. */
   needsPause?: true;
+  /** Setting this field, and a new backup, would end it. */
+  needsPermission?: Permission;
 }
 
 export interface AdvisedCluster {
@@ -126,8 +129,8 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   },
   notReached: {
     label: 'node not reached',
-    text: 'Data on nodes without a configured engine is not backed up',
-    fix: 'Add the engines of these nodes to "engines"',
+    text: 'Data on nodes that were not reached is not backed up',
+    fix: 'Fix that, or list these nodes under "engines"',
   },
   writtenOutside: {
     label: 'data outside of volumes',
@@ -215,6 +218,7 @@ export function lackReason(
   cause: string,
   lacks: readonly Lack[],
   cluster: AdvisedCluster,
+  allowed: readonly string[] = [],
 ): ProtectionReason {
   const isKnown = Object.hasOwn(LACK_WORDS, cause);
   const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
@@ -230,15 +234,18 @@ export function lackReason(
   const explained = problems.length > 1 ? problems.slice(0, MAX_NAMED).map(whose) : problems;
   const dumps = UNDUMPED.includes(cause) ? lastDumpsText(cluster.inventory?.lost ?? []) : undefined;
   const needsPause = lacks.some((lack) => lack.needsPause);
-  const step =
-    secretsStep(lacks, cluster) ??
-    lackStep(cause, fix, { needsPause, hasProblem: problems.length > 0 }, cluster);
+  const fields = neededFields(lacks)?.filter((field) => !allowed.includes(field));
+  const needsPermission = PERMISSION_FIELDS.find((field) => field === fields?.[0]);
+  const step = fields
+    ? fieldsStep(fields, cluster)
+    : lackStep(cause, fix, { needsPause, hasProblem: problems.length > 0 }, cluster);
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
     text: [`${text}: ${truncatedListText(names)}.`, ...explained, dumps].filter(Boolean).join(' '),
     ...nextStep(advise`${step} If this is intended, run ${acknowledgeCause(cluster, ids, cause)}.`),
     ...(needsPause && { needsPause }),
+    ...(needsPermission && { needsPermission }),
   };
 }
 
@@ -254,15 +261,25 @@ function groupedByNode(lacks: readonly Lack[]): Lack[] {
   });
 }
 
-function secretsStep(lacks: readonly Lack[], { name, mode }: AdvisedCluster): Advice | undefined {
-  const fields = lacks.flatMap(({ needsFields = [] }) => needsFields);
-  if (fields.length === 0) return undefined;
+/** Lists the fields that were off during the backup, in the order to set them. Undefined if the cause is another. */
+function neededFields(lacks: readonly Lack[]): string[] | undefined {
+  // With the relay, a backup records why it has not reached a node.
+  if (lacks.every(({ cause, problem }) => cause === 'notReached' && !problem)) return ['relay'];
+  return lacks.find(({ needsFields }) => needsFields)?.needsFields;
+}
+
+function fieldsStep(fields: readonly string[], { name, mode }: AdvisedCluster): Advice {
   const backUp = backUpAgain(name, mode);
-  const field = '"secretValues": true for the cluster in the configuration';
-  if (!fields.includes('encryption')) return advise`Set ${field}, and ${backUp}.`;
-  const encrypt = commandPart('encrypt', `manage passphrase ${shellWord(name)} --turn-on`);
-  const setField = fields.includes('secretValues') ? `, set ${field}` : '';
-  return advise`Turn encryption on with ${encrypt}${setField}, and ${backUp}.`;
+  const field = PERMISSION_FIELDS.find((known) => fields.includes(known));
+  if (fields.includes('encryption')) {
+    const encrypt = commandPart('encrypt', `manage passphrase ${shellWord(name)} --turn-on`);
+    const allow = field ? advise`, run ${allowPart(name, field)}` : '';
+    return advise`Turn encryption on with ${encrypt}${allow}, and ${backUp}.`;
+  }
+  if (field === undefined) return advise`The configuration includes them, so ${backUp}.`;
+  const start = cliOnly(`${PERMISSIONS[field].title} with `, 'Run ');
+  const otherWay = field === 'relay' ? ' Or list the nodes under "engines".' : '';
+  return advise`${start}${allowPart(name, field)}, and ${backUp}.${otherWay}`;
 }
 
 function lackStep(

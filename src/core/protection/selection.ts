@@ -1,3 +1,4 @@
+import type { Permission } from '../config/permissions';
 import type { Inventory, SelectionRule } from '../inventory';
 import type { FolderDecisions } from '../ports';
 
@@ -8,6 +9,7 @@ export interface Selection {
   folders?: FolderDecisions | undefined;
   /** Set if the field `databases` is on. */
   areDumpsOn?: boolean;
+  allowed?: readonly Permission[] | undefined;
 }
 
 /** The ID under which a pattern of the configuration is reported. */

@@ -1,3 +1,4 @@
+import type { Permission } from '../config/permissions';
 import { advise, cliOnly, commandPart, nextStep, pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
@@ -86,6 +87,8 @@ export interface VerdictReason {
   madeElsewhere?: true;
   /** Allowing the short pause would end it. */
   needsPause?: true;
+  /** Setting this field, and a new backup, would end it. */
+  needsPermission?: Permission;
   /** A few words for a row. */
   label: string;
   /** Times are in UTC. */

@@ -85,11 +85,12 @@ export function selectionOf(
   { connection }: Pick<ClusterConfig, 'connection'>,
   definition: SystemDefinition | undefined,
 ): JudgedCluster['selection'] {
-  const { selection, folders } = definition?.capabilities ?? {};
+  const { selection, folders, permissions } = definition?.capabilities ?? {};
   return (
     selection && {
       rules: selection(connection),
       folders: folders?.decisions(connection),
+      ...defined({ allowed: permissions?.filter((field) => connection[field] === true) }),
       ...(areDumpsOn({ connection }) && { areDumpsOn: true }),
     }
   );

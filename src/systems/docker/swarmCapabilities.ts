@@ -8,7 +8,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
     'Services, containers, networks, configs, nodes and the swarm’s settings; the swarm’s secrets without their values.',
   secrets:
     'Read in running tasks, as no engine reveals them. Only in encrypted backups. With "secretValues", they are stored also without this part.',
-  volumes: 'Contents of the volumes and mounted folders on every engine that is listed.',
+  volumes: 'Contents of the volumes and mounted folders on every node that is reached.',
   dumps: 'What the dump commands of services print, e.g. pg_dumpall.',
   images: 'Images of services that are in no registry. They can be large.',
 };
@@ -24,6 +24,7 @@ const contents = { ...dockerCapabilities.contents, kindTitles };
 export const swarmCapabilities: Capabilities = {
   ...dockerCapabilities,
   answers: { ...answers, 'node:': 'Takes the place of node' },
+  permissions: ['relay', 'secretValues'],
   modes: modes.map(withOwnDescription),
   parts: [
     ...parts.map(withOwnDescription),

@@ -4,6 +4,7 @@ import { withServer } from '../../runtime/cluster/clusterEntry';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { newClusterFields } from '../../core/config/databases';
 import { addCluster as addToText } from '../../core/config/edit';
+import { relayOfferText } from '../../core/config/permissions';
 import { newPauseText } from '../../core/protection/allowPause';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { configErrors } from '../../core/config/configErrors';
@@ -19,6 +20,7 @@ import { setupUiFor } from '../ui/machineUi';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import { finishWalkthroughStep } from '../ui/walkthrough';
 import type { Services } from '../services';
+import { askPermission } from './allow';
 import { chooseUndecidedFolders } from './chooseFolders';
 import { ClusterWizard, targetFiles, WIZARD_TITLE } from './clusterWizard';
 import type { WizardInputs, NewCluster } from './clusterWizard';
@@ -73,16 +75,20 @@ export async function askAndAddCluster(services: Services, machine: Machine) {
     ),
   });
   let cluster: NewCluster | undefined;
-  let summary: string | undefined;
+  let tested: ClusterStatus | string | undefined;
   do {
     cluster = await questions.ask();
     if (cluster === undefined || !(await confirmPassphrase(services, cluster))) return;
-    summary = await testConnectionWithRetry(services, cluster);
-    if (summary === undefined) return;
-    if (summary === CHANGE) questions.back();
-    if (summary === CHANGE_CREDENTIALS) questions.backToCredentials();
-  } while (summary === CHANGE || summary === CHANGE_CREDENTIALS);
+    tested = await testConnectionWithRetry(services, cluster);
+    if (tested === undefined) return;
+    if (tested === CHANGE) questions.back();
+    if (tested === CHANGE_CREDENTIALS) questions.backToCredentials();
+  } while (tested === CHANGE || tested === CHANGE_CREDENTIALS);
   if (!(await confirmPublicKeys(services, cluster))) return;
+  const status = typeof tested === 'string' ? undefined : tested;
+  const summary = typeof tested === 'string' ? tested : describeStatus(tested);
+  const nodes = relayOfferText(cluster.system, cluster.entry, status);
+  if (nodes !== undefined) cluster.entry['relay'] = await askPermission(services, 'relay', nodes);
   // The secrets come first, because the cluster is checked as soon as the file changes.
   for (const { need, value } of secretsToStore(cluster, await parseInFile(services, cluster))) {
     if ('secret' in need.reference) await services.machines.of(cluster).secrets.store(need, value);
@@ -97,7 +103,7 @@ export async function askAndAddCluster(services: Services, machine: Machine) {
   const added = store
     .entriesOn(machine)
     .find(({ config }) => config.name === name && config.file === file);
-  const isReached = !Object.values(UNTESTED).includes(summary);
+  const isReached = status !== undefined;
   // The cluster stays added if the user skips this step. Its verdict then names the folders.
   const title = `${WIZARD_TITLE}: Folders`;
   const decided = added && isReached ? await chooseUndecidedFolders(services, added, title) : added;
@@ -111,14 +117,14 @@ export async function askAndAddCluster(services: Services, machine: Machine) {
   return { entry, message: more ? { text, more } : text };
 }
 
-/** @returns a summary of the cluster's status, `CHANGE` or `CHANGE_CREDENTIALS` to go back, or undefined if the user cancels */
+/** @returns the cluster's status, one of `UNTESTED`, `CHANGE` or `CHANGE_CREDENTIALS` to go back, or undefined if the user cancels */
 async function testConnectionWithRetry(
   services: Services,
   cluster: NewCluster,
-): Promise<string | undefined> {
+): Promise<ClusterStatus | string | undefined> {
   for (;;) {
     try {
-      return describeStatus(await testConnection(services, cluster));
+      return await testConnection(services, cluster);
     } catch (error) {
       if (isCancellation(error)) throw error;
       const { message, next, advice, code, category } = toErrorInfo(error);

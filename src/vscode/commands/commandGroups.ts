@@ -3,7 +3,7 @@ import type { CommandId } from '../../ids';
 import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { bucketsOf } from '../store/copyLocations';
-import { PALETTE_CAPABILITIES as CAN } from './paletteCapabilities';
+import { lacksPermission, PALETTE_CAPABILITIES as CAN } from './paletteCapabilities';
 
 /** Without `applies`, a command needs no cluster. */
 type Member = readonly [
@@ -72,6 +72,13 @@ export const COMMAND_GROUPS = {
     ],
     [commands.enterBucketKeys, 'Enter Keys of a Bucket…', 'if it denies access', hasBucket],
     [commands.getRestic, 'Get Restic', 'if incremental backups lack it', CAN.dumps],
+    [commands.allowRelay, 'Allow Relay…', 'to reach all nodes', lacksPermission('relay')],
+    [
+      commands.allowSecretValues,
+      'Store Values of Secrets…',
+      'in encrypted backups',
+      lacksPermission('secretValues'),
+    ],
     [commands.acknowledgeLoss, 'Acknowledge Vanished Backups…', 'accept their loss', CAN.vanished],
     [commands.refreshClusters, 'Refresh', 'look for problems again', CAN.cluster],
     [commands.showLog, 'Show Log', 'all messages of this window', CAN.cluster],

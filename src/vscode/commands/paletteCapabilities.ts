@@ -1,4 +1,5 @@
 import { lostFilesOf } from '../../core/backups/lostBackups';
+import { offersPermission, type Permission } from '../../core/config/permissions';
 import { copyTargets } from '../store/copyLocations';
 import { canPrune } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -10,6 +11,11 @@ type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups' | 'van
 function refersToSecret(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return 'secret' in value || Object.values(value).some(refersToSecret);
+}
+
+export function lacksPermission(field: Permission): (entry: ClusterInfo) => boolean {
+  return ({ config, definition }) =>
+    offersPermission(definition, field) && !config.connection[field];
 }
 
 /**

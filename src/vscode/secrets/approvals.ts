@@ -3,7 +3,7 @@ import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { BackupScope } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
 import { systemById } from '../../systems/registry';
-import { valueAt } from '../../systems/shared/jsonValues';
+import { textAt, valueAt } from '../../systems/shared/jsonValues';
 import { editorErrors } from '../editorErrors';
 import type { Services } from '../services';
 import { fitDialog } from '../ui/messages/dialog';
@@ -86,10 +86,12 @@ function sensitiveAccessOf(
     (command) => `A container runs: ${command}`,
   );
   const { image = RESTIC_IMAGE, bucket } = incrementalSettingsIn(connected.connection) ?? {};
+  const relayImage = textAt(connected.connection, 'relayImage');
   const lines = applicableEntries([
     ...parts,
     ...commands,
     image !== RESTIC_IMAGE && `A container of this image reads all data: ${image}`,
+    relayImage !== undefined && `This image gets root access to each node: ${relayImage}`,
     bucket !== undefined &&
       `Helper containers get your keys for this bucket, and write to it: ${bucket}`,
   ]);

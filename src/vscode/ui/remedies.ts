@@ -1,6 +1,7 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { StoredBackup } from '../../core/backups/backup';
 import { refillHelps } from '../../core/backups/policyBackup';
+import { PERMISSIONS } from '../../core/config/permissions';
 import { isMissingFromFolder } from '../../core/verdict/verdict';
 import type { Verdict } from '../../core/verdict/verdict';
 import { commands } from '../../ids';
@@ -136,5 +137,8 @@ export function remedyFor(
   if (code === 'onlyCopy' && verdict?.reasons.some((one) => one.awaitsRestore)) return RESTORE;
   if (code === 'onlyCopy' && verdict?.backup && refillHelps(verdict.backup))
     return verdict.backup.canReplace ? REPLACE : REFILL;
-  return REMEDIES[code];
+  const field = verdict?.reasons.find((reason) => reason.code === code)?.needsPermission;
+  if (field === undefined) return REMEDIES[code];
+  const { action, button } = PERMISSIONS[field];
+  return { ...REVIEW, command: commands[action], title: `${button}…` };
 }

@@ -71,7 +71,7 @@ describe('A rehearsal on a configured engine @repeatable', function () {
     await at.configure({ prod: { system: 'swarm', host: manager.host } });
     // The worker's engine is not configured.
     const made = await at.run(['create', 'prod']);
-    assert.match(made.err, /nodes without a configured engine/);
+    assert.match(made.err, /nodes that were not reached/);
   });
   after(async () => {
     await Promise.all([swarm.stop(), box.stop()]);

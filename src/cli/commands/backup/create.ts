@@ -355,5 +355,12 @@ function backupScope(
       next: 'Keep at least one part.',
     });
   }
-  return defined({ parts: part.length + noPart.length === 0 ? undefined : selectedParts, only });
+  const declined = parts.flatMap(({ id, byDefault }) =>
+    !byDefault && noPart.includes(id) ? id : [],
+  );
+  return defined({
+    parts: part.length + noPart.length === 0 ? undefined : selectedParts,
+    declined: declined.length === 0 ? undefined : declined,
+    only,
+  });
 }

@@ -5,9 +5,10 @@ import { newClusterFields } from '../../../core/config/databases';
 import { addCluster } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import type { ClusterConfig } from '../../../core/config/parse';
+import { PERMISSIONS, relayOfferText } from '../../../core/config/permissions';
 import { secretNeeds } from '../../../core/config/secretNeeds';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../../core/errors';
-import { clusterNameProblem } from '../../../core/model';
+import { clusterNameProblem, type ClusterStatus } from '../../../core/model';
 import type { SystemDefinition } from '../../../core/ports';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
@@ -48,6 +49,8 @@ export interface InitOptions extends ClusterOptions, DecryptionOptions {
 interface NewCluster extends ChosenCluster {
   name: string;
   file: string;
+  /** As its test has found it. */
+  status?: ClusterStatus | undefined;
 }
 
 const TEST_TIMEOUT_SECONDS = 10;
@@ -72,7 +75,7 @@ export async function runInit(
 
   const chosen = await chooseCluster(cli, clusters, options);
   const name = givenName ?? (await askName(cli, chosen, taken));
-  const tested = await testUntilPassed(cli, { ...chosen, name, file });
+  const tested = await withRelay(cli, await testUntilPassed(cli, { ...chosen, name, file }));
   const config = await writeCluster(cli, await withEncryption(cli, tested, options.encrypt));
   cli.out.text(`Added "${name}" to ${file}\n`);
   if (hasBackupFolder(chosen.system))
@@ -168,8 +171,7 @@ async function testUntilPassed(cli: Cli, first: NewCluster): Promise<NewCluster>
   let cluster = first;
   for (;;) {
     try {
-      await testConnection(cli, cluster);
-      return cluster;
+      return { ...cluster, status: await testConnection(cli, cluster) };
     } catch (error) {
       if (!cli.interactive || isCancellation(error)) throw error;
       cli.out.error(toErrorInfo(error));
@@ -183,7 +185,7 @@ async function testUntilPassed(cli: Cli, first: NewCluster): Promise<NewCluster>
   }
 }
 
-async function testConnection(cli: Cli, cluster: NewCluster): Promise<void> {
+async function testConnection(cli: Cli, cluster: NewCluster): Promise<ClusterStatus | undefined> {
   // The test needs no passphrase.
   const config: ClusterConfig = { ...(await addToText(cli, cluster)).config, encryption: 'none' };
   // Asks for secrets now, because the status query never prompts.
@@ -193,6 +195,20 @@ async function testConnection(cli: Cli, cluster: NewCluster): Promise<void> {
   const { state, message } = checkConnection(cluster.name, result, cluster.system);
   if (state === 'ok') cli.out.note(message);
   else cli.out.alert(message);
+  return result.status;
+}
+
+async function withRelay(cli: Cli, cluster: NewCluster): Promise<NewCluster> {
+  const nodes = relayOfferText(cluster.system, cluster.fields, cluster.status);
+  if (nodes === undefined) return cluster;
+  const { question, effect } = PERMISSIONS.relay;
+  if (cli.interactive) cli.out.note(`${nodes} ${effect}`);
+  else {
+    const decline = 'To turn it off, set "relay": false in the configuration.';
+    cli.out.announce(`${nodes} They are backed up through a relay. ${effect} ${decline}`);
+  }
+  const relay = !cli.interactive || (await askYesOrNo(cli, question));
+  return { ...cluster, fields: { ...cluster.fields, relay } };
 }
 
 async function withEncryption(
@@ -215,10 +231,11 @@ async function withEncryption(
  * @throws `config.invalid`, `config.nameTaken`, `config.unreadable`
  */
 async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
+  const defaults = Object.entries(newClusterFields(system)).filter(([field]) => !(field in fields));
   const entry = {
     system: system.id,
     ...withSecretReferences(name, fields),
-    ...newClusterFields(system),
+    ...Object.fromEntries(defaults),
   };
   const before = (await readConfigText(file))?.text ?? '';
   const text = addCluster(before, name, entry);

@@ -310,7 +310,7 @@ function remarksOf(
 
 /** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */
 function manifestScope(
-  { secretFiles: _, writes: _writes, ...scope }: BackupScope,
+  { secretFiles: _, writes: _writes, declined: _declined, ...scope }: BackupScope,
   { capabilities }: SystemDefinition,
 ): NonNullable<Manifest['scope']> {
   const { parts: chosen, only = [] } = scope;

@@ -117,7 +117,8 @@ export async function planBackup(
     connections.connection.secretValues !== true && 'secretValues',
   ]);
   const addsSecrets = secretsNeed.length === 0 && !request.purpose && parts.includes('definitions');
-  if (addsSecrets && !parts.includes('secrets')) parts.splice(1, 0, 'secrets');
+  const isDecided = [...parts, ...(scope?.declined ?? [])].includes('secrets');
+  if (addsSecrets && !isDecided) parts.splice(1, 0, 'secrets');
   const notes: Note[] = await checkClusterType(connections, reached.main, signal);
   const objects = await readCluster(reached, parts, notes, signal);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);

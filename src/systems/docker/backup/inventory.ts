@@ -63,7 +63,11 @@ export async function inventoryOf(
       ...lacking,
       ...data
         .filter(({ reason }) => reason === 'notReached')
-        .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),
+        .map((left) => ({
+          id: idOf(left),
+          cause: 'notReached' as const,
+          ...(connection.relay === true && { problem: left.message }),
+        })),
       ...outside,
       ...secretsWithoutValues(plan),
       ...omitted.lacking,

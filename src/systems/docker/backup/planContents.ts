@@ -97,6 +97,8 @@ export async function planContents(
       : readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal).catch(
           () => [],
         );
+  // The inventory reports the nodes that were not reached, with the next step.
+  const hasInventory = !request.purpose && chosen.only === undefined;
   const inOrder = groups.flatMap((group) => group.volumes);
   return {
     manifest: {
@@ -115,7 +117,9 @@ export async function planContents(
     unusedExclusions: isWanted ? unusedExclusionsOf(from, folders) : [],
     incomplete: lacking.flatMap((one) => one.incomplete),
     notes: [
-      ...leftOutNotes({ left: noted }),
+      ...leftOutNotes({
+        left: noted.filter(({ reason }) => reason !== 'notReached' || !hasInventory),
+      }),
       ...folders.notes,
       ...(isWanted ? missingVolumeNotes(chosen, services, left) : []),
     ],

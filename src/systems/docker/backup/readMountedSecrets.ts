@@ -58,7 +58,7 @@ async function readMountedSecret(
   );
   if (mounts.length === 0) return 'No running task mounts it.';
   if (mounts.every(({ engine }) => engine === undefined)) {
-    return 'Only tasks on nodes whose engines are not reached mount it. List these engines under `engines`.';
+    return 'Only tasks on nodes that were not reached mount it.';
   }
   const values = new Map<string, Buffer>();
   let reason = '';

@@ -28,6 +28,8 @@ const HEADLINES: readonly (readonly [code: RegExp, text: string])[] = [
 
 const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
   acknowledge: ['Show What Is Protected', commands.showProtection],
+  allowRelay: ['Allow Relay…', commands.allowRelay],
+  allowSecretValues: ['Store Values of Secrets…', commands.allowSecretValues],
   backUp: ['Back Up Now', commands.createBackup],
   chooseFolders: ['Choose Folders…', commands.chooseFolders],
   copy: ['Copy Backups Now', commands.copyBackups],
@@ -48,6 +50,8 @@ const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
 /** The entry of the palette that lists an action which has no entry of its own. */
 const LISTED_UNDER: Readonly<Partial<Record<AdviceAction, string>>> = {
   acknowledge: 'Manage…',
+  allowRelay: 'Manage…',
+  allowSecretValues: 'Manage…',
   chooseFolders: 'Manage…',
   copy: 'Manage…',
   delete: 'Manage…',

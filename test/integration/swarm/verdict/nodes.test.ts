@@ -90,7 +90,24 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
   it('reads no secret unless the configuration asks for it', async () => {
     await configure('earlier', { encryption });
     await run('backup prod');
-    assert.match(await run('status prod', 4), /Set "secretValues": true/);
+    assert.match(await run('status prod', 4), /manage allow prod secretValues/);
+    await run('manage allow prod secretValues');
+    assert.match(await run('backup prod --no-part secrets'), /value of 1 secret is not in/);
+    assert.match(await run('status prod', 4), /includes them, so back up again/);
+    await run('backup prod');
+    await run('status prod');
+  });
+
+  it('offers the relay with one command after it was declined, and names the gap once', async () => {
+    await configure('declined');
+    await run(`init own --no-encrypt --system swarm --set host=${manager.host} --set relay=false`);
+    const made = await run('backup own', 4);
+    assert.match(made, /manage allow own relay.*Or list the nodes under "engines"/);
+    assert.doesNotMatch(made, /Left out/);
+    assert.match(await run('status own', 4), /manage allow own relay/);
+    await run('manage allow own everything', 2);
+    await run('manage allow own relay');
+    assert.match(await run('status own', 4), /includes them, so back up again/);
   });
 
   it('is green after a scheduled backup with the values of secrets', async () => {

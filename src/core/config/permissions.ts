@@ -1,0 +1,50 @@
+import { shellWord } from '../../text/escape';
+import { truncatedListText } from '../../text/figures';
+import { commandPart, type AdvicePart } from '../advice';
+import type { ClusterStatus } from '../model';
+import type { Capabilities, SystemDefinition } from '../ports';
+
+/** The fields of a cluster that give backups more access, by name. Each is off until the user sets it to `true`. */
+export const PERMISSIONS = {
+  relay: {
+    action: 'allowRelay',
+    title: 'Allow the relay',
+    question: 'Back up the other nodes through a relay?',
+    effect:
+      'The relay is a temporary service with root access to each node, only while Cluster Backup works.',
+    button: 'Allow Relay',
+    gain: 'include the data of all nodes',
+  },
+  secretValues: {
+    action: 'allowSecretValues',
+    title: 'Allow backups to read secrets',
+    question: 'Store the values of secrets?',
+    effect: 'Encrypted backups read each secret in a running task that mounts it.',
+    button: 'Store Values of Secrets',
+    gain: 'include the values of secrets, if they are encrypted',
+  },
+} as const;
+
+export type Permission = NonNullable<Capabilities['permissions']>[number];
+
+export const PERMISSION_FIELDS = Object.keys(PERMISSIONS) as Permission[];
+
+export function offersPermission({ capabilities }: SystemDefinition, field: Permission): boolean {
+  return capabilities.permissions?.includes(field) === true;
+}
+
+/** The command that sets the field. */
+export function allowPart(cluster: string, field: Permission): AdvicePart {
+  return commandPart(PERMISSIONS[field].action, `manage allow ${shellWord(cluster)} ${field}`);
+}
+
+/** Names the nodes that a new cluster reaches only through the relay. Undefined if there is nothing to ask. */
+export function relayOfferText(
+  system: SystemDefinition,
+  fields: Readonly<Record<string, unknown>>,
+  { unreachedNodes = [] }: Pick<ClusterStatus, 'unreachedNodes'> = {},
+): string | undefined {
+  if (!offersPermission(system, 'relay') || 'relay' in fields || unreachedNodes.length === 0)
+    return undefined;
+  return `Other nodes: ${truncatedListText(unreachedNodes)}.`;
+}

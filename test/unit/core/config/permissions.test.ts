@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { relayOfferText } from '../../../../src/core/config/permissions';
+import { sortEntry } from '../../../../src/core/config/recoveredEntry';
+import { lackReason } from '../../../../src/core/protection/reasons';
+import { systemById } from '../../../../src/systems/registry';
+
+describe('The relay of a swarm', () => {
+  const swarm = systemById('swarm') ?? assert.fail();
+  const status = { unreachedNodes: ['w1', 'w2'] };
+  const lack = { id: 'node/w1', cause: 'notReached' };
+  const cluster = { name: 'prod' };
+
+  it('is offered to a new cluster only if it has other nodes and no answer', () => {
+    assert.match(relayOfferText(swarm, {}, status) ?? '', /w1.*w2/);
+    assert.equal(relayOfferText(swarm, {}, {}), undefined);
+    assert.equal(relayOfferText(swarm, { relay: false }, status), undefined);
+    assert.equal(relayOfferText(systemById('docker') ?? assert.fail(), {}, status), undefined);
+  });
+
+  it('is offered by the verdict until it is allowed', () => {
+    assert.equal(lackReason(lack.cause, [lack], cluster).needsPermission, 'relay');
+    assert.equal(lackReason(lack.cause, [lack], cluster, ['relay']).needsPermission, undefined);
+  });
+
+  it('is not offered for a node that it could not reach', () => {
+    const reason = lackReason(lack.cause, [{ ...lack, problem: 'It is drained.' }], cluster);
+    assert.match(reason.text, /It is drained/);
+    assert.equal(reason.needsPermission, undefined);
+  });
+
+  it('takes no image from a configuration that was stored at a location', () => {
+    const { off } = sortEntry({ relayImage: 'other' }, swarm, '/copies');
+    assert.deepEqual(off, [{ path: ['relayImage'], value: 'other' }]);
+  });
+});
