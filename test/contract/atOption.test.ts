@@ -4,7 +4,8 @@ import { backupArgumentCount, isHostedCommand } from '../../src/cli/options/atOp
 import { createProgram } from '../../src/cli/program';
 
 /** The arguments that are not backups. A new name has to be added here or to `BACKUP_ARGUMENTS`. */
-const OTHER_ARGUMENTS = /^(dump|cluster|name|paths?|text|label|target|shell|words|objects|job)$/;
+const OTHER_ARGUMENTS =
+  /^(dump|cluster|name|paths?|text|label|target|shell|words|objects|job|field)$/;
 
 const allBelow = (parent: Command): Command[] =>
   parent.commands.flatMap((command) => [command, ...allBelow(command)]);

@@ -87,6 +87,16 @@ export async function leftOutUnreachable(
       ? { reason: 'notReached', message: unlisted }
       : { reason: 'notKept', message: `Its engine did not respond: ${engine.reason}` };
   };
+  // A node may stay drained for good, so the user can acknowledge it.
+  const nodeReason = (node: string): Pick<LeftOutObject, 'reason' | 'message'> => {
+    const engine = listedFor(node);
+    if (engine?.runsNoTasks) return { reason: 'notReached', message: engine.reason };
+    return reasonFor(
+      node,
+      'This node was not reached. Volumes that no service mounts are unknown.',
+    );
+  };
+  const failed = unresponsive.filter(({ runsNoTasks }) => !runsNoTasks);
   const nodes = only === undefined ? unreachedNodes(reached, cluster.nodes) : [];
   const unknown = only === undefined && cluster.nodes.size === 0 ? unresponsive : [];
   return {
@@ -95,19 +105,13 @@ export async function leftOutUnreachable(
         kind,
         name,
         node,
-        ...reasonFor(
-          node,
-          `No configured engine is on ${node}, where ${services.join(', ')} may use it.`,
-        ),
+        ...reasonFor(node, `${node} was not reached, and ${services.join(', ')} may use it there.`),
       })),
       ...[...nodes, ...unknown.map(({ where, node }) => node ?? where)].map(
         (name): LeftOutObject => ({
           kind: 'node',
           name,
-          ...reasonFor(
-            name,
-            'No configured engine is on this node. Volumes that no service mounts are unknown.',
-          ),
+          ...nodeReason(name),
         }),
       ),
     ],
@@ -115,7 +119,7 @@ export async function leftOutUnreachable(
       ...volumes
         .filter(({ node }) => listedFor(node) !== undefined)
         .map(({ kind, name, node }) => definitionId(kind, name, node)),
-      ...(only === undefined ? unresponsive.map(({ where, node }) => `node/${node ?? where}`) : []),
+      ...(only === undefined ? failed.map(({ where, node }) => `node/${node ?? where}`) : []),
     ],
   };
 }

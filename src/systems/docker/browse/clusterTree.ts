@@ -130,8 +130,8 @@ function unreachableWarning(
   if (named.length === 0) return {};
   return {
     warning:
-      `No configured engine is on ${named.join(', ')}, so only volumes that services mount are listed there. ` +
-      'List their engines under "engines".',
+      `On ${named.join(', ')}, only volumes that services mount are listed. ` +
+      'To reach these nodes, check "relay" or "engines" in the configuration.',
   };
 }
 

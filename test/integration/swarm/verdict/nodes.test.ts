@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { RunningEngine } from '../../../programs/docker/engine';
+import { importRelayImage } from '../../../programs/docker/nodeImage';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
@@ -108,6 +109,16 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     await run('manage allow own everything', 2);
     await run('manage allow own relay');
     assert.match(await run('status own', 4), /includes them, so back up again/);
+  });
+
+  it('is green after init with its defaults, which says that it uses the relay', async () => {
+    await importRelayImage(swarm.engines);
+    await configure('default');
+    const added = await run(`init own --no-encrypt --system swarm --set host=${manager.host}`);
+    assert.match(added, new RegExp(`Other nodes: ${worker.hostname}. .*through a relay`));
+    await run('backup own');
+    await run('repair own --acknowledge secret/key --yes');
+    assert.match(await run('status own'), /volume\/\S+\/files protected/);
   });
 
   it('is green after a scheduled backup with the values of secrets', async () => {

@@ -28,9 +28,12 @@ describe('Docker Swarm: a node whose engine was not reached', () => {
     const reached = {
       manager,
       all: [manager],
-      unreached: [{ where: 'tcp://node2:2376', node: 'node2', reason: 'It was refused.' }],
+      unreached: [
+        { where: 'tcp://node2:2376', node: 'node2', reason: 'It was refused.' },
+        { where: 'node4', node: 'node4', reason: 'It is drained.', runsNoTasks: true },
+      ],
     } as unknown as ReachedEngines;
-    const nodes = new Map([1, 2, 3].map((at) => [`n${at}`, `node${at}`]));
+    const nodes = new Map([1, 2, 3, 4].map((at) => [`n${at}`, `node${at}`]));
     const definitions = [service];
     const { left, incomplete } = await leftOutUnreachable(
       reached,
@@ -46,6 +49,7 @@ describe('Docker Swarm: a node whose engine was not reached', () => {
         ['volume', 'data', 'node3', 'notReached'],
         ['node', 'node2', undefined, 'notKept'],
         ['node', 'node3', undefined, 'notReached'],
+        ['node', 'node4', undefined, 'notReached'],
       ],
     );
     assert.deepEqual(incomplete, ['volume/node2/data', 'node/node2']);
