@@ -51,7 +51,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const store = new ClusterStore(machines, log, ui);
   const contents = new OnDemandStore(store, async (on, cluster, id) => ({
     groups: await (id === undefined
-      ? machines.of(on).call('contents', { cluster })
+      ? machines.of(on).call('contents', { cluster, isRoutine: true })
       : machines.of(on).call('contentsBelow', { cluster, id })),
   }));
   const hosted = new OnDemandStore(store, (on, cluster) =>

@@ -7,7 +7,7 @@ export const CLUSTER_TYPES = {
   vault: ['vault/mainPath'],
   etcd: ['etcd/threeMembers'],
   docker: ['compose/project', 'incremental/restore'],
-  swarm: ['swarm/roundTrip'],
+  swarm: ['swarm/roundTrip', 'swarm/relay/oneManager'],
   kubernetes: ['kubernetes/restore/application', 'kubernetes/data/volumes'],
   ucp: ['ucp/restore'],
   dcos: ['dcos/hosted'],

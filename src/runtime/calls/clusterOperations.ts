@@ -37,10 +37,10 @@ export function createClusterOperations({ options, onCluster, asActivity }: Runt
     status: createStatusOperation(options),
 
     /** Lists the cluster's objects. Empty if its system can't list them. */
-    contents: onCluster(
-      async ({ adapter, definition }, _, c) =>
-        (await definition.capabilities.contents?.list(adapter.connections, c)) ?? [],
-    ),
+    contents: onCluster(async ({ adapter, definition }, p: { isRoutine?: boolean }, c) => {
+      if (p.isRoutine === true) adapter.expectRoutineCheck?.();
+      return (await definition.capabilities.contents?.list(adapter.connections, c)) ?? [];
+    }),
 
     /** Lists the children of an object that `contents` has returned without them. */
     contentsBelow: onCluster(async ({ adapter, definition }, p: { id: string }, c) => {

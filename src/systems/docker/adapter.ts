@@ -17,8 +17,8 @@ import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
 } from './cluster/resume';
-import { nodesSchema, serviceSchema, swarmSchema, type SwarmNode } from './engine/apiSchemas';
-import { findObstacle } from './relay/relay';
+import { nodesSchema, serviceSchema, swarmSchema } from './engine/apiSchemas';
+import { relayableNodes } from './relay/relay';
 import { startBackup } from './backup/startBackup';
 import { DockerConnections } from './cluster/connections';
 import { interruptedReplacements, resumeReplacements } from './compose/containers/replace';
@@ -191,11 +191,9 @@ export async function readStatus(
     warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedNames);
     // Nodes that share a host name have other names in a backup.
     const existing = sharedNames.length === 0 && (await places());
-    const isRelayed = (node: SwarmNode) =>
-      connections.connection.relay === true && findObstacle(node, node.ID) === undefined;
     const names = nodeNames(nodeList);
-    for (const { ID } of nodeList.filter(isRelayed)) names.delete(ID);
-    const unreached = unreachedNodes(reached, names);
+    const relayed = connections.connection.relay === true ? relayableNodes(nodeList, names) : [];
+    const unreached = unreachedNodes(reached, names).filter((name) => !relayed.includes(name));
     return {
       ...common,
       ...existing,

@@ -85,7 +85,7 @@ export async function leftOutUnreachable(
     const engine = listedFor(node);
     return engine === undefined
       ? { reason: 'notReached', message: unlisted }
-      : { reason: 'notKept', message: `Its engine did not respond: ${engine.reason}` };
+      : { reason: 'notKept', message: engine.reason };
   };
   // A node may stay drained for good, so the user can acknowledge it.
   const nodeReason = (node: string): Pick<LeftOutObject, 'reason' | 'message'> => {

@@ -19,6 +19,7 @@ import {
 import { nodeSchema, serviceSchema, volumeSchema, type SwarmService } from '../engine/apiSchemas';
 import { bytesText, counted } from '../../../text/figures';
 import type { DockerConnections } from '../cluster/connections';
+import { relayableNodes } from '../relay/relay';
 import { readFolderItems, type FolderItem } from './treeItems';
 import { isDockerType, runsWithoutSwarm, wrongTypeWarnings } from '../swarm/withoutSwarm';
 
@@ -61,7 +62,13 @@ export async function readClusterTree(
     ...swarmWarning,
   };
   const services = parseServices(cluster.definitions);
-  const unreachableNodes = unreachedNodes(reached, cluster.nodes);
+  // Without a running relay, a node's volumes are those that its tasks mount.
+  const isRelayIdle = connections.connection.relay === true && !connections.startsRelay;
+  const swarmNodes = ofKind('node').map(({ value }) => nodeSchema.parse(value));
+  const relayed = isRelayIdle ? relayableNodes(swarmNodes, cluster.nodes) : [];
+  const unreachableNodes = unreachedNodes(reached, cluster.nodes).filter(
+    (name) => !relayed.includes(name),
+  );
   const volumes: ContentsGroup = {
     id: 'volumes',
     title: 'Volumes',
@@ -78,9 +85,9 @@ export async function readClusterTree(
         id: `volume/${node}/${name}`,
         kind: 'volume',
         name,
-        description: `on ${node}, not reached`,
-        state: 'unknown',
-        outOfReach: true,
+        ...(relayed.includes(node)
+          ? { description: `on ${node}`, state: 'good' }
+          : { description: `on ${node}, not reached`, state: 'unknown', outOfReach: true }),
         facts: [
           ['Node', node],
           ['Used by', users.join(', ')],

@@ -168,16 +168,17 @@ export class ClusterEngines {
   }
 
   #startRelay(
-    { engine, nodeId = '' }: NodeEngine,
+    { engine, nodeId }: NodeEngine,
     nodes: readonly SwarmNode[],
     reached: readonly NodeEngine[],
     log: Log | undefined,
   ): void {
     const target = this.targetOf(engine);
+    const own = nodes.find(({ ID }) => ID === nodeId);
     // Another stage may have started it meanwhile.
-    if (this.#relay !== undefined || target === undefined) return;
+    if (this.#relay !== undefined || target === undefined || own === undefined) return;
     const image = textAt(this.cluster.connection, 'relayImage') ?? RELAY_IMAGE;
-    const relay = new Relay({ engine, target, nodeId }, image, this.env, log);
+    const relay = new Relay({ engine, target, node: own }, image, this.env, log);
     const names = nodeNames(nodes);
     const skipped = reached.flatMap((known) => known.nodeId ?? []);
     const others = nodes.filter(({ ID }) => !skipped.includes(ID));

@@ -16,7 +16,7 @@ export interface RelayIdentity {
   managerId: string;
 }
 
-/** A plain container, because a drained manager runs no task. */
+/** A plain container, because it has to outlast the service. */
 export function gatewayDefinition({ name, image, managerId }: RelayIdentity) {
   return {
     Image: image,

@@ -28,7 +28,7 @@ const IMAGE_ADVICE = 'Set "relayImage" to an image of Node.js that each node has
 interface Manager {
   engine: DockerEngine;
   target: EngineTarget;
-  nodeId: string;
+  node: SwarmNode;
 }
 
 /** A node's engine, or why the relay does not reach it. */
@@ -36,7 +36,7 @@ export type RelayedNode = { node: string; where: string } & (
   { engine: DockerEngine; target: EngineTarget } | { reason: string; runsNoTasks?: boolean }
 );
 
-/** A temporary service through which a manager reaches the engines of the other nodes. See ../README.md. */
+/** A temporary service through which a manager reaches the engines of the other nodes.  */
 export class Relay {
   readonly #identity: RelayIdentity;
   readonly #gateway: Gateway;
@@ -53,7 +53,7 @@ export class Relay {
     private readonly log: Log | undefined,
   ) {
     const name = `cluster-backup-relay-${randomBytes(6).toString('hex')}`;
-    this.#identity = { name, image, managerId: manager.nodeId };
+    this.#identity = { name, image, managerId: manager.node.ID };
     this.#gateway = new Gateway(manager.engine, this.#identity);
   }
 
@@ -107,6 +107,13 @@ export class Relay {
     const { engine } = this.manager;
     const { signal } = this.#closed;
     const { name, image } = this.#identity;
+    const { Spec, Description, ID } = this.manager.node;
+    // The swarm's scheduler also has to admit a plain container that joins an overlay network.
+    if (Spec.Availability !== 'active') {
+      throw new Error(
+        `It needs an active manager. Set "host" to one, or run "docker node update --availability active ${Description?.Hostname ?? ID}", or list the nodes in "engines"`,
+      );
+    }
     this.log?.info(`Starting the relay ${name}.`);
     const headers = await readRegistryLogin(dockerConfigFolder(this.env), image);
     if (!(await isFound(engine.json(`/images/${image}/json`, this.#request)))) {
@@ -160,7 +167,7 @@ export class Relay {
 }
 
 /** Says why a node can't get a task of the relay. */
-export function findObstacle({ ID, Spec, Status, Description }: SwarmNode, node: string) {
+function findObstacle({ ID, Spec, Status, Description }: SwarmNode, node: string) {
   // Docker does not know the name that tells two nodes with one host name apart.
   const name = node === Description?.Hostname ? node : ID;
   if (Status?.State === 'down') {
@@ -176,4 +183,14 @@ export function findObstacle({ ID, Spec, Status, Description }: SwarmNode, node:
     reason: `${node} is ${state}, so the relay can't run on it. Run "docker node update --availability active ${name}", or add the node to "engines".`,
     runsNoTasks: true,
   };
+}
+
+/** Returns the names of the nodes that a relay should reach, without starting it. */
+export function relayableNodes(
+  nodes: readonly SwarmNode[],
+  names: ReadonlyMap<string, string>,
+): string[] {
+  return nodes
+    .filter((node) => !findObstacle(node, node.ID))
+    .flatMap(({ ID }) => names.get(ID) ?? []);
 }

@@ -53,6 +53,6 @@ describe('Docker Swarm: a node whose engine was not reached', () => {
       ],
     );
     assert.deepEqual(incomplete, ['volume/node2/data', 'node/node2']);
-    assert.match(left[0]?.message ?? '', /did not respond: It was refused\./);
+    assert.match(left[0]?.message ?? '', /It was refused\./);
   });
 });
