@@ -269,7 +269,7 @@ async function tryEngine(
   } catch (error) {
     if (isCancellation(error)) throw error;
     const reason = messageOf(error);
-    log?.warn(`Could not connect to the engine ${address}: ${reason}`);
+    log?.info(`Could not connect to the engine ${address}: ${reason}`);
     return { where: address, node, reason };
   }
 }

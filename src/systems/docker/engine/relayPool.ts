@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
+import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { Duplex, PassThrough } from 'node:stream';
 import { ConnectionPool } from '../../shared/http/connectionPool';
 import type { HttpSettings } from '../../shared/http/settings';
@@ -67,7 +67,6 @@ export class RelayPool extends ConnectionPool {
   }
 
   async #connect(): Promise<ClientHttp2Session> {
-    const { connect } = await import('node:http2');
     const { gateway, address, node } = this.host;
     const input = new PassThrough();
     const dial = await runInContainer(this.manager, gateway, {
