@@ -26,6 +26,8 @@ export interface SortedEntry {
 const HARMLESS_FIELDS = [
   ...['timeouts', 'staleLimit', 'encryptedBy', 'dataDir', 'walDir'],
   ...['excludeVolumes', 'folders', 'pause', 'neverPause', 'projectSecrets'],
+  // They run only our own scripts, because another image stays off.
+  ...['relay', 'secretValues'],
   ...['namespaces', 'resources', 'clusterObjects', 'claims'],
 ];
 const ADDRESS_FIELDS = ['address', 'host', 'context', 'kubeconfig', 'clientBundle', 'project'];

@@ -4,13 +4,14 @@ import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
+import { inventoryReasons } from '../../core/protection/protection';
 import { commands } from '../../ids';
 import { applicableEntries } from '../../core/sheet';
 import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
 import { askApproval } from '../secrets/approvals';
 import { CHOOSE_FOLDERS } from '../ui/remedies';
 import { initialProgressText, hasWarnings } from './backupPlanText';
-import { notify } from '../ui/messages/notify';
+import { notify, type CommandButton } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
 import { nextSetupStep } from '../ui/setupSteps';
 import { finishWalkthroughStep } from '../ui/walkthrough';
@@ -130,7 +131,11 @@ function notifyBackupDone(
   const [level, message] = resultMessage(sheet);
   const isUndecided = undecidedFoldersOf(backup.manifest).length > 0;
   const isFirst = entry.backups.every(({ id }) => id === backup.manifest.id);
-  const step = isFirst ? nextSetupStep(entry) : undefined;
+  const reasons = inventoryReasons(backup.manifest, entry.config.name);
+  const needsRelay = reasons.some(({ needsPermission }) => needsPermission === 'relay');
+  const allowRelay: CommandButton = ['Allow Relay…', commands.allowRelay, { entry }];
+  const setupStep = isFirst ? nextSetupStep(entry) : undefined;
+  const step = needsRelay ? allowRelay : setupStep;
   const buttons = applicableEntries([
     isUndecided && CHOOSE_FOLDERS.title,
     step?.[0],

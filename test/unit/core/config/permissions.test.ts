@@ -28,8 +28,9 @@ describe('The relay of a swarm', () => {
     assert.equal(reason.needsPermission, undefined);
   });
 
-  it('takes no image from a configuration that was stored at a location', () => {
-    const { off } = sortEntry({ relayImage: 'other' }, swarm, '/copies');
+  it('comes back from a stored configuration, but without another image', () => {
+    const { settings, off } = sortEntry({ relay: true, relayImage: 'other' }, swarm, '/copies');
+    assert.deepEqual(settings, { relay: true });
     assert.deepEqual(off, [{ path: ['relayImage'], value: 'other' }]);
   });
 });

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createService, inVolume } from '../integration/swarm/support/adapterFixture';
+import type { RunningEngine } from '../programs/docker/engine';
+import { importRelayImage } from '../programs/docker/nodeImage';
+import { startSwarm, type RunningSwarm } from '../programs/docker/swarm';
+import { waitFor } from '../programs/wait';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
+
+const VIEW = 'Clusters';
+const PASSPHRASE = 'a passphrase for tests';
+/** For steps that start a relay on a busy machine. */
+const SLOW_MS = 300_000;
+
+describe('A person who reaches only the manager of a swarm @repeatable', function () {
+  this.timeout(600_000);
+  this.bail(true);
+  let swarm: RunningSwarm;
+  let manager: RunningEngine;
+  let lost: RunningEngine;
+  let spare: RunningEngine;
+  let workbench: Workbench;
+
+  before(async () => {
+    swarm = await startSwarm(3, { workers: 2 });
+    [manager = assert.fail(), lost = assert.fail(), spare = assert.fail()] = swarm.engines;
+    await importRelayImage(swarm.engines);
+    for (const engine of swarm.engines) await engine.importBusybox('shell:1');
+    await inVolume(lost, 'orders', 'echo paid > first');
+    await createService(manager, 'shop', [
+      ...['--constraint', `node.hostname==${lost.hostname}`, '--no-resolve-image'],
+      ...['--mount', 'source=orders,target=/orders', '--stop-grace-period', '0s'],
+    ]);
+    const clusters = { earlier: { system: 'swarm', host: manager.host } };
+    const text = `// Mine.\n${JSON.stringify({ clusters }, null, 2)}`;
+    workbench = await openWorkbench({ files: { 'cluster-backup.jsonc': text } });
+    await workbench.openView('Cluster Backup');
+  });
+  after(() => Promise.all([swarm.stop(), workbench.close()]));
+
+  const page = () => workbench.customEditorFrame();
+  const button = (name: string) => page().getByRole('button', { name }).first();
+  const configuration = () => readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
+
+  it('allows the relay for an existing cluster with the button of its verdict', async () => {
+    await workbench.row(VIEW, { spoken: /^Cluster earlier, .*healthy/ });
+    await workbench.runCommand('Cluster Backup: Back Up Now');
+    await workbench.row(VIEW, /^earlier.*node not reached/i);
+    const warning = await workbench.notification('not reached');
+    await warning.getByRole('button', { name: 'Allow Relay…' }).waitFor();
+    await workbench.hideNotifications();
+    await workbench.runCommand('Cluster Backup: Manage', 'Show What Is Protected');
+    await button('Allow Relay…').waitFor();
+    await workbench.screenshotsInThemes('nodes-verdict');
+    await button('Allow Relay…').click();
+    await workbench.answerDialog('Allow Relay');
+    await workbench.notification('include the data of all nodes');
+    assert.match(await configuration(), /^\/\/ Mine\.[^]*"relay": true/);
+    await button('Allow Relay…').waitFor({ state: 'hidden' });
+    await workbench.hideNotifications();
+    await workbench.runCommand('View: Close All Editors');
+  });
+
+  it('adds the cluster with the default answers, and is asked once about its workers', async () => {
+    await workbench.runCommand('Cluster Backup: Add Cluster…');
+    await workbench.pick('Docker Swarm');
+    await workbench.pick('An address');
+    await workbench.answer(manager.host, { expect: 'Address' });
+    await workbench.pick('Passphrase');
+    await workbench.answer(PASSPHRASE, { expect: 'Enter a passphrase' });
+    await workbench.answer(PASSPHRASE, { expect: 'Enter the passphrase again' });
+    await workbench.answer('prod', { expect: 'A name for the cluster' });
+    await workbench.pick('workspace');
+    const question = await workbench.dialogText();
+    for (const { hostname } of [lost, spare]) assert.ok(question.includes(hostname), question);
+    await workbench.screenshotsInThemes('nodes-question');
+    await workbench.answerDialog('Allow Relay');
+    await workbench.notification('Added prod', SLOW_MS);
+    assert.match(await configuration(), /"prod"[^]*"relay": true[^]*"secretValues": true/);
+  });
+
+  it('backs up the volume of a worker', async () => {
+    await workbench.answerNotification('Added prod', 'Back Up Now');
+    await workbench.answerDialog('Allow');
+    const told = await workbench.notification(/Backed up "?prod/, SLOW_MS);
+    await told.getByRole('button', { name: /^Open/ }).click();
+    await button('Find the files of orders').waitFor();
+    await workbench.row(VIEW, /^prodRestorable/);
+    await workbench.screenshotsInThemes('nodes-backup');
+  });
+
+  it('loses that worker, and accepts the proposed replacement', async () => {
+    await lost.kill();
+    const readState = () =>
+      manager.docker('node', 'inspect', '-f', '{{.Status.State}}', lost.hostname);
+    await waitFor(
+      'the worker to be down',
+      async () => /down/.test(await readState()) || undefined,
+      {
+        timeoutMs: SLOW_MS,
+      },
+    );
+    await button('Restore…').click();
+    const proposal = page().getByLabel(`Replacement for node ${lost.hostname}`);
+    await proposal.waitFor({ timeout: SLOW_MS });
+    await workbench.screenshotsInThemes('nodes-plan');
+    await proposal.selectOption({ label: `${spare.hostname} (proposed)` });
+    await page()
+      .getByRole('heading', { name: /Ready to restore/ })
+      .waitFor({ timeout: SLOW_MS });
+    const replace = button('Replace What Differs');
+    if (await replace.isVisible()) await replace.click();
+    await replace.waitFor({ state: 'hidden', timeout: SLOW_MS });
+  });
+
+  it('restores, and reads the data in the service on the other worker', async () => {
+    await button('Restore…').click();
+    await workbench.answerDialog('Restore prod');
+    const result = page()
+      .getByRole('heading', { name: /^Restored/ })
+      .first();
+    await result.waitFor({ timeout: SLOW_MS });
+    await workbench.screenshotsInThemes('nodes-result');
+    assert.equal((await result.innerText()).trim(), 'Restored');
+    const task = await spare.docker('ps', '-q', '--filter', 'volume=orders');
+    assert.equal(await spare.docker('exec', task.trim(), 'cat', '/orders/first'), 'paid\n');
+  });
+});
