@@ -92,6 +92,7 @@ export const ALWAYS = [
   'e2e/mainPaths',
   'e2e/fiveTypes',
   'e2e/server',
+  'e2e/swarmNodes',
 ];
 
 /** What `npm test` runs. */
