@@ -25,9 +25,14 @@ export function withLoads(decision: Decision, { id }: Definition, { source }: Pl
     return cannotRestore(BLOCKER_CODES.inUse, reason);
   }
   const dumps = loads.flatMap(({ id, database }) => (isLog(database) ? [] : id));
-  if (dumps.length === 0) return decision;
+  const sized = { ...decision };
+  // The place's own content lacks the files that these streams stand for.
+  for (const load of loads)
+    if (sized.bytes !== undefined && !load.database.hasFiles)
+      sized.bytes += source.dumps.get(load.id)?.bytes ?? 0;
+  if (dumps.length === 0) return sized;
   const loaded = `Its database is loaded from ${listText(dumps)}.`;
-  return { ...decision, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
+  return { ...sized, reason: `${decision.reason ?? ''} ${loaded}`.trim() };
 }
 
 /** Lists what is loaded into a place. */
