@@ -251,6 +251,8 @@ export interface HostedListing {
   backups: HostedBackup[];
   /** Why backups may be missing from the list, e.g. an environment that could not be queried. */
   warnings: string[];
+  /** Any backup may be pinned, so none is pruned. A warning says why. */
+  hasUnknownPins?: true;
   /** The groups whose backups were listed, also those without any. */
   groups?: { id: string; description: string }[];
   /** Of several groups, the one whose backups protect the cluster, and why they could not be listed. */

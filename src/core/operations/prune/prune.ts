@@ -193,7 +193,9 @@ async function decideOnPlatform(
   if (mainGroup?.error) throw fromErrorInfo(mainGroup.error);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
-  const refusal = noPruningReason(deps.definition);
+  if (listing.hasUnknownPins)
+    context.log.warn(`Nothing is pruned on the platform. ${listing.warnings.join(' ')}`);
+  const refusal = listing.hasUnknownPins ? 'it may be pinned' : noPruningReason(deps.definition);
   const { decisions, stopped } = decideRetention(
     policy,
     refusal ? [] : platformBackupsOf(listing),

@@ -1,7 +1,7 @@
 /*
  * A backup has half-restored data if it is newer than the record of a restore into its environment, whoever made it.
  * The platform dates both, so our clock does not matter. When the record is deleted, a variable keeps their IDs.
- * Two more variables name the safety backups and the pinned ones, so that every machine knows them.
+ * Another variable names the safety backups. Each pin has its own, so that two machines can pin at the same time.
  */
 import * as z from 'zod';
 import { isGoodOnPlatform, withRecord } from '../../../core/backups/platformBackups';
@@ -16,6 +16,7 @@ import { RUNNING_STATES, BACKUP_ACTIVITY } from '../api/activityTypes';
 import type { ApiVariable, UpsunBackup } from '../api/apiSchemas';
 import type { UpsunApi } from '../api/upsunApi';
 import {
+  deleteVariable,
   markedIn,
   OWN_PREFIX,
   parseVariables,
@@ -26,7 +27,7 @@ import { createdAtMs, toHostedBackup } from './backupState';
 
 const ENDED_PREFIX = `${OWN_PREFIX}half-restored-`;
 const SAFETY_VARIABLE = `${OWN_PREFIX}safety-backups`;
-const PINNED_VARIABLE = `${OWN_PREFIX}pinned-backups`;
+const PIN_PREFIX = `${OWN_PREFIX}pinned-`;
 const MAX_SAFETY_IDS = 500;
 const endedSchema = z.object({ places: z.array(z.string()), backups: z.array(z.string()) });
 
@@ -45,7 +46,7 @@ export class BackupMarks {
   error: ErrorInfo | undefined;
   #ended: readonly z.infer<typeof endedSchema>[] = [];
   #safetyIds: readonly string[] = [];
-  #pinnedIds: readonly string[] = [];
+  #variableNames: readonly string[] | undefined;
 
   private constructor(private readonly record: readonly RecordedBackup[]) {}
 
@@ -55,8 +56,8 @@ export class BackupMarks {
     const marks = new BackupMarks((await upsun.readPlatformRecord?.()) ?? []);
     try {
       const variables = await api.variables(api.project, signal);
-      marks.#safetyIds = idsIn(variables, SAFETY_VARIABLE);
-      marks.#pinnedIds = idsIn(variables, PINNED_VARIABLE);
+      marks.#safetyIds = safetyIdsIn(variables);
+      marks.#variableNames = variables.map(({ name }) => name);
       marks.#ended = parseVariables(variables, ENDED_PREFIX, endedSchema).map(({ value }) => value);
       marks.unfinished = await findUnfinished(api, variables, signal);
     } catch (error) {
@@ -64,6 +65,11 @@ export class BackupMarks {
       marks.error = toErrorInfo(error);
     }
     return marks;
+  }
+
+  /** Why it is not known which backups are pinned. */
+  get pinsError(): ErrorInfo | undefined {
+    return this.#variableNames === undefined ? this.error : undefined;
   }
 
   mark(backup: HostedBackup): HostedBackup {
@@ -75,7 +81,7 @@ export class BackupMarks {
     ].flatMap((restore) => restore.places);
     const marked = withRecord(backup, this.record);
     if (this.#safetyIds.includes(id)) marked.origin = 'safety';
-    if (this.#pinnedIds.includes(id)) marked.pinned = true;
+    if (this.#variableNames?.includes(PIN_PREFIX + id)) marked.pinned = true;
     if (places.length > 0) marked.halfRestored = [...new Set(places)];
     else if (marked.origin === 'safety' && unfinished.length > 0) marked.isNeeded = true;
     return marked;
@@ -93,8 +99,8 @@ export class BackupMarks {
   }
 }
 
-function idsIn(variables: readonly ApiVariable[], variable: string): string[] {
-  const text = variables.find(({ name }) => name === variable)?.value ?? '';
+function safetyIdsIn(variables: readonly ApiVariable[]): string[] {
+  const text = variables.find(({ name }) => name === SAFETY_VARIABLE)?.value ?? '';
   return parseJson(text, z.array(z.string())) ?? [];
 }
 
@@ -103,7 +109,7 @@ export async function rememberSafetyBackup(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const earlier = idsIn(await api.variables(api.project, signal), SAFETY_VARIABLE);
+  const earlier = safetyIdsIn(await api.variables(api.project, signal));
   await saveVariable(api, SAFETY_VARIABLE, [...earlier, id].slice(-MAX_SAFETY_IDS), signal);
 }
 
@@ -113,9 +119,8 @@ export async function pinUpsunBackup(
   { signal }: RunContext,
 ): Promise<void> {
   const api = await upsun.api();
-  const earlier = idsIn(await api.variables(api.project, signal), PINNED_VARIABLE);
-  const others = earlier.filter((other) => other !== id);
-  await saveVariable(api, PINNED_VARIABLE, pin ? [...others, id] : others, signal);
+  if (pin) await saveVariable(api, PIN_PREFIX + id, { id }, signal);
+  else await deleteVariable(api, PIN_PREFIX + id, signal);
 }
 
 /** Call it before a record is deleted. It stores nothing if no backup was made meanwhile. */

@@ -2,7 +2,7 @@ import { halfRestoredText } from '../../../core/backups/halfRestored';
 import { coreErrors, isCancellation, messageOf, unlessCancelled } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model';
 import type { PlanLine } from '../../../core/plan';
-import { applicableLines, info, warning } from '../../../core/planLines';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { ensureEnvironmentReady } from '../environments/activate';
@@ -48,13 +48,11 @@ export async function planUpsunBackup(
   const listed = resolveEnvironment(all, request.on, upsun.connection.environments);
   const { id } = listed;
   const unknown = `It is not known whether an older backup of ${id} will be deleted`;
+  const marks = await BackupMarks.read(upsun, signal);
   const [environment, { line, displaces }] = await Promise.all([
     lacksBackupLink(listed) ? readEnvironmentWithLinks(api, id, signal) : listed,
     api.backups(id, signal).then(
-      async (backups) => {
-        const marks = await BackupMarks.read(upsun, signal);
-        return planQuota(marks.markAll(backups, id), await settings, listed);
-      },
+      async (backups) => planQuota(marks.markAll(backups, id), await settings, listed),
       unlessCancelled((why) => ({
         line: warning('upsun.limitUnknown', unknown, `Its backups could not be listed: ${why}`),
         displaces: { code: 'upsun.limitUnknown', isLimitKnown: false },
@@ -67,6 +65,7 @@ export async function planUpsunBackup(
       environmentStateLine(environment, request.answers, 'backed up'),
       modeLine(request.mode, environment),
       line,
+      displaces && unknownPinsLine(marks),
       info(
         'upsun.staysThere',
         'The backup is stored on the platform and can’t be downloaded',
@@ -78,6 +77,17 @@ export async function planUpsunBackup(
     on: environment.id,
     candidates: shown.map((each) => ({ name: each.id, description: describeEnvironment(each) })),
   };
+}
+
+/** For a backup that may replace another. A role that may never read pins is only warned, or its backups would end. */
+function unknownPinsLine({ pinsError }: BackupMarks): PlanLine | undefined {
+  if (pinsError === undefined) return undefined;
+  const line = pinsError.code === 'upsun.denied' ? warning : blocker;
+  return line(
+    'upsun.pinsUnknown',
+    'This backup may replace a pinned one, because the pins could not be read',
+    `${pinsError.message} ${pinsError.next}`,
+  );
 }
 
 /** Reads the project's settings, or returns undefined on failure. The plan then reports an unknown limit. */
@@ -134,9 +144,16 @@ export async function createUpsunBackup(
   }
   const marks = await BackupMarks.read(upsun, signal);
   // If the backups can't be listed, the plan has warned that any may be replaced.
-  const existing = await api.backups(id, signal).catch(unlessCancelled(() => []));
-  const limits = limitsOf(await tryReadSettings(api, signal), environment);
-  const room = planRoom(countedBackups(marks.markAll(existing, id)), limits, request.restoring);
+  const existing = await api.backups(id, signal).catch(unlessCancelled(() => undefined));
+  const marked = marks.markAll(existing ?? [], id);
+  const settings = await tryReadSettings(api, signal);
+  const fits = existing !== undefined && !planQuota(marked, settings, environment).displaces;
+  const doubt = fits ? undefined : unknownPinsLine(marks);
+  if (doubt?.severity === 'blocker')
+    throw coreErrors.backupBlocked({ message: `${doubt.title}.`, next: doubt.detail ?? '' });
+  if (doubt) log.warn(`${doubt.title}.`);
+  const limits = limitsOf(settings, environment);
+  const room = planRoom(countedBackups(marked), limits, request.restoring);
   for (const spare of limits.manualCount === 0 ? [] : room.deletedFirst) {
     await removeUpsunBackup(upsun, spare, context);
     log.info(`Deleted ${backupLabel(spare)} to stay within the platform's limit.`);

@@ -111,8 +111,8 @@ export async function listUpsunBackups(
   const schedule = main && platformScheduleOf(settings, main);
   const failure = main && listing.failures.get(main.id);
   const { error: unread } = marks;
-  if (unread) warnings.push(`Backups of half-restored data are not marked: ${unread.message}`);
-  // A role that may never read variables must still be able to schedule and prune.
+  if (unread) warnings.push(`Pins and half-restored data may not be marked: ${unread.message}`);
+  // A role that may never read variables must still be able to schedule.
   const error = failure ? toErrorInfo(failure) : unread?.code !== 'upsun.denied' && unread;
   return {
     ...(main && {
@@ -122,6 +122,7 @@ export async function listUpsunBackups(
         ...(error && { error }),
       },
     }),
+    ...(marks.pinsError && { hasUnknownPins: true }),
     groups: environments
       .filter(({ id }) => backups.has(id))
       .map((environment) => ({
