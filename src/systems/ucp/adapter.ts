@@ -11,7 +11,7 @@ import { checkRestored } from './restore/checkRestored';
 import { describeRestored } from './restore/describeRestored';
 import { UcpConnections } from './api/connections';
 import { ucp } from './definition';
-import { listOnManagers } from './hosted/hostedBackups';
+import { withApi } from './api/ucpApi';
 import { volumesSchema } from './installed';
 import { describeInterruptedRuns, cleanUpInterruptedRuns } from './container/leftovers';
 import { backupCandidates, findManagerProblem, readManagers, type UcpManagers } from './managers';
@@ -98,7 +98,7 @@ async function testUcpAccess(
   context: RunContext,
 ): Promise<void> {
   if (mode === 'container' || connections.connection.apiFolder === undefined) return;
-  await listOnManagers(connections, context).catch((error: unknown) => {
+  await withApi(connections, (api) => api.list(context.signal)).catch((error: unknown) => {
     if (isCancellation(error) || hasCode(error, /^ucp\.api(Login|Denied)$/)) throw error;
   });
 }

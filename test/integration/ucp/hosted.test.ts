@@ -168,6 +168,9 @@ describe('UCP: a backup that is stored on another manager', function () {
     await expectError(fetch(), 'snapshot.unexpectedMember');
     await onManager('rm "$1/$2"', made.name);
     await expectError(fetch(), 'ucp.hostedGone');
+    const [gone, older] = (await site.operations.listHosted({ cluster: of }, context())).backups;
+    assert.deepEqual([gone?.state, older?.state], ['failed', 'ready']);
+    assert.match(gone?.error ?? '', /no longer exists/);
     await expectError(
       site.operations.fetchHosted({ cluster: of, id: 'no-such' }, context()),
       'ucp.hostedUnknown',
@@ -177,7 +180,9 @@ describe('UCP: a backup that is stored on another manager', function () {
   it('cannot be downloaded if that manager’s engine is not configured, as the list shows', async () => {
     const made = await make(await cluster());
     const alone = await cluster({ engines: undefined });
-    const [listed] = (await site.operations.listHosted({ cluster: alone }, context())).backups;
+    const { backups, warnings } = await site.operations.listHosted({ cluster: alone }, context());
+    const [listed] = backups;
+    assert.match(warnings.join(), /not known whether .* still exists.*not in the configuration/);
     assert.match(
       String(listed?.fetch),
       new RegExp(`engine of ${other.hostname} .*not in the configuration`),

@@ -4,7 +4,6 @@ import type { HostedBackup, HostedListing } from '../../../core/model';
 import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import { RunHelpers } from '../../docker/helperContainers/runHelpers';
-import { isStatus } from '../../docker/engine/errors';
 import { extractSingleFile } from '../../shared/tar/singleFile';
 import { withApi, type UcpApi, ucpApiErrors } from '../api/ucpApi';
 import type { ApiBackup } from '../api/apiSchemas';
@@ -12,12 +11,12 @@ import type { UcpConnections } from '../api/connections';
 import {
   findStoringEngine,
   checkDownloadable,
-  toHostedBackup,
   newestFirst,
   fileLocationOf,
   tryReachEngines,
 } from './backupState';
 import { createUcpHostedBackup } from './createBackup';
+import { isMissingFile, withCheckedFiles } from './storedFiles';
 import { readInstallation } from '../installed';
 import { resolveUcpVersion } from '../versions';
 
@@ -90,12 +89,6 @@ async function openBackupFile(
   }
 }
 
-/** A missing folder fails when it is mounted, and a missing file when it is read. */
-function isMissingFile(error: unknown): boolean {
-  if (isStatus(error, 404)) return true;
-  return isStatus(error, 400) && /does not exist|no such file/i.test((error as Error).message);
-}
-
 /** The first byte of an OpenPGP packet has its highest bit set (RFC 4880, section 4.2). That of a tar does not. */
 function isEncrypted(head: Buffer): boolean {
   return ((head[0] ?? 0) & 0x80) !== 0;
@@ -165,10 +158,10 @@ export function listOnManagers(ucp: UcpConnections, context: RunContext): Promis
       api.list(context.signal),
       tryReachEngines(ucp, context),
     ]);
-    const backups = newestFirst(list).map((backup) =>
-      toHostedBackup(backup, checkDownloadable(backup, reached)),
+    const helpers = new RunHelpers(ucp.engines.journals, 'backup', context.log);
+    return withCheckedFiles(newestFirst(list), reached, helpers, context.signal).finally(() =>
+      helpers.close(),
     );
-    return { backups, warnings: [] };
   });
 }
 
