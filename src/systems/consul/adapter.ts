@@ -116,9 +116,11 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     signal = new AbortController().signal,
   ): Promise<ConsulClient> {
     const clients: ConsulClient[] = [];
-    for (const configured of resolveTargets(this.cluster, this.env)) {
+    const targets = resolveTargets(this.cluster, this.env);
+    for (const configured of targets) {
       const target = withSecrets(configured, secrets);
-      clients.push(new ConsulClient(target, await loadHttpSettings(target, this.env)));
+      const settings = await loadHttpSettings(target, this.env);
+      clients.push(new ConsulClient(target, settings, targets.length === 1));
     }
     this.#clients.push(...clients);
     return chooseAgent(clients, signal);

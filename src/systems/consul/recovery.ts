@@ -34,7 +34,7 @@ interface RemainingServer {
  * Returns the steps to recover a lost quorum. The user runs them on the servers: `raft/peers.json`, which Consul reads
  * once at startup, makes the remaining servers the only members.
  *
- * @throws `core.unsupported` if the cluster has a leader
+ * @throws `core.unsupported` if the cluster is healthy
  */
 export async function readRecovery(
   connections: ConsulConnections,
@@ -42,8 +42,9 @@ export async function readRecovery(
 ): Promise<Recovery> {
   const cluster = connections.name;
   const client = await connections.client(signal);
-  const { health, servers } = await readSettledStatus(client, signal);
-  if (health !== 'noLeader') {
+  const { health, servers, reason = '' } = await readSettledStatus(client, signal);
+  if (health === 'degraded') return degradedRecovery(reason);
+  if (health === 'healthy') {
     throw coreErrors.unsupported({
       message: `"${cluster}" has a leader, so there is nothing to recover.`,
       next: 'To go back to an earlier state, restore a backup.',
@@ -71,6 +72,20 @@ export async function readRecovery(
     state: 'lost',
     steps: recoverySteps(cluster, remaining, self?.DebugConfig.DataDir),
   };
+}
+
+function degradedRecovery(reason: string): Recovery {
+  const step: RecoveryStep = {
+    ...BY_HAND,
+    id: 'start',
+    title: 'Start or replace the servers that are not healthy',
+    detail:
+      'Start Consul on a server that has stopped. If a server is behind, check its load and its network. Replace a lost server with an empty one, and then run "consul force-leave" with the name of the lost server.',
+    state: 'next',
+    commands: [],
+  };
+  const summary = `${reason} The cluster has a leader, and needs no restore.`;
+  return { summary, state: 'degraded', steps: [step] };
 }
 
 /** Empty servers have no Raft state that `peers.json` could recover. */

@@ -154,6 +154,7 @@ describe('Consul: a connection', function () {
       const adapter = adapterFor({ address: `unix://${join(folder, 'none.sock')}` });
       const error = await refused(adapter.status(context()), 'http.unreachable');
       assert.match(error.message, /none\.sock/);
+      assert.match(error.next, /"address" can be a list/);
     });
 
     it('reports a TLS error for an https:// address of a server without TLS', async () => {

@@ -27,8 +27,12 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
   let at: CliWorkspace;
 
   beforeEach(async () => {
-    // The fastest timing loses its leader on a busy machine.
-    const config = { performance: { raft_multiplier: 3 } };
+    const config = {
+      // The fastest timing loses its leader on a busy machine.
+      performance: { raft_multiplier: 3 },
+      // By default, a server that has waited 200 ms for a core is not healthy.
+      autopilot: { server_stabilization_time: '200ms', last_contact_threshold: '5s' },
+    };
     const acl = { masterToken: MASTER_TOKEN };
     consul = await startConsul({ servers: 3, tls: true, acl, config });
     at = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });

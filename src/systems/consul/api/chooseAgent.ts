@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { adviceOf, advise } from '../../../core/advice';
 import { hasCode, rewordError, throwIfCancelled } from '../../../core/errors';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
@@ -10,8 +11,13 @@ const HEAD_START_MS = 300;
 /** How long to wait for a better agent after one without a leader has responded. */
 const GRACE_MS = 2000;
 
+/** Only a server has these statistics (hashicorp/raft, `Raft.Stats`). */
+const raftStatsSchema = z.object({
+  Stats: z.object({ raft: z.object({ applied_index: z.coerce.number() }) }),
+});
+
 /**
- * Returns the first agent that reports a leader, or else the first that responds. A single address is not asked.
+ * Returns the first agent that reports a leader, or else the one with the newest data. A single address is not asked.
  *
  * @throws the error of an address, if none responds like Consul
  */
@@ -23,13 +29,20 @@ export async function chooseAgent(
   if (only !== undefined && other === undefined) return only;
   const chosen = new AbortController();
   const signal = AbortSignal.any([cancelled, chosen.signal]);
+  const indexes = new Map<ConsulClient, number>();
   const ask = async (client: ConsulClient, position: number) => {
     await sleepUnlessCancelled(position * HEAD_START_MS, signal);
     const options = { purpose: 'report its leader', signal };
     const leader = await client.json('/v1/status/leader', leaderSchema, options);
-    if (leader === '')
-      await sleepUnlessCancelled(GRACE_MS + clients.length * HEAD_START_MS, signal);
-    return client;
+    if (leader !== '') return client;
+    // Not awaited, because a server that can't resolve the token delays its refusal.
+    client.json('/v1/agent/self', raftStatsSchema, { ...options, query: { dc: undefined } }).then(
+      ({ Stats }) => indexes.set(client, Stats.raft.applied_index),
+      () => undefined,
+    );
+    await sleepUnlessCancelled(GRACE_MS + clients.length * HEAD_START_MS, signal);
+    const newest = Math.max(...indexes.values());
+    return clients.find((candidate) => indexes.get(candidate) === newest) ?? client;
   };
   try {
     return await Promise.any(clients.map(ask));

@@ -1,7 +1,12 @@
 import type { Readable } from 'node:stream';
 import type * as z from 'zod';
 import { defined } from '../../../core/util/defined';
-import { isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
+import {
+  hasCode,
+  isClusterBackupError,
+  rewordError,
+  type ClusterBackupError,
+} from '../../../core/errors';
 import {
   HttpClient,
   HttpStatusError,
@@ -13,6 +18,7 @@ import {
 import type { ConsulTarget } from './connection';
 import { consulErrors } from '../errors';
 
+const LIST_ADDRESSES = '"address" can be a list of servers.';
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const COMMA = 0x2c;
@@ -114,6 +120,7 @@ export class ConsulClient {
   constructor(
     readonly target: ConsulTarget,
     settings: HttpSettings,
+    private readonly isOnlyAddress = false,
   ) {
     this.#secrets = Object.values(settings.headers);
     this.#http = new HttpClient(settings);
@@ -289,6 +296,8 @@ export class ConsulClient {
     try {
       return await send();
     } catch (error) {
+      if (this.isOnlyAddress && hasCode(error, /^http\.unreachable$/))
+        throw rewordError(error, ({ next }) => ({ next: `${next} ${LIST_ADDRESSES}` }));
       if (!(error instanceof HttpStatusError)) throw error;
       throw this.toConsulError(error, options.purpose, options.needs);
     }

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { finished } from 'node:stream';
 import type { Readable } from 'node:stream';
@@ -29,6 +30,8 @@ export function exchange(
       request.destroy(error);
     };
     const cancel = () => fail(new Error('cancelled'));
+    // Parallel requests share a signal, and each removes its listener when it closes.
+    setMaxListeners(0, signal);
     signal.addEventListener('abort', cancel);
     if (body !== undefined) finished(body, (error) => error && fail(error));
 
