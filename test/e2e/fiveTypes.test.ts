@@ -17,12 +17,12 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
     const preselected = () => workbench.page.locator('.quick-input-list .monaco-list-row.focused');
 
     async function openNewestGood(): Promise<void> {
-      await (await workbench.row(VIEW, /newest good/)).click();
+      await workbench.openRow(VIEW, /newest good/);
       await retention().waitFor();
     }
 
     async function planDefaultRestore(): Promise<void> {
-      await workbench.runCommand('View: Close All Editors');
+      await workbench.closeEditors();
       await workbench.runCommand(RESTORE);
       await preselected().filter({ hasText: 'newest good' }).waitFor();
       assert.doesNotMatch(await preselected().innerText(), /Safety/);

@@ -9,6 +9,8 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const KEYS = 40;
 const KEY = 'app/config/item-0';
+/** The tree is redrawn after the notification. Until then, the first backup is the newest good one. */
+const SECOND_BACKUP = /^(?!before-upgrade).*newest good/;
 
 /** The three ways in which the editor is used, and each of its pages. Variants belong to the other journeys. */
 describe('A person with the packaged extension @repeatable', function () {
@@ -89,7 +91,7 @@ describe('A person with the packaged extension @repeatable', function () {
 
   it('opens the backup, a value in it, and the history of a key', async () => {
     await workbench.hideNotifications();
-    await (await workbench.row(VIEW, 'before-upgrade')).click();
+    await workbench.openRow(VIEW, 'before-upgrade');
     await page().getByRole('heading', { level: 1, name: 'before-upgrade' }).waitFor();
     const grid = page().getByRole('treegrid', { name: 'Contents' });
     for (const name of [/^kv\//, /^app\//, /^config\//, /^item-0/]) {
@@ -117,7 +119,7 @@ describe('A person with the packaged extension @repeatable', function () {
   it('loses keys, and restores from the Command Palette after a plan and a question', async () => {
     await consul.request('DELETE', '/v1/kv/app/?recurse');
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
-    await workbench.runCommand('View: Close All Editors');
+    await workbench.closeEditors();
     await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
     await workbench.pick('before-upgrade');
     await seeOnPage('Restore plan: prod');
@@ -166,14 +168,13 @@ describe('A person with the packaged extension @repeatable', function () {
   });
 
   it('sees on the backup’s page what has changed, pins it, and sets how long backups are kept', async () => {
-    await (await workbench.row(VIEW, /newest good/)).click();
+    await workbench.openRow(VIEW, SECOND_BACKUP);
     await seeOnPage(/\d+ added/);
     await seeOnPage('Until you delete it');
     await workbench.screenshotsInThemes('main-backup');
     await page().getByRole('button', { name: 'Show Changes' }).click();
     await workbench.page.getByRole('tab', { name: /↔.*added/ }).waitFor();
-    await workbench.runCommand('View: Close All Editors');
-    await (await workbench.row(VIEW, /newest good/)).click();
+    await workbench.openRow(VIEW, SECOND_BACKUP);
     await page().getByRole('button', { name: 'Pin', exact: true }).click();
     await seeOnPage('Until you unpin it');
     await page().getByRole('button', { name: 'Edit Retention…' }).click();
@@ -189,7 +190,7 @@ describe('A person with the packaged extension @repeatable', function () {
   });
 
   it('sees the overview, and what is protected', async () => {
-    await workbench.runCommand('View: Close All Editors');
+    await workbench.closeEditors();
     await workbench.contextMenu(
       VIEW,
       /^prod/,

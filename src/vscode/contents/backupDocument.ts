@@ -75,11 +75,12 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const summarize = (entry?: ClusterEntry) => {
       const { owner } = this;
       if (entry && owner && entry.key !== owner.entry.key) return;
+      // Also if the summary is the same: no comparison starts while an earlier one runs.
+      if (owner) services.changes.open(owner.entry);
       const summary = owner && clusterSections(services, owner);
       if (isDeepStrictEqual(summary, this.#summary)) return;
       this.#summary = summary;
       this.#update({});
-      if (owner) services.changes.open(owner.entry);
     };
     const isSilent = () => services.store.mirrorOf(this)?.silence !== undefined;
     let wasSilent = isSilent();

@@ -164,6 +164,24 @@ export class Workbench extends Views {
     if (action !== undefined) await this.pickAction(action);
   }
 
+  /** Waits until the tabs are closed, so that the next step can't find a page that is about to close. */
+  async closeEditors(): Promise<void> {
+    await this.runCommand('View: Close All Editors');
+    const editors = this.page.locator('.part.editor .tab, iframe.webview:visible');
+    await editors.first().waitFor({ state: 'detached' });
+  }
+
+  /** Opens a row's page as the only tab. It clicks again, because VS Code drops the command of a row that it redraws. */
+  async openRow(view: string, text: string | RegExp): Promise<void> {
+    await this.closeEditors();
+    const open = async () => {
+      await (await this.row(view, text)).click();
+      await this.page.locator('.part.editor .tab').waitFor({ timeout: 15_000 });
+      return true;
+    };
+    await waitFor(`the page of ${String(text)}`, open, { timeoutMs: TIMEOUT_MS });
+  }
+
   /** What the palette offers for a text, from top to bottom. */
   async paletteEntries(text: string): Promise<string[]> {
     await this.#openPalette('F1', `>${text}`);
