@@ -2,6 +2,7 @@
  * `node prefetch.js editor|servers` installs programs before the tests start. Otherwise several test processes would
  * download the same program at once, and each would read the package lists of Debian and conda-forge again.
  */
+import { ensureUcpPrograms } from '../mocks/ucp/image';
 import { ensureConsul } from './consul/binary';
 import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
 import { ensureEnginePrograms } from './docker/binaries';
@@ -47,6 +48,7 @@ const fromDebian: Install[] = [
   ensureNameServer,
   ensurePromtool,
   ensureSqlite,
+  ensureUcpPrograms,
   () => ensureShellCheck(),
   () => ensureNewerGpg(log),
   () => ensureWindowsNode(log),

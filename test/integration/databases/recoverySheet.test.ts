@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { removeStack } from '../../programs/docker/stacks';
 import { ensureRestic, useQuickResticKeys } from '../../programs/storage/restic';
 import { waitFor } from '../../programs/wait';
 import { DatabaseMachine } from './support/databaseMachine';
@@ -62,7 +63,7 @@ describe('The recovery sheet of a cluster with dumps', () => {
     await engine.docker('stack', 'deploy', '--resolve-image=never', '-c', file, 'app');
     await cli('set a 7');
     await at.backUp();
-    await engine.docker('stack', 'rm', 'app');
+    await removeStack(engine, 'app');
     const timeoutMs = 120_000;
     await waitFor('no volume', () => engine.docker('volume', 'rm', 'app_cache'), { timeoutMs });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { removeStack } from '../../programs/docker/stacks';
 import { nodeImageFiles } from '../../programs/docker/nodeImage';
 import { startSwarm } from '../../programs/docker/swarm';
 import type { RunningSwarm } from '../../programs/docker/swarm';
@@ -108,6 +109,6 @@ describe('The agent as a service of a real swarm', function () {
     for (const path of ['/var/lib/cluster-backup', '/srv/backups', '/etc/cluster-backup/vault']) {
       assert.ok(mounts.includes(`"Destination":"${path}"`), mounts);
     }
-    await docker('stack', 'rm', 'cluster-backup');
+    await removeStack({ docker }, 'cluster-backup');
   });
 });

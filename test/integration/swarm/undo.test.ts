@@ -312,7 +312,11 @@ describe('Docker Swarm: undo', function () {
     const only = ['db', 'web', 'placed'].flatMap((name) => ['--only', `service:${name}`]);
     const from = await backUp(undefined, ...only);
     await engine.docker('service', 'rm', 'db', 'web');
-    await engine.docker('network', 'rm', 'back', 'front');
+    // A network is in use until the manager has shut down its tasks.
+    for (const name of ['back', 'front'])
+      await waitFor(`no network ${name}`, () => engine.docker('network', 'rm', name), {
+        timeoutMs: 120_000,
+      });
     const front = await network('front');
     await swarm.writeService('other', { value: '1' });
 

@@ -192,12 +192,17 @@ export async function isUcpInstalled(engine: RunningEngine): Promise<boolean> {
   return (await containersOf(engine)).some(({ name }) => name === 'ucp-controller');
 }
 
-/** Returns the tar of the image's root folder. It is cached until a program or script changes. */
-async function ensureRootTar(): Promise<string> {
+export async function ensureUcpPrograms(): Promise<string[]> {
   const programs: string[] = [];
   for (const [program, packageName] of PROGRAMS) {
     programs.push(await ensureDebianPackage(packageName, program, noLog));
   }
+  return programs;
+}
+
+/** Returns the tar of the image's root folder. It is cached until a program or script changes. */
+async function ensureRootTar(): Promise<string> {
+  const programs = await ensureUcpPrograms();
   const libraries = await sharedLibraries(programs);
   const scripts = (await readdir(SCRIPTS)).filter((name) => name.endsWith('.sh')).sort();
   const sum = createHash('sha256');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { removeStack } from '../../../programs/docker/stacks';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { composeOf } from '../../../../src/systems/docker/compose/generate/stack';
@@ -49,8 +50,8 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     await writeFile(file, text);
     await engine.docker('stack', 'deploy', '-c', file, '--resolve-image', 'never', stack);
   };
-  const removeStack = async (stack: string): Promise<void> => {
-    await engine.docker('stack', 'rm', stack);
+  const loseStack = async (stack: string): Promise<void> => {
+    await removeStack(engine, stack);
     await waitFor(
       'the stack to be gone',
       async () => {
@@ -151,7 +152,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
   it('is deployed from the generated Compose file, and no field differs', async () => {
     const written = composeOf('shop', first);
     assert.ok('yaml' in written, JSON.stringify(written));
-    await removeStack('shop');
+    await loseStack('shop');
     await replay(ofStack(first).filter(({ kind }) => kind === 'secret' || kind === 'config'));
     await deploy('written.yaml', written.yaml, 'shop');
     assert.deepEqual(await compare(), []);
@@ -159,7 +160,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
   });
 
   it('is replayed definition by definition, and no field differs', async () => {
-    await removeStack('shop');
+    await loseStack('shop');
     await replay(ofStack(first));
     assert.deepEqual(await compare(), []);
   });
