@@ -9,6 +9,10 @@ const serviceUseSchema = z.object({
   runsOn: z.string(),
   /** The command that moves the service to the volume's node. */
   moveBack: z.string().optional(),
+  /** For one of several replicas: sentences that say how to move it. */
+  moveSteps: z.string().optional(),
+  /** The swarm's history shows that the task has come from the volume's node. */
+  hasRunHere: z.boolean().optional(),
 });
 
 const amountSchema = z.object({
@@ -23,7 +27,7 @@ const amountSchema = z.object({
   instance: z.string().optional(),
   /** The node that was read, if each has other files for this place. */
   node: z.string().optional(),
-  /** For a volume of one node of a swarm: the services that mount it. */
+  /** For a volume or folder of one node of a swarm: the services that mount it. */
   services: z.array(serviceUseSchema).optional(),
   /** For a stack: the IDs of its data and secrets. Each includes the IDs below it. */
   needs: ids.optional(),
@@ -167,6 +171,8 @@ export interface FoundInventory extends Pick<
   currentId?: (id: string) => string;
   /** Whether something exists, but could not be read, or only in part. For a database: whether its server was not asked. */
   isUnread?(id: string): boolean;
+  /** For a place that was not looked for, although its node is up: the services that mount its name. */
+  unseenUses?: (id: string) => ServiceUse[] | undefined;
   /** For what is left out only because of its labels: the field of `selection` that they do not match. */
   unmatchedField?(id: string): string | undefined;
 }

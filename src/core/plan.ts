@@ -109,6 +109,8 @@ export interface PlannedChange {
   name: string;
   /** The new name, if it is renamed. */
   target?: string;
+  /** Which of several nodes gets it, if not the node in `id`. */
+  targetNode?: string;
   /** The path that is written. If set, `id` is the path in the backup, and selectors name paths instead of `kind`. */
   path?: string;
   /** Another selector that chooses it, as `KIND/NAME`. */

@@ -47,8 +47,11 @@ export function effectsOf({ differences = {} }: Partial<Replaced>) {
   });
 }
 
-export const overwrittenName = (change: PlannedChange) =>
-  applicableEntries([change.id, change.target && targetText(change, change.target)]).join(' as ');
+export function overwrittenName(change: PlannedChange): string {
+  const { id, target, targetNode } = change;
+  const written = targetNode === undefined ? id : id.split('/').with(1, targetNode).join('/');
+  return applicableEntries([written, target && targetText(change, target)]).join(' as ');
+}
 
 /** @param pathText escapes the name of an object for its target */
 export function answerFacts(plan: AnyPlan, pathText: (path: string) => string = String): Fact[] {

@@ -4,7 +4,7 @@ import { advise, cliOnly, nextStep, type Advice } from '../advice';
 import { isDumpId, isInDump, pathInDump } from '../dumpId';
 import type { Inventory, Loss } from '../inventory';
 import type { Alarm } from '../lossCauses';
-import { volumeOf } from './movedServices';
+import { placeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
 import { acknowledgeCause, backUpAgain } from './reasons';
 import type { AdvisedCluster, ProtectionReason, Words } from './reasons';
@@ -94,15 +94,16 @@ function movedServicesReason(
 ): ProtectionReason {
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];
   const moves = losses.flatMap(({ loss: { id, services = [] } }) =>
-    services.map((service) => ({ ...service, id, node: volumeOf(id).node })),
+    services.map((service) => ({ ...service, id, node: placeOf(id).node })),
   );
   const texts = moves.map(
     ({ name, node, runsOn, id }) =>
       `The service ${name} has moved to ${runsOn}, but its data is still on ${node}, in ${id}.`,
   );
-  const steps = moves.map(({ name, node, moveBack }) =>
+  const steps = moves.map(({ name, node, moveBack, moveSteps }) =>
     moveBack === undefined
-      ? `Move the replica of ${name} back to ${node}, or copy its files to the new node.`
+      ? (moveSteps ??
+        `Move the replica of ${name} back to ${node}, or copy its files to the new node.`)
       : `To move ${name} back, run "${moveBack}" on a manager.`,
   );
   return {

@@ -3,9 +3,9 @@ import type { Inventory, Loss } from '../inventory';
 import { isAlarm, type LossCause } from '../lossCauses';
 import type { MovedPlace } from '../ports/backupFolder';
 import { lossIn, sizeOf, type State } from './lossRules';
-import { withMovedServices } from './movedServices';
+import { withMovedServices, type Places } from './movedServices';
 
-interface Comparison {
+interface Comparison extends Pick<Places, 'nowAt' | 'unseenUses'> {
   /** What the previous backup has stored, and when it was made. */
   before: Inventory['stored'];
   beforeAt: string;

@@ -40,6 +40,7 @@ export function nextInventory(
   found: FoundInventory,
   earlier: readonly Earlier[],
   made: Pick<Manifest, 'scope' | 'incomplete' | 'halfRestored'> & {
+    created?: string;
     moves?: readonly MovedPlace[] | undefined;
   } = {},
 ): Inventory {
@@ -72,6 +73,7 @@ export function nextInventory(
     made.incomplete?.includes(id) === true ||
     isHalfRestored(id) ||
     found.isUnread?.(id) === true ||
+    (!found.stored[id] && found.unseenUses?.(id) !== undefined) ||
     isMissedDump(id, found);
   const rehearsals = compared.map((backup) => ({
     inventory: backup.inventory,
@@ -101,6 +103,8 @@ export function nextInventory(
     hasUnknownWrites: previous?.vault !== undefined,
     isUnread,
     isUnlabelled,
+    nowAt: made.created,
+    unseenUses: found.unseenUses,
     currentId: found.currentId,
   });
   const lost = withNormalLossesCleared(losses, acknowledged);

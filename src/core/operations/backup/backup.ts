@@ -224,6 +224,7 @@ async function writeAndCommit(
         scope,
         incomplete,
         halfRestored,
+        created: options.created.toISOString(),
         moves: await backupFolder.movedPlaces?.(deps.name),
       });
     context.progress({ phase: 'Saving the backup' });

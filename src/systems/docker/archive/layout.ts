@@ -308,6 +308,8 @@ export const swarmManifestSchema = z.object({
   definitions: z.partialRecord(z.enum(DEFINITION_KINDS), count),
   /** IDs of the secrets whose values follow. */
   secrets: z.array(text).optional(),
+  /** IDs of the volumes of slots that had no task, as after scaling down. */
+  idleVolumes: z.array(text).optional(),
   /** Volumes whose content follows. */
   volumes: z.array(
     z.object({

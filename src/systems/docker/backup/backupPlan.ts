@@ -1,9 +1,8 @@
 import { storeNotes, type Note } from '../archive/notes';
 import { assertContentCount } from '../../../core/incremental/contentCount';
 import { defined } from '../../../core/util/defined';
-import type { ServiceUse } from '../../../core/inventory';
 import { applicableEntries } from '../../../core/sheet';
-import { readServiceUses } from '../inventory/serviceUses';
+import { readServiceUses, type ServiceUses } from '../inventory/serviceUses';
 import type { Manifest } from '../../../core/model';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import { hasCode, messageOf } from '../../../core/errors';
@@ -88,7 +87,7 @@ export interface BackupPlan extends Pick<
   /** The parts that are read from running services. */
   serviceParts: ServiceParts;
   /** By the ID of a volume. */
-  serviceUses: ReadonlyMap<string, ServiceUse[]>;
+  serviceUses: ServiceUses;
   /** The fields that the configuration lacks to store the values of a swarm's secrets. */
   secretsNeed: string[];
   raft: { engine: DockerEngine; path: string } | undefined;
@@ -215,6 +214,7 @@ export async function planBackup(
   const orderedDumps =
     databases || (!isIncremental && !request.purpose && dumps.length > 0 && read.size > 0);
   const order = contentOrder(staged, orderedDumps ? serviceParts.manifest : {});
+  const serviceUses = await readServiceUses(reached, cluster, places.contents, signal);
   return {
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
@@ -226,6 +226,7 @@ export async function planBackup(
       ...contents.manifest,
       ...((orderedDumps || folders.folders.length > 0 || groups !== contents.groups) && { order }),
       ...serviceParts.manifest,
+      ...(serviceUses.idle.length > 0 && { idleVolumes: serviceUses.idle }),
       left: [...out.flatMap((one) => one.left), ...serviceParts.left],
       ...defined({ raft: raft?.manifest }),
       ...storeNotes([...notes, ...stackNotes]),
@@ -260,7 +261,7 @@ export async function planBackup(
       (one) => isOnThisMachine(connections, one) && !connections.folderNames.isDesktop,
     )?.engine,
     unusedExclusions: contents.unusedExclusions,
-    serviceUses: await readServiceUses(reached, cluster, places.contents, signal),
+    serviceUses,
     secretsNeed,
     serviceParts,
     raft,

@@ -31,8 +31,8 @@ export async function inventoryOf(
     [kind, node, name].filter((part) => part !== undefined).join('/');
   const places = [...plan.definitions.map(({ id }) => id), ...manifest.left.map(idOf)];
   const stored: Record<string, Amount> = { ...stackAmounts(plan.definitions, places), ...amounts };
-  for (const [id, services] of plan.serviceUses)
-    if (stored[id]) stored[id] = { ...stored[id], services };
+  for (const [id, services] of plan.serviceUses.stored)
+    if (stored[id] && services.length > 0) stored[id] = { ...stored[id], services };
   const hasData = manifest.parts.includes('volumes');
   const [local, mounts, outside] = await Promise.all([
     localMountsOf(plan, context.signal),
@@ -82,6 +82,7 @@ export async function inventoryOf(
         detail: `"${pattern}" in "${field}"`,
       })),
     ],
+    unseenUses: plan.serviceUses.unseenUses,
     currentId: (id) => id.replace(/(?<=^folder\/[^/]+)\/.*/s, connections.folderNames.nameOf),
     isExcluded(id) {
       const [kind, node = '', ...names] = id.split('/');

@@ -22,6 +22,7 @@ import { serviceImage } from '../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
 import { restorePlanNotices } from './plan/notices';
 import { lostTimeNotices } from './volumes/lostTimes';
+import { splitDataNotices } from '../swarm/restore/splitData';
 import { keptServiceNotices } from '../swarm/restore/placement';
 import { lostVolumes } from '../swarm/restore/lostData';
 import {
@@ -115,6 +116,7 @@ async function planSelection(
     ...loadNotices(changes, input),
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
+    ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),

@@ -5,6 +5,7 @@ import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
 import { createService, inVolume } from '../support/adapterFixture';
 import { outputSchemas } from '../../cli/support/outputSchemas';
+import { onTerminal } from '../../cli/support/onTerminal';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
 
 describe('Docker Swarm: a restore after a worker is lost @repeatable', function () {
@@ -58,6 +59,12 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     const answer = `node:${lost.hostname}=${spare.hostname}`;
     const planned = await restore('--dry-run');
     assert.match(planned.text, new RegExp(`To continue, run:.* --answer ${answer}`));
+
+    const asked = await onTerminal(cli, `cluster-backup restore ${id} --to prod --conflict skip`, [
+      [/\(proposed\)[^]*Replacement for node[^]*Enter to skip/, spare.hostname],
+      [/Creates[^]*(Type |y\/N)/i, 'no'],
+    ]);
+    assert.match(asked.text, new RegExp(`Creates.*volume/${spare.hostname}/db`));
 
     const kept = await restore('--answer', answer, '--conflict', 'skip', '--yes');
     assert.equal(kept.code, 4, kept.text);

@@ -94,3 +94,63 @@ describe('A database service with a volume on node a', () => {
     assert.ok(backUp(['b'], ['b']).includes('data was replaced'));
   });
 });
+
+for (const kind of ['volume', 'folder']) {
+  describe(`A service that leaves its ${kind} on node a`, () => {
+    interface Day {
+      runsOn: string;
+      /** The bytes on each node that is read. The others are up. */
+      bytes: Record<string, number>;
+      hasRunHere?: boolean;
+    }
+    const home: Day = { runsOn: 'a', bytes: { a: 900 } };
+    const away: Day = { runsOn: 'b', bytes: { a: 900, b: 10 }, hasRunHere: true };
+    const drained: Day = { runsOn: 'b', bytes: { b: 10 } };
+
+    function labelsOf(...days: Day[]): string[][] {
+      let inventory: Inventory = { stored: {} };
+      return days.map(({ runsOn, bytes: sizes, hasRunHere }, day) => {
+        const services = [{ name: 'web', runsOn, hasRunHere }];
+        const stored = Object.fromEntries(
+          Object.entries(sizes).map(([node, bytes]) => [
+            `${kind}/${node}/data`,
+            { files: 1, bytes, services },
+          ]),
+        );
+        const unseenUses = (id: string) => (id in stored ? undefined : services);
+        const previous = {
+          id: `day${day}`,
+          created: dayOf(day),
+          origin: { kind: 'manual' },
+          inventory,
+        } as const;
+        inventory = nextInventory({ stored, unseenUses, isExcluded: () => false }, [previous], {
+          created: dayOf(day + 1),
+        });
+        return inventoryReasons({ inventory }, 'prod').map(({ label, text }) => {
+          assert.equal(text.match(/has moved/g)?.length, 1, text);
+          return label;
+        });
+      });
+    }
+
+    it('is reported while that node is not read, until it is back', () => {
+      assert.deepEqual(labelsOf(home, drained, drained, away, home), [[], MOVED, MOVED, MOVED, []]);
+      assert.deepEqual(labelsOf(home, drained, { ...drained, runsOn: 'a' }), [[], MOVED, []]);
+    });
+
+    it('is reported by the first backup, until it is back', () => {
+      assert.deepEqual(labelsOf(away, away, { ...away, runsOn: 'a' }), [MOVED, MOVED, []]);
+    });
+
+    it('is not reported by the first backup without evidence', () => {
+      assert.deepEqual(labelsOf({ ...away, hasRunHere: false }), [[]]);
+      assert.deepEqual(labelsOf({ ...away, bytes: { a: 900, b: 800 } }), [[]]);
+    });
+
+    it('counts similar contents as shared only in a folder', () => {
+      const [, labels] = labelsOf(home, { runsOn: 'b', bytes: { b: 950 } });
+      assert.deepEqual(labels, kind === 'folder' ? [] : MOVED);
+    });
+  });
+}

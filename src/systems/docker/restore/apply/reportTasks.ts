@@ -6,7 +6,7 @@ import { serviceStatesSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import { listTasks } from '../../inventory/volumes';
 import { keptServices, localMountsOf, type LocalMount } from '../../swarm/restore/localData';
-import { rejectionProblem, taskProblem } from '../../swarm/restore/taskProblems';
+import { dataProblem, pendingProblem, rejectionProblem } from '../../swarm/restore/taskProblems';
 import type { RunState } from './runState';
 
 /** The time that services get to start before the restore ends. */
@@ -105,9 +105,8 @@ function stateOf(
   const running = wanted.filter(({ Status }) => Status?.State === 'running').length;
   const hasStalled = service.goal === 'running' && running < desired && nodes.length > 1;
   const rejection = hasStalled ? rejectionProblem(current) : undefined;
-  const [problem = rejection] = wanted.flatMap(
-    (task) => taskProblem(task, service.mounts, nodes) ?? [],
-  );
+  const [missedData] = service.mounts.flatMap((mount) => dataProblem(wanted, mount, nodes) ?? []);
+  const problem = pendingProblem(wanted) ?? missedData ?? rejection;
   const isScheduled =
     current.length >= desired &&
     wanted.every((task) => task.NodeID || textAt(task, 'Status', 'Err'));

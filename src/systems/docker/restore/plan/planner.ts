@@ -190,6 +190,9 @@ class Planner implements Planning {
   private decide(definition: Definition, blocked: Decision | undefined): void {
     const { id, kind, stack } = definition;
     const name = nameInBackup(definition);
+    const node = this.nodeFor(kind === 'node' ? name : (definition.node ?? ''));
+    const isMoved =
+      definition.node !== undefined && node !== undefined && node.name !== definition.node;
     const base = {
       id,
       kind,
@@ -197,6 +200,7 @@ class Planner implements Planning {
       ...(stack !== undefined && { group: stack, groupKind: 'stack' }),
       ...(stack !== undefined &&
         this.source.manifest.swarm === undefined && { groupNoun: 'project' }),
+      ...(isMoved && this.target.nodes.length > 1 && { targetNode: node.name }),
       ...(!hasFixedName(definition) && { renamable: true }),
     };
     const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];
@@ -214,7 +218,6 @@ class Planner implements Planning {
     this.decided.set(id, change);
     this.decided.set(definitionId(kind, definition.name, definition.node), change);
     if (kind !== 'node' || !isActiveChange(change)) return;
-    const node = this.nodeFor(name);
     if (node !== undefined) this.labels.set(node.name, labelsAfter(node, definition, decision));
   }
 }

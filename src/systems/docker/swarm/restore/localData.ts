@@ -12,6 +12,10 @@ import { externalStorageOf } from '../../objects/volumeStorage';
 export interface NodePlace {
   saved: Definition;
   node: TargetNode;
+  /** A task that was on a node for a moment leaves an empty volume behind. */
+  isEmpty: boolean;
+  /** Its slot had no task. A new service fills such gaps, and leaves out its last slots instead. */
+  isIdle: boolean;
 }
 
 /** A mount whose data only some nodes have. */
@@ -19,6 +23,8 @@ export interface LocalMount {
   /** The name of a volume or folder. That of a volume may be a template. */
   name: string;
   places: NodePlace[];
+  /** What the backup lacks of it, with the nodes on the target. */
+  lacking: { name: string; node: TargetNode | undefined }[];
 }
 
 /** Lists the mounts of a service whose content is in the backup, and is restored to single nodes. */
@@ -28,25 +34,34 @@ export function localMountsOf(service: Definition, planning: Planning): LocalMou
     const places = candidates.flatMap((saved) => {
       if (!contents.has(saved.id) || !mountMatchesVolume(name, saved.name)) return [];
       const node = planning.nodeFor(saved.node ?? '');
-      return node?.reached ? { saved, node } : [];
+      const isEmpty = contents.get(saved.id)?.fileBytes === 0;
+      const isIdle = manifest.idleVolumes?.includes(saved.id) === true;
+      return node?.reached ? { saved, node, isEmpty, isIdle } : [];
     });
-    return { name, places };
+    const lacking = manifest.left
+      .filter((left) => /^(volume|folder)$/.test(left.kind) && mountMatchesVolume(name, left.name))
+      .map((left) => ({ name: left.name, node: planning.nodeFor(left.node ?? '') }));
+    return { name, places, lacking };
   };
-  // The data that the service really uses may be the part that the backup lacks.
-  const isPartial = (source: string) =>
-    manifest.left.some(
-      ({ kind, name }) => /^(volume|folder)$/.test(kind) && mountMatchesVolume(source, name),
-    );
   const volumeNames = serviceMounts(service)
     .filter((mount) => textAt(mount, 'Type') === 'volume')
     .flatMap((mount) => textAt(mount, 'Source') ?? []);
-  // Replicas expect the same folder on each node, and a node that lacks it rejects their tasks.
-  const folders = replicasOf(service) > 1 ? [] : foldersMountedBy(service, definitions);
+  const folders = foldersMountedBy(service, definitions);
   const folderNames = new Set(folders.map(({ name }) => name));
   return [
     ...volumeNames.map((name) => mountOf(name, definitions.filter(isNodeVolume))),
     ...[...folderNames].map((name) => mountOf(name, folders)),
-  ].filter(({ name, places }) => places.length > 0 && !isPartial(name));
+  ].filter(({ places }) => places.length > 0);
+}
+
+/** Lists the mounts that decide on which nodes a service may run. */
+export function placingMountsOf(service: Definition, planning: Planning): LocalMount[] {
+  return localMountsOf(service, planning).filter(({ places, lacking }) => {
+    // Replicas expect the same folder on each node, and a node that lacks it rejects their tasks.
+    if (replicasOf(service) > 1 && places[0]?.saved.kind === 'folder') return false;
+    // The data that the service really uses may be the part that the backup lacks.
+    return lacking.length === 0;
+  });
 }
 
 export function replicasOf({ value }: Definition): number {

@@ -6,7 +6,7 @@ import { objectAt, textAt, valueAt, type JsonObject } from '../../../shared/json
 import { definitionId, type Definition } from '../../archive/layout';
 import { shortListText } from '../../changes/decideNetwork';
 import { expectedService } from '../../changes/expectedState';
-import type { Planning } from '../../changes/model';
+import type { Planning, TargetNode } from '../../changes/model';
 import { modeText } from '../../objects/serviceMode';
 import {
   allowedNodes,
@@ -14,7 +14,7 @@ import {
   withConstraints,
   withTargetHostName,
 } from './constraints';
-import { keptServices, localMountsOf, replicasOf, type NodePlace } from './localData';
+import { keptServices, placingMountsOf, replicasOf, type NodePlace } from './localData';
 
 /** Empty if the tasks find their data wherever they start. */
 interface Placement {
@@ -22,6 +22,8 @@ interface Placement {
   home?: NodePlace;
   /** Why no constraint can keep the tasks with their data, and what to do. */
   obstacle?: string;
+  /** The obstacle ends if all these places are restored to this node. */
+  gathering?: { places: NodePlace[]; node: TargetNode };
 }
 
 interface PlacedService {
@@ -30,6 +32,7 @@ interface PlacedService {
   /** Also with the constraint for the node of its data, if it needs that. */
   placed: Definition;
   obstacle: string | undefined;
+  gathering: Placement['gathering'];
   /** Says how the constraints differ from the backup. */
   note: string | undefined;
 }
@@ -43,7 +46,7 @@ export function placeService(service: Definition, planning: Planning): PlacedSer
     .map((constraint) => `Its constraint becomes ${constraint}.`);
   const unpinned = withConstraints(service, constraints);
   const { spec } = expectedService(unpinned, service.name, planning);
-  const { home, obstacle } = findPlacement(service, spec, planning);
+  const { home, obstacle, gathering } = findPlacement(service, spec, planning);
   let placed = unpinned;
   if (home !== undefined) {
     // The request converts the name in the backup to the ID on the target.
@@ -52,13 +55,13 @@ export function placeService(service: Definition, planning: Planning): PlacedSer
   }
   if (notes.length > 0 && service.stack !== undefined)
     notes.push('Make the same change in the stack file.');
-  return { unpinned, placed, obstacle, note: notes.join(' ') || undefined };
+  return { unpinned, placed, obstacle, gathering, note: notes.join(' ') || undefined };
 }
 
 /** @param spec has the constraints as they are on the target */
 function findPlacement(service: Definition, spec: JsonObject, planning: Planning): Placement {
   if (planning.target.nodes.length < 2) return {};
-  const mounts = localMountsOf(service, planning);
+  const mounts = placingMountsOf(service, planning);
   const ofOldNode = mounts.find(
     ({ name, places }) =>
       /\{\{\s*\.Node\./.test(name) && places.some(({ saved, node }) => saved.node !== node.name),
@@ -75,10 +78,7 @@ function findPlacement(service: Definition, spec: JsonObject, planning: Planning
   const places = mounts.flatMap((mount) => mount.places);
   const needs = [...new Set(places.map(({ saved }) => saved.name))].map((name) => {
     const named = places.filter(({ saved }) => saved.name === name);
-    // A task that was on a node for a moment leaves an empty volume behind.
-    const filled = named.filter(
-      ({ saved }) => planning.source.contents.get(saved.id)?.fileBytes !== 0,
-    );
+    const filled = named.filter(({ isEmpty }) => !isEmpty);
     return filled.length >= Math.max(replicas, 1) ? filled : named;
   });
   const homes = (needs[0] ?? []).filter(
@@ -88,14 +88,15 @@ function findPlacement(service: Definition, spec: JsonObject, planning: Planning
   const nodes = [...new Set(needs.flat().map(({ node }) => node.name))];
   const where = `Its data is on ${shortListText(nodes)}`;
   const [home] = homes;
+  const limit = Number(valueAt(spec, 'TaskTemplate', 'Placement', 'MaxReplicas') ?? 0);
+  const fitsOnOneNode = limit === 0 || limit >= replicas;
   if (home !== undefined && homes.length === 1) {
     if (replicas > 0 && staysUnavailable(home, planning))
       return {
         obstacle: `${where}, and ${home.node.name} is drained or paused. Make that node active first.`,
         home,
       };
-    const limit = Number(valueAt(spec, 'TaskTemplate', 'Placement', 'MaxReplicas') ?? 0);
-    if (limit > 0 && limit < replicas)
+    if (!fitsOnOneNode)
       return {
         obstacle: `${where}, and a node may run only ${limit} of its ${replicas} tasks. The others start without that data.`,
       };
@@ -106,13 +107,18 @@ function findPlacement(service: Definition, spec: JsonObject, planning: Planning
     return {
       obstacle: `${where}, which its constraints exclude. Choose a replacement node that meets them.`,
     };
-  const next =
-    home === undefined
-      ? 'To keep them together, choose one of these nodes as the replacement for the others.'
-      : 'After the restore, add a constraint for the nodes with the right data.';
-  return {
-    obstacle: `${where}. A task that starts on another node than before finds an empty volume, or other data. ${next}`,
-  };
+  const risk = `${where}. A task that starts on another node than before finds an empty volume, or other data.`;
+  if (home !== undefined)
+    return {
+      obstacle: `${risk} After the restore, add a constraint for the nodes with the right data.`,
+    };
+  const node = needs
+    .flat()
+    .find((place) => allowed.includes(place.node) && !place.node.isUnavailable)?.node;
+  // A node can have only one volume of each name.
+  if (node === undefined || !fitsOnOneNode || needs.length < places.length)
+    return { obstacle: `${risk} If you accept that, the restore says where to put the data.` };
+  return { obstacle: `${risk} Restore all its data to ${node.name}.`, gathering: { places, node } };
 }
 
 function staysUnavailable({ saved, node }: NodePlace, planning: Planning): boolean {
@@ -126,7 +132,7 @@ function staysUnavailable({ saved, node }: NodePlace, planning: Planning): boole
 /** Whether the data of a service is written, or the service has used a node without that data. */
 export function mayMissData(service: Definition, planning: Planning): boolean {
   const { nodes, volumeUsers } = planning.target;
-  const places = localMountsOf(service, planning).flatMap((mount) => mount.places);
+  const places = placingMountsOf(service, planning).flatMap((mount) => mount.places);
   const others = nodes.filter((node) => places.every((place) => place.node !== node));
   return places.some(({ saved }) => {
     const change = planning.changeOf(saved.id);

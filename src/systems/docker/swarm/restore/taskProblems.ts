@@ -1,38 +1,76 @@
 import { textAt, valueAt } from '../../../shared/jsonValues';
 import { shortListText } from '../../changes/decideNetwork';
 import type { TargetNode } from '../../changes/model';
+import { sourceForTask } from '../../inventory/serviceUses';
 import { mountMatchesVolume } from '../../inventory/volumes';
+import { machinePathOf } from '../../objects/folders/folder';
 import { placementConstraints } from './constraints';
-import type { LocalMount } from './localData';
+import type { LocalMount, NodePlace } from './localData';
 
-const SLOT_TEMPLATE = /\{\{\s*\.Task\.Slot\s*\}\}/g;
+/** What a task mounts, and on which node. */
+interface TaskMount {
+  node: TargetNode;
+  source: string;
+  isGlobal: boolean;
+}
 
-/** Returns why a task does not start, or lacks its data. */
-export function taskProblem(
-  task: unknown,
-  mounts: readonly LocalMount[],
+/** Returns why a task does not start. */
+export function pendingProblem(tasks: readonly unknown[]): string | undefined {
+  const pending = tasks.find((task) => textAt(task, 'Status', 'State') === 'pending');
+  if (pending === undefined) return undefined;
+  const reason =
+    textAt(pending, 'Status', 'Err') ?? textAt(pending, 'Status', 'Message') ?? 'no reason given';
+  const constraints = placementConstraints({ TaskTemplate: valueAt(pending, 'Spec') });
+  const need = constraints.length > 0 ? `meets ${constraints.join(', ')}` : 'can run it';
+  return `A task is pending: ${reason}. Check that an active node ${need}.`;
+}
+
+/** Returns which task of a service runs without the restored data of a mount. */
+export function dataProblem(
+  tasks: readonly unknown[],
+  { name, places, lacking }: LocalMount,
   nodes: readonly TargetNode[],
 ): string | undefined {
-  if (textAt(task, 'Status', 'State') === 'pending') {
-    const reason =
-      textAt(task, 'Status', 'Err') ?? textAt(task, 'Status', 'Message') ?? 'no reason given';
-    const constraints = placementConstraints({ TaskTemplate: valueAt(task, 'Spec') });
-    const need = constraints.length > 0 ? `meets ${constraints.join(', ')}` : 'can run it';
-    return `A task is pending: ${reason}. Check that an active node ${need}.`;
-  }
-  const node = nodes.find(({ id }) => id === textAt(task, 'NodeID'));
-  const slot = valueAt(task, 'Slot');
-  // The tasks of a global service have no slot. They start empty on each new node by design.
-  if (node === undefined || typeof slot !== 'number') return undefined;
+  const mounts = tasks.flatMap((task): TaskMount | [] => {
+    const node = nodes.find(({ id }) => id === textAt(task, 'NodeID'));
+    const isGlobal = valueAt(task, 'Slot') === undefined;
+    return node === undefined ? [] : { node, source: sourceForTask(name, task), isGlobal };
+  });
+  const filled = places.filter(({ isEmpty }) => !isEmpty);
+  const unused = filled.filter(
+    (place) => !place.isIdle && !mounts.some((mount) => isMounted(place, mount)),
+  );
   for (const mount of mounts) {
-    const name = mount.name.replace(SLOT_TEMPLATE, String(slot));
-    const homes = mount.places
-      .filter(({ saved }) => mountMatchesVolume(name, saved.name))
-      .map((place) => place.node.name);
-    if (homes.length === 0 || homes.includes(node.name)) continue;
-    return `A task runs on ${node.name}, but the restored data of ${name} is on ${shortListText(homes)}. Move the service with a constraint, or restore the data to ${node.name}.`;
+    const own = places.filter((place) => isMounted(place, mount));
+    if (own.some(({ isEmpty, isIdle }) => !isEmpty && !isIdle)) continue;
+    // Its data may be what the backup lacks.
+    if (
+      lacking.some(
+        (left) =>
+          left.node?.name === mount.node.name && mountMatchesVolume(left.name, mount.source),
+      )
+    )
+      continue;
+    const namesakes = filled.filter(({ saved }) => mountMatchesVolume(mount.source, saved.name));
+    const mayBeEmpty = mount.isGlobal || own.length > 0;
+    // A task that may start empty misses only the data that no other task has.
+    const missed = namesakes.filter((place) => unused.includes(place) || !mayBeEmpty);
+    if (missed[0] !== undefined) return otherNodeText(mount, missed[0], missed);
+    const [other] = own.every(({ isIdle }) => isIdle) ? unused : [];
+    if (other !== undefined)
+      return `A task mounts ${mount.source} on ${mount.node.name}, but no task mounts the restored ${other.saved.name} on ${other.node.name}. Stop the service, and copy those files to ${mount.source}.`;
   }
   return undefined;
+}
+
+function isMounted({ saved, node }: NodePlace, mount: TaskMount): boolean {
+  return node.name === mount.node.name && mountMatchesVolume(mount.source, saved.name);
+}
+
+function otherNodeText({ node }: TaskMount, { saved }: NodePlace, all: NodePlace[]): string {
+  const name = saved.kind === 'folder' ? machinePathOf(saved) : saved.name;
+  const homes = shortListText(all.map((place) => place.node.name));
+  return `A task runs on ${node.name}, but the restored data of ${name} is on ${homes}. Move the service with a constraint, or restore the data to ${node.name}.`;
 }
 
 /** Returns why a node refuses the tasks, for example because only other nodes have their image. */

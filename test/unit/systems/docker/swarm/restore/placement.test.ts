@@ -11,8 +11,12 @@ import { localMountsOf } from '../../../../../../src/systems/docker/swarm/restor
 import { keptServiceNotices } from '../../../../../../src/systems/docker/swarm/restore/placement';
 import {
   rejectionProblem,
-  taskProblem,
+  dataProblem,
+  pendingProblem,
 } from '../../../../../../src/systems/docker/swarm/restore/taskProblems';
+import { splitDataNotices } from '../../../../../../src/systems/docker/swarm/restore/splitData';
+import { objectAt } from '../../../../../../src/systems/shared/jsonValues';
+import { overwrittenName } from '../../../../../../src/sheets/planAnswer';
 import { definitionsOf } from '../../../../../support/swarm/definitions';
 import {
   node,
@@ -29,6 +33,12 @@ interface Scene {
   data?: Record<string, string>;
   volumeFields?: Record<string, unknown>;
   emptyOn?: string;
+  idle?: string[];
+  /** The backup lacks the volume of this node. */
+  lackingOn?: string;
+  /** The data is in the folder /data. */
+  isFolder?: boolean;
+  maxReplicas?: number;
   /** The service on the target. With it, the target has the volumes too. */
   live?: ServiceShape;
   isChanged?: boolean;
@@ -53,9 +63,27 @@ const webOf = (shape?: ServiceShape) => service('web', { volumes: ['data'], ...s
 function inputOf(scene: Scene): PlanInput {
   const { data = { w1: 'data' }, nodes = SAVED_NODES, down = [], choices = {}, live } = scene;
   const volumes = Object.entries(data).flatMap(([on, name]) =>
-    definitionsOf({ volumes: [volume(name, scene.volumeFields)] }, on),
+    scene.isFolder
+      ? {
+          id: `folder/${on}/${name}`,
+          kind: 'folder' as const,
+          name,
+          node: on,
+          value: { Name: name, Type: 'folder' },
+        }
+      : definitionsOf({ volumes: [volume(name, scene.volumeFields)] }, on),
   );
-  const source = sourceWith({ nodes: nodesOf(SAVED_NODES), services: [webOf(scene.web)] });
+  const web = webOf(scene.web);
+  const task = objectAt(web, 'Spec', 'TaskTemplate');
+  if (scene.maxReplicas) task.Placement = { MaxReplicas: scene.maxReplicas };
+  if (scene.isFolder)
+    objectAt(task, 'ContainerSpec').Mounts = [{ Type: 'bind', Source: '/data', Target: '/v' }];
+  const source = sourceWith({ nodes: nodesOf(SAVED_NODES), services: [web] });
+  source.manifest.idleVolumes = scene.idle;
+  if (scene.lackingOn)
+    source.manifest.left = [
+      { kind: 'volume', name: 'data', node: scene.lackingOn, reason: 'notReached', message: '' },
+    ];
   const target = targetWith({ nodes: nodesOf(nodes), services: live ? [webOf(live)] : [] });
   const contentOn = (on?: string) => ({
     folder: '',
@@ -152,6 +180,18 @@ describe('the placement of a restored service', () => {
       { web: { constraints: ['node.role==manager'] } },
       /^cannot volumeSplit .*exclude/,
     ],
+    ['keeps it on the node of its folder', { isFolder: true, choices: W1_TO_W2 }, /keeps it on w2/],
+    ['adds nothing for a folder of replicas', { isFolder: true, web: { mode: TWO } }, /^create$/],
+    [
+      'blocks replicas that do not fit on the node',
+      { web: { mode: TWO }, maxReplicas: 1 },
+      /^cannot volumeSplit .*only 1 of its 2/,
+    ],
+    [
+      'places replicas that fit on the node',
+      { web: { mode: TWO }, maxReplicas: 2 },
+      /keeps it on w1/,
+    ],
     ['blocks data on a drained node', { drained: 'w1' }, /^cannot volumeSplit .*drained/],
     [
       'blocks a volume that is named after a replaced node',
@@ -168,6 +208,23 @@ describe('the placement of a restored service', () => {
       );
     });
   }
+
+  it('names the node on which a volume is created', () => {
+    const changes = planObjects(inputOf({ choices: W1_TO_W2 }));
+    assert.ok(changes.map(overwrittenName).includes('volume/w2/data'));
+  });
+
+  it('proposes one node for the volumes of replicas, if they fit on it', () => {
+    const proposalsFor = (scene: Scene) => {
+      const input = inputOf(scene);
+      return splitDataNotices(planObjects(input), emptyPlanning(input))
+        .flatMap(({ questions = [] }) => questions)
+        .map(({ answer, value }) => `${answer}=${value}`);
+    };
+    assert.deepEqual(proposalsFor(SLOTS), ['node:w2=w1']);
+    assert.deepEqual(proposalsFor({ ...SLOTS, drained: 'w1' }), ['node:w1=w2']);
+    assert.deepEqual(proposalsFor({ ...SLOTS, maxReplicas: 1 }), []);
+  });
 
   it('warns if only the data is restored, and the service may run elsewhere', () => {
     const warningsFor = (live: ServiceShape) => {
@@ -215,21 +272,55 @@ describe('the proposed replacement of a node', () => {
 });
 
 describe('a task after a restore', () => {
-  const problemOf = (task: object) => {
-    const input = inputOf(SLOTS);
-    const web = input.source.definitions.find(({ kind }) => kind === 'service');
-    assert.ok(web);
-    return taskProblem(task, localMountsOf(web, emptyPlanning(input)), input.target.nodes);
-  };
-
-  it('needs the volume of its own slot', () => {
-    assert.equal(problemOf({ Slot: 1, NodeID: 'id-w1' }), undefined);
-    assert.match(problemOf({ Slot: 2, NodeID: 'id-w1' }) ?? '', /runs on w1, .* data-2 is on w2/);
-  });
+  const global = { web: { mode: { Global: {} } } };
+  const folder = { web: { mode: TWO }, isFolder: true, data: { w1: 'data', w2: 'data' } };
+  const three = { ...SLOTS, data: { w1: 'data-1', w2: 'data-2', m1: 'data-3' } };
+  /** Each has the nodes of the tasks, in the order of their slots. */
+  const cases: [string, Scene, string[], RegExp?][] = [
+    ['finds the volume of its slot', SLOTS, ['w1', 'w2']],
+    ['needs the volume of its own slot', SLOTS, ['w1', 'w1'], /runs on w1, .* data-2 is on w2/],
+    ['of a global service may start empty on a further node', global, ['w1', 'w2']],
+    ['of a global service misses data that no task has', global, ['w2'], /is on w1/],
+    ['finds its folder', folder, ['w2', 'w1']],
+    ['misses the folder of other nodes', folder, ['w1', 'm1'], /runs on m1, .* \/data is on/],
+    ['may have the data that the backup lacks', { lackingOn: 'w2' }, ['w2']],
+    ['misses data of which the backup has a part', { lackingOn: 'w2' }, ['m1'], /is on w1/],
+    [
+      'misses its data on an empty volume',
+      { data: folder.data, emptyOn: 'w2' },
+      ['w2'],
+      /is on w1/,
+    ],
+    [
+      'misses the volume after a gap in the slots',
+      { ...SLOTS, data: { w1: 'data-1', w2: 'data-3' } },
+      ['w1', 'w2'],
+      /no task mounts the restored data-3/,
+    ],
+    [
+      'does not count the old volume in a gap',
+      { ...three, idle: ['volume/w2/data-2'] },
+      ['w1', 'w2'],
+      /no task mounts the restored data-3/,
+    ],
+    ['does not miss the volume of a removed replica', three, ['w1', 'w2']],
+  ];
+  for (const [title, scene, nodes, expected = /^$/] of cases) {
+    it(title, () => {
+      const input = inputOf(scene);
+      const web = input.source.definitions.find(({ kind }) => kind === 'service') ?? assert.fail();
+      const [mount = assert.fail()] = localMountsOf(web, emptyPlanning(input));
+      const tasks = nodes.map((name, index) => ({
+        NodeID: `id-${name}`,
+        ...(scene !== global && { Slot: index + 1 }),
+      }));
+      assert.match(dataProblem(tasks, mount, input.target.nodes) ?? '', expected);
+    });
+  }
 
   it('has the reason of the swarm if it is pending or rejected', () => {
     assert.match(
-      problemOf({ Status: { State: 'pending', Err: 'no suitable node' } }) ?? '',
+      pendingProblem([{ Status: { State: 'pending', Err: 'no suitable node' } }]) ?? '',
       /no suitable node/,
     );
     assert.match(
