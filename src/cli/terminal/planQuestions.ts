@@ -20,15 +20,15 @@ export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>
   let plan = initialPlan;
   let answers = initialAnswers;
   while (cli.interactive) {
-    const unanswered = firstOpenQuestion(
-      plan.items.filter(
-        (line) =>
-          line.severity === 'blocker' ||
-          proposalsOf(line).length > 0 ||
-          line.questions?.some(({ offered }) => offered),
-      ),
-      answers,
+    const asking = plan.items.filter(
+      (line) => line.severity === 'blocker' || line.questions?.some(({ offered }) => offered),
     );
+    const proposals = plan.items.flatMap((line) =>
+      proposalsOf(line).map((question) => ({ line, question })),
+    );
+    const unanswered =
+      firstOpenQuestion(asking, answers) ??
+      proposals.find(({ question }) => !(question.answer in answers));
     if (unanswered === undefined) break;
     const { title, options = [], value, answer } = unanswered.question;
     const optionLines = options.map((option) => `  ${option.value}: ${option.label}\n`).join('');

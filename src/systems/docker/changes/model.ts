@@ -203,6 +203,11 @@ export function decideMissingNode(
   definition: Pick<Definition, 'node'>,
   node: TargetNode | undefined,
 ): Decision {
+  if (node?.isDown)
+    return cannotRestore(
+      BLOCKER_CODES.nodeMissing,
+      `The node ${node.name} is down. Start it, or choose a replacement node.`,
+    );
   const reason =
     node === undefined
       ? `The target has no node ${definition.node ?? ''}. Choose a replacement node.`
@@ -271,6 +276,8 @@ export interface KindRules {
   findLive: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];
   create(name: string, isRenamed: boolean): Decision;
+  /** Whether the user's other choices mean that it is replaced, unless they set a policy. */
+  isReplacedByDefault?(live: Definition): boolean;
   /** Returns a decision if the existing object can't be replaced. */
   refusal(live: Definition): Decision | undefined;
   /** Returns the fields to add to the creation decision when the object is replaced. */
@@ -294,7 +301,9 @@ export function decideByRules(
   if (findLive === undefined) return rules.create(name, false);
   const differences = rules.differences(findLive, false);
   if (differences.length === 0) return { action: 'leave' };
-  const policy = conflictPolicyOf(planning.choices, id);
+  const { conflict = rules.isReplacedByDefault?.(findLive) ? 'replace' : 'skip' } =
+    planning.choices;
+  const policy = conflictPolicyOf({ ...planning.choices, conflict }, id);
   if (policy === 'rename') return rename();
   if (policy === 'skip') return { action: 'conflict', code: BLOCKER_CODES.differs, differences };
   const creation = rules.refusal(findLive) ?? rules.create(name, false);

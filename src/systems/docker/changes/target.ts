@@ -46,6 +46,11 @@ export async function readTarget(
     if (network !== undefined) addUser(networkUsers, network, user);
     if (volume !== undefined) addUser(volumeUsers, volume, user);
   }
+  const targetNodes = swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached);
+  // The objects of a node that is down say so themselves.
+  const unreached = reached.unreached.filter(
+    ({ node }) => !targetNodes.some(({ name, isDown }) => name === node && isDown),
+  );
   const target: RestoreTarget = {
     swarm,
     swarmId: textAt(definitions.find(({ kind }) => kind === 'swarm')?.value, 'ID'),
@@ -57,7 +62,7 @@ export async function readTarget(
     },
     definitions,
     names: nameMapOf(definitions),
-    nodes: swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached),
+    nodes: targetNodes,
     subnets: networks.flatMap((network) =>
       subnetsOf(network).map((subnet) => ({ network: textAt(network, 'Name') ?? '', subnet })),
     ),
@@ -66,9 +71,7 @@ export async function readTarget(
     volumeUsers,
     unnamedVolumes,
     records,
-    unreached: reached.unreached.map(({ where, node, reason }) =>
-      node === undefined ? `${where}: ${reason}` : `${node} (${where}): ${reason}`,
-    ),
+    unreached: unreached.map(({ where, node, reason }) => `${node ?? where}: ${reason}`),
   };
   return { target, reached, engines };
 }

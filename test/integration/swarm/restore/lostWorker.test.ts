@@ -60,11 +60,12 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     const planned = await restore('--dry-run');
     assert.match(planned.text, new RegExp(`To continue, run:.* --answer ${answer}`));
 
-    const asked = await onTerminal(cli, `cluster-backup restore ${id} --to prod --conflict skip`, [
+    const asked = await onTerminal(cli, `cluster-backup restore ${id} --to prod`, [
       [/\(proposed\)[^]*Replacement for node[^]*Enter to skip/, spare.hostname],
       [/Creates[^]*(Type |y\/N)/i, 'no'],
     ]);
     assert.match(asked.text, new RegExp(`Creates.*volume/${spare.hostname}/db`));
+    assert.match(asked.text, /Replaces.*service\/db, service\/web/);
 
     const kept = await restore('--answer', answer, '--conflict', 'skip', '--yes');
     assert.equal(kept.code, 4, kept.text);

@@ -21,7 +21,7 @@ import {
   type UnnamedVolume,
 } from '../../changes/unnamed';
 import { unmetConstraints } from './constraints';
-import { mayMissData, placeService } from './placement';
+import { getsDataOnReplacement, mayMissData, placeService } from './placement';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
 import { modeText } from '../../objects/serviceMode';
 
@@ -70,6 +70,10 @@ export function decideService(definition: Definition, planning: Planning): Decis
         ? []
         : found;
     },
+    // Only its constraints change, so that it follows its data.
+    isReplacedByDefault: (live) =>
+      getsDataOnReplacement(definition, planning) &&
+      serviceRules(definition, planning).differences(live, false).length === 0,
     create(target) {
       const blockers = serviceBlockers(placed, target, planning);
       if (obstacle !== undefined)

@@ -144,6 +144,16 @@ export function mayMissData(service: Definition, planning: Planning): boolean {
   });
 }
 
+/** Whether the data of a service is written to the replacement of a lost node. */
+export function getsDataOnReplacement(service: Definition, planning: Planning): boolean {
+  const places = placingMountsOf(service, planning).flatMap((mount) => mount.places);
+  return places.some(({ saved }) => {
+    const change = planning.changeOf(saved.id);
+    const isUp = planning.target.nodes.some(({ name, isDown }) => name === saved.node && !isDown);
+    return !isUp && change !== undefined && isActiveChange(change);
+  });
+}
+
 /** Warns of the services that are kept as they are, and may run without their restored data. */
 export function keptServiceNotices(
   changes: readonly PlannedChange[],

@@ -151,6 +151,21 @@ describe('the placement of a restored service', () => {
       },
       /nodeLabelGone/,
     ],
+    [
+      'moves an unchanged service from a lost node without a further choice',
+      { web: onW1, live: onW1, down: ['w1'], choices: W1_TO_W2 },
+      /^update .* == w2/,
+    ],
+    [
+      'asks before it moves a service that has changed',
+      { web: onW1, live: { ...onW1, image: 'busybox:2' }, down: ['w1'], choices: W1_TO_W2 },
+      /^conflict/,
+    ],
+    [
+      'asks before it moves a service from a node that is up',
+      { web: onW1, live: onW1, choices: W1_TO_W2 },
+      /^conflict/,
+    ],
     ['leaves a service whose data is unchanged', { live: {} }, /^leave$/],
     [
       'leaves a service that an earlier restore has placed',
