@@ -9,6 +9,7 @@ import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { onTerminal } from '../../cli/support/onTerminal';
 import { startAgent } from '../../agent/support/runningAgent';
 import { createService, inVolume } from '../support/adapterFixture';
 
@@ -109,6 +110,16 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     await run('manage allow own everything', 2);
     await run('manage allow own relay');
     assert.match(await run('status own', 4), /includes them, so back up again/);
+  });
+
+  it('asks about the relay in a terminal, and stores the answer', async () => {
+    await configure('asked');
+    const init = `cluster-backup init own --no-encrypt --system swarm --set host=${manager.host}`;
+    await onTerminal(at, init, [
+      [/Other nodes: [^]*through a relay\?/, 'no'],
+      [/Added "own"[^]*\?/, '\x03'],
+    ]);
+    assert.match(await run('backup own', 4), /manage allow own relay/);
   });
 
   it('is green after init with its defaults, which says that it uses the relay', async () => {
