@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { mountMatchesVolume } from '../../inventory/volumes';
@@ -73,7 +74,8 @@ export function decideService(definition: Definition, planning: Planning): Decis
     // Only its constraints change, so that it follows its data.
     isReplacedByDefault: (live) =>
       getsDataOnReplacement(definition, planning) &&
-      serviceRules(definition, planning).differences(live, false).length === 0,
+      (isDeepStrictEqual(live.value.Spec, definition.value.Spec) ||
+        serviceRules(definition, planning).differences(live, false).length === 0),
     create(target) {
       const blockers = serviceBlockers(placed, target, planning);
       if (obstacle !== undefined)

@@ -54,6 +54,7 @@ const SLOTS: Scene = {
   web: { volumes: ['data-{{.Task.Slot}}'], mode: TWO },
   data: { w1: 'data-1', w2: 'data-2' },
 };
+const ON_ID_OF_W1 = { constraints: ['node.id==id-w1'] };
 const W1_TO_W2 = { answers: { 'node:w1': 'w2' } };
 
 const nodesOf = (names: string[]) =>
@@ -155,6 +156,11 @@ describe('the placement of a restored service', () => {
       'moves an unchanged service from a lost node without a further choice',
       { web: onW1, live: onW1, down: ['w1'], choices: W1_TO_W2 },
       /^update .* == w2/,
+    ],
+    [
+      'also moves a service that names the lost node by its ID',
+      { web: ON_ID_OF_W1, live: ON_ID_OF_W1, down: ['w1'], choices: W1_TO_W2 },
+      /^update/,
     ],
     [
       'asks before it moves a service that has changed',
