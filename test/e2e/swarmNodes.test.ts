@@ -109,9 +109,7 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
     await page()
       .getByRole('heading', { name: /Ready to restore/ })
       .waitFor({ timeout: SLOW_MS });
-    const replace = button('Replace What Differs');
-    if (await replace.isVisible()) await replace.click();
-    await replace.waitFor({ state: 'hidden', timeout: SLOW_MS });
+    assert.equal(await button('Replace What Differs').count(), 0);
   });
 
   it('restores, and reads the data in the service on the other worker', async () => {

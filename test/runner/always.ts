@@ -56,6 +56,7 @@ const CRASHES_AND_EMERGENCIES = [
   'consul/runbook',
   'consul/lostQuorum',
   'swarm/restore/lostWorker',
+  'swarm/relay/lifetime',
   'etcd/printedSteps',
   'modules/core/operations/replace/sequences',
 ];

@@ -65,7 +65,7 @@ export function verdictHeadline({ state, backupId, ageSeconds, reasons }: Verdic
   if (reasons.some(({ code }) => code === 'rehearsalFailed'))
     return `At risk: backup ${backupId}${made && `${made},`} could not be restored in its rehearsal.`;
   if (state === 'atRisk' && reasons.some(({ code }) => code === 'notReached'))
-    return `At risk: backup ${backupId}${made && `${made},`} does not cover all nodes.`;
+    return `At risk: some nodes are not in backup ${backupId}${made}.`;
   const title = state === 'atRisk' ? 'At risk, but restorable' : VERDICT_TITLES[state];
   return `${title} from backup ${backupId}${made}.`;
 }

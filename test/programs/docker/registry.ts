@@ -11,6 +11,9 @@ import { MissingPart } from '../missingPart';
 import { waitFor } from '../wait';
 
 const PORT = 5000;
+export const REGISTRY_LOGIN = 'ops:made:up?>';
+/** That login, with bcrypt. */
+const HTPASSWD = 'ops:$2b$04$abcdefghijklmnopqrstuuclXWa3pAurZcsSrwCTDztl29Rq8QTru';
 
 /** A registry for images, which only the engines of this process reach. */
 export interface RunningRegistry {
@@ -23,7 +26,10 @@ export interface RunningRegistry {
 }
 
 /** Starts an empty registry on a machine of its own in the engines' network. Needs Linux and root. */
-export async function startRegistry(log: Log = noLog): Promise<RunningRegistry> {
+export async function startRegistry(
+  log: Log = noLog,
+  { needsLogin = false } = {},
+): Promise<RunningRegistry> {
   const program = await ensureRegistry(log);
   const folder = await temporaryFolder('registry');
   const node = await makeNode('registry');
@@ -38,8 +44,11 @@ export async function startRegistry(log: Log = noLog): Promise<RunningRegistry> 
     const name = `${address}:${PORT}`;
     const config = join(folder.path, 'config.json');
     const storage = { filesystem: { rootdirectory: join(folder.path, 'images') } };
+    const path = join(folder.path, 'htpasswd');
+    await writeFile(path, HTPASSWD);
+    const auth = needsLogin ? { htpasswd: { realm: 'test', path } } : undefined;
     // JSON is YAML, too.
-    await writeFile(config, JSON.stringify({ version: 0.1, storage, http: { addr: name } }));
+    await writeFile(config, JSON.stringify({ version: 0.1, storage, auth, http: { addr: name } }));
     const { process } = await node.start(program, ['serve', config]);
     await waitFor('the registry', async () => (await listensOnPort(PORT, node.pid)) || undefined, {
       timeoutMs: 60_000,

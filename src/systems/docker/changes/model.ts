@@ -211,7 +211,7 @@ export function decideMissingNode(
   const reason =
     node === undefined
       ? `The target has no node ${definition.node ?? ''}. Choose a replacement node.`
-      : `The engine of node ${node.name} is not connected. Allow the relay, list the node under "engines", or choose a replacement node.`;
+      : `The engine of node ${node.name} is not connected. Set "relay": true, list the node under "engines", or choose a replacement node.`;
   return cannotRestore(BLOCKER_CODES.nodeMissing, reason);
 }
 

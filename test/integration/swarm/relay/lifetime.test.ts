@@ -35,7 +35,7 @@ for (const socket of [net.connect(task), tls.connect(task), tls.connect({ ...tas
   socket.write('GET /info HTTP/1.0\\r\\n\\r\\n');
 }`;
 
-describe('The relay of a swarm', function () {
+describe('The relay of a swarm @repeatable', function () {
   this.timeout(480_000);
   const { signal } = new AbortController();
   let swarm: RunningSwarm;
@@ -109,7 +109,7 @@ describe('The relay of a swarm', function () {
     assert.doesNotMatch(await manager.docker('events', '--since=1h', '--until=0s'), /-relay-/);
   });
 
-  it('publishes no port, and gives nothing to a container without the key', async () => {
+  it('publishes no port, and gives nothing to a container without the key @once', async () => {
     const { gateway, address } = await reachWorker();
     assert.equal(await manager.docker('service', 'ls', '--format', '[{{.Ports}}]'), '[]\n');
     const command = ['node', '-e', TRY_WITHOUT_KEY, address];
@@ -136,7 +136,7 @@ describe('The relay of a swarm', function () {
     await worker.docker('rm', '-f', 'app');
   });
 
-  it('ends by itself after a kill at each step, and not while its run lives', async () => {
+  it('ends by itself after a kill at each step, and not while its run lives @once', async () => {
     const living = await reachWorker();
     for (const [index, step] of STEPS.entries())
       await killBackupAfter(step, join(manager.folder, `kill${index}`));

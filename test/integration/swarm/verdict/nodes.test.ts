@@ -57,7 +57,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     await configure('manager', { engines: [] });
     await run('backup prod', 4);
     const status = await run('status prod', 4);
-    assert.match(status, /does not cover all nodes/);
+    assert.match(status, /some nodes are not in backup/);
     assert.match(status, /backed up: node\/\S+ \(with volume\/\S+\/files\)\./);
     assert.match(status, /stack\/shop not protected node not reached/);
     assert.match(await run('verify prod --restore'), /not rehearsed: volume\/\S+\/files/);
