@@ -12,7 +12,8 @@ import { callEngine } from './engine/callEngine';
 import type { Environment, ReachedEngines } from './cluster/engines';
 import { stoppedServiceWarnings } from './cluster/stoppedServices';
 import { readInterruptedRuns } from './helperContainers/runJournal';
-import { isLeaderlessError, nodeNames, sharedHostNameNotes, swarmHealth } from './cluster/nodes';
+import { nodeNames, sharedHostNameNotes } from './cluster/nodeNames';
+import { isLeaderlessError, swarmHealth } from './cluster/nodes';
 import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,

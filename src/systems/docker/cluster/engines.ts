@@ -11,7 +11,7 @@ import { objectAt, textAt } from '../../shared/jsonValues';
 import { untilCancelled } from '../../../core/util/untilCancelled';
 import { RELAY_IMAGE } from '../config/schema';
 import { Relay, type RelayedNode } from '../relay/relay';
-import { nodeNames } from './nodes';
+import { nodeNames } from './nodeNames';
 import { infoSchema, nodesSchema } from '../engine/apiSchemas';
 import type { EngineInfo, SwarmNode } from '../engine/apiSchemas';
 import { withDesktopPaths } from '../desktop/desktopEngine';

@@ -12,7 +12,8 @@ import type { RelayHost } from './target';
 export const RELAY_PORT = 2376;
 export const RELAY_HEARTBEAT_MS = 10_000;
 /** A node that missed the news of a new address gets it within 30 seconds (moby libnetwork/networkdb). */
-const DIAL_SECONDS = 40;
+const FIRST_DIAL_SECONDS = 40;
+const LATER_DIAL_SECONDS = 10;
 const WINDOW_BYTES = 2 * 1024 * 1024;
 /** So large that only each stream's own window counts. */
 const SESSION_WINDOW_BYTES = 2 ** 30;
@@ -25,6 +26,9 @@ export class RelayPool extends ConnectionPool {
   readonly #onConnection: HttpSettings['onConnection'];
   readonly #heartbeat = setInterval(() => this.#ping(), RELAY_HEARTBEAT_MS).unref();
   #session: Promise<ClientHttp2Session> | undefined;
+  #hasConnected = false;
+  /** While this is set, only the heartbeat tries the node, so that a lost node delays no further request. */
+  #failure: Error | undefined;
 
   constructor(
     settings: HttpSettings,
@@ -36,6 +40,7 @@ export class RelayPool extends ConnectionPool {
   }
 
   override async open(): Promise<Duplex> {
+    if (this.#failure !== undefined) throw this.#failure;
     const session = await this.#currentSession();
     return new RelayedConnection(session.request({ ':method': 'POST' }));
   }
@@ -68,9 +73,10 @@ export class RelayPool extends ConnectionPool {
 
   async #connect(): Promise<ClientHttp2Session> {
     const { gateway, address, node } = this.host;
+    const seconds = this.#hasConnected ? LATER_DIAL_SECONDS : FIRST_DIAL_SECONDS;
     const input = new PassThrough();
     const dial = await runInContainer(this.manager, gateway, {
-      command: ['node', '-e', dialScript, address, String(RELAY_PORT), String(DIAL_SECONDS)],
+      command: ['node', '-e', dialScript, address, String(RELAY_PORT), String(seconds)],
       purpose: `reach the relay on ${node}`,
       signal: this.#closed.signal,
       input,
@@ -103,10 +109,16 @@ export class RelayPool extends ConnectionPool {
     for (const part of [dial.output, channel, session]) part.on('error', end).on('close', end);
     await once(session, 'remoteSettings').catch(async () => {
       const { errors } = await dial.end();
-      throw dockerErrors.unreachable({
-        message: `The manager does not reach the relay on ${node} (${errors}). Check that the ports 7946 (TCP and UDP) and 4789 (UDP) are open between the nodes.`,
+      const advice = this.#hasConnected
+        ? 'Check that the node is running.'
+        : 'Check that the ports 7946 (TCP and UDP) and 4789 (UDP) are open between the nodes.';
+      this.#failure = dockerErrors.unreachable({
+        message: `The manager does not reach the relay on ${node} (${errors}). ${advice}`,
       });
+      throw this.#failure;
     });
+    this.#hasConnected = true;
+    this.#failure = undefined;
     session.setLocalWindowSize(SESSION_WINDOW_BYTES);
     this.#onConnection?.(channel);
     return session;
@@ -122,7 +134,7 @@ class RelayedConnection extends Duplex {
   constructor(private readonly stream: ClientHttp2Stream) {
     super({ highWaterMark: 64 * 1024 });
     let outcome = 'the relay closed the connection';
-    stream.on('trailers', (trailers) => {
+    stream.on('trailers', (trailers: Record<string, unknown>) => {
       outcome = String(trailers['outcome']);
     });
     stream.on('data', (chunk: Buffer) => {
@@ -132,7 +144,7 @@ class RelayedConnection extends Duplex {
       if (outcome === 'complete') this.push(null);
       else this.destroy(resetError(outcome));
     });
-    stream.on('error', (error) => this.destroy(resetError(error.message)));
+    stream.on('error', (error: Error) => this.destroy(resetError(error.message)));
     stream.on('close', () => {
       if (!stream.readableEnded) this.destroy(resetError('the relay closed the connection'));
     });

@@ -3,7 +3,7 @@ import { defined } from '../../../core/util/defined';
 import type { RestoreRecord } from '../../../core/restoreRecord';
 import { callEngine, type EngineCall } from '../engine/callEngine';
 import { isNewerEngineVersion, type NodeEngine, type ReachedEngines } from '../cluster/engines';
-import { nodeNames } from '../cluster/nodes';
+import { nodeNames } from '../cluster/nodeNames';
 import {
   listSchema,
   nodeSchema,
