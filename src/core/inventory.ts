@@ -106,6 +106,8 @@ export const inventorySchema = z.object({
   excluded: ids.optional(),
   /** What the backup could not store. `incomplete`, `gaps` and `folders` of the manifest name more. */
   lacking: z.array(lackSchema).optional(),
+  /** For each node that makes the backup incomplete: sentences that say why, and what to do. */
+  nodeProblems: z.array(z.string()).optional(),
   /** The databases in these places, and how each was backed up. */
   databases: z.array(databaseSchema).optional(),
   selection: z.array(selectionRuleSchema).optional(),
@@ -162,7 +164,7 @@ export type LackCause =
 /** The part of an inventory that a cluster type reports. */
 export interface FoundInventory extends Pick<
   Inventory,
-  'stored' | 'excluded' | 'selection' | 'databases'
+  'stored' | 'excluded' | 'selection' | 'databases' | 'nodeProblems'
 > {
   lacking?: (Lack & { cause: LackCause })[];
   /** Whether the configuration leaves something out, also if it no longer exists. */

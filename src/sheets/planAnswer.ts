@@ -47,10 +47,14 @@ export function effectsOf({ differences = {} }: Partial<Replaced>) {
   });
 }
 
+/** Returns the ID with the node that gets the object. */
+export function writtenId({ id, targetNode }: PlannedChange): string {
+  return targetNode === undefined ? id : id.split('/').with(1, targetNode).join('/');
+}
+
 export function overwrittenName(change: PlannedChange): string {
-  const { id, target, targetNode } = change;
-  const written = targetNode === undefined ? id : id.split('/').with(1, targetNode).join('/');
-  return applicableEntries([written, target && targetText(change, target)]).join(' as ');
+  const { target } = change;
+  return applicableEntries([writtenId(change), target && targetText(change, target)]).join(' as ');
 }
 
 /** @param pathText escapes the name of an object for its target */

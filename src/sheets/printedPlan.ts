@@ -7,7 +7,7 @@ import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet, SheetForms } from '../core/sheet';
 import { counted, truncatedListText } from '../text/figures';
 import { databasesSection } from './databaseChanges';
-import { replacedFacts } from './planAnswer';
+import { replacedFacts, writtenId } from './planAnswer';
 import { wordsOf } from './planWords';
 import { planNotices } from './planLines';
 import {
@@ -199,7 +199,9 @@ export function resultForms(
   verdict?: Notice,
   titles?: Readonly<Record<string, string>>,
 ): SheetForms {
-  const paths = new Map(plan.changes?.map(({ id, path }) => [id, path]));
+  const paths = new Map(
+    plan.changes?.map((change) => [change.id, change.path ?? writtenId(change)]),
+  );
   const results =
     changes &&
     withPlannedActions(plan, changes).map((one) => ({ ...one, id: paths.get(one.id) ?? one.id }));

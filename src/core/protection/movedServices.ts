@@ -21,7 +21,7 @@ function idOn(node: string, id: string): string {
   return id.split('/').with(1, node).join('/');
 }
 
-function areNamesakes(id: string, other: string): boolean {
+export function areNamesakes(id: string, other: string): boolean {
   return idOn('', id) === idOn('', other);
 }
 

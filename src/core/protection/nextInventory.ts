@@ -115,6 +115,7 @@ export function nextInventory(
     ...defined({
       excluded: some(found.excluded),
       lacking: some(lacking.toSorted((a, b) => rankOf(a.id) - rankOf(b.id))),
+      nodeProblems: some(found.nodeProblems),
       databases: some(found.databases),
       selection: found.selection?.length ? found.selection : undefined,
       lost: lost.length > 0 ? withinLimit(lost) : undefined,

@@ -266,12 +266,16 @@ function newPlaces(
 function incompletePlaces(backup: PolicyBackup, backUp: Advice): Protection[] | undefined {
   const missing = missingObjectsOf(backup);
   if (missing === undefined) return undefined;
+  const [nodeProblem] = backup.inventory?.nodeProblems ?? [];
+  const show = commandPart('open', `show ${backup.id}`);
   return unprotected(missing, {
     code: 'incomplete',
     label: 'backup incomplete',
     text: `Objects are missing from ${backupName(backup)}. ${missingObjectsText(missing)}`,
     ...nextStep(
-      advise`To see the reason, run ${commandPart('open', `show ${backup.id}`)}. Fix it. ${backUp}`,
+      nodeProblem === undefined
+        ? advise`To see the reason, run ${show}. Fix it. ${backUp}`
+        : advise`${nodeProblem} To see all reasons, run ${show}. ${backUp}`,
     ),
   });
 }

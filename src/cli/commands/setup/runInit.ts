@@ -63,7 +63,9 @@ export async function runInit(
 ): Promise<void> {
   if (!cli.interactive && (givenName === undefined || options.encrypt === undefined)) {
     throw cliErrors.usage({
-      message: 'The questions of "init" need a terminal, and can\'t be used with --json.',
+      message: cli.argv.includes('--json')
+        ? 'The questions of "init" can\'t be used with --json.'
+        : 'The questions of "init" need a terminal.',
       next: 'Answer them with options: "cluster-backup init NAME --encrypt", or with --no-encrypt.',
     });
   }

@@ -30,7 +30,10 @@ export async function inventoryOf(
   const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
     [kind, node, name].filter((part) => part !== undefined).join('/');
   const places = [...plan.definitions.map(({ id }) => id), ...manifest.left.map(idOf)];
-  const stored: Record<string, Amount> = { ...stackAmounts(plan.definitions, places), ...amounts };
+  const stored: Record<string, Amount> = {
+    ...stackAmounts(plan.definitions, places, plan.serviceUses.stored),
+    ...amounts,
+  };
   for (const [id, services] of plan.serviceUses.stored)
     if (stored[id] && services.length > 0) stored[id] = { ...stored[id], services };
   const hasData = manifest.parts.includes('volumes');
@@ -59,6 +62,14 @@ export async function inventoryOf(
       ...omitted.excluded,
     ],
     databases,
+    nodeProblems: data
+      .filter(
+        ({ kind, name, reason }) =>
+          kind === 'node' &&
+          (reason === 'notKept' ||
+            data.some((left) => left.node === name && left.reason === 'notKept')),
+      )
+      .map(({ message }) => message),
     lacking: [
       ...lacking,
       ...data

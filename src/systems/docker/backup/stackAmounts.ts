@@ -1,8 +1,13 @@
-import type { Amount } from '../../../core/inventory';
+import type { Amount, ServiceUse } from '../../../core/inventory';
+import { areNamesakes, placeOf } from '../../../core/protection/movedServices';
 import { listAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { mountedVolumes, mountMatchesVolume, parseServices } from '../inventory/volumes';
 import { pathMountsOf } from '../objects/folders/mounts';
+import { mayRunOn } from '../objects/nodeConstraints';
+
+/** The services of each local place that was read, by its ID. */
+type Uses = ReadonlyMap<string, readonly ServiceUse[]>;
 
 /**
  * Counts the members of each stack. A project that is down still has its volumes, but no containers and no Compose files.
@@ -12,6 +17,7 @@ import { pathMountsOf } from '../objects/folders/mounts';
 export function stackAmounts(
   definitions: readonly Definition[],
   places: readonly string[],
+  uses: Uses,
 ): Record<string, Amount> {
   const stacks: Record<string, Amount> = {};
   for (const definition of definitions) {
@@ -19,10 +25,32 @@ export function stackAmounts(
     if (stack === undefined || (kind !== 'container' && kind !== 'service')) continue;
     const amount = (stacks[`stack/${stack}`] ??= { files: 0, bytes: 0 });
     amount.files++;
-    if (kind === 'service')
-      amount.needs = [...new Set([...(amount.needs ?? []), ...needsOf(definition, places)])];
+    if (kind !== 'service') continue;
+    const needs = needsOf(definition, places).filter(
+      (id) => !isOfOtherNode(id, definition, definitions, uses),
+    );
+    amount.needs = [...new Set([...(amount.needs ?? []), ...needs])];
   }
   return stacks;
+}
+
+/** Whether a service is kept off the node of a place, and has its own place of that name. */
+function isOfOtherNode(
+  id: string,
+  service: Definition,
+  all: readonly Definition[],
+  uses: Uses,
+): boolean {
+  const isAllowed = (place: string) => {
+    const nodeId = `node/${placeOf(place).node}`;
+    return mayRunOn(
+      service,
+      all.find((node) => node.id === nodeId),
+    );
+  };
+  const use = uses.get(id)?.find(({ name }) => name === service.name);
+  if (isAllowed(id) || use?.hasRunHere || use?.runsOn === placeOf(id).node) return false;
+  return [...uses.keys()].some((other) => areNamesakes(id, other) && isAllowed(other));
 }
 
 function needsOf(service: Definition, places: readonly string[]): string[] {

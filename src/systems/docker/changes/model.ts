@@ -78,6 +78,8 @@ export interface RestoreTarget {
   /** The users of each network (by name) and volume (by ID), as text for messages. */
   networkUsers: ReadonlyMap<string, readonly string[]>;
   volumeUsers: ReadonlyMap<string, readonly string[]>;
+  /** The nodes that have containers of each service, by service name. */
+  taskNodes?: ReadonlyMap<string, readonly string[]>;
   /** The unnamed volumes that tasks use now, by service name. The engine deletes them with their containers. */
   unnamedVolumes?: ReadonlyMap<string, readonly LiveVolume[]>;
   records?: RestoreRecord[];

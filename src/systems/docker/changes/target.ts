@@ -46,6 +46,13 @@ export async function readTarget(
     if (network !== undefined) addUser(networkUsers, network, user);
     if (volume !== undefined) addUser(volumeUsers, volume, user);
   }
+  const taskNodes = new Map<string, string[]>();
+  for (const { engine, listed } of listings) {
+    const services = listed.flatMap(
+      ({ Labels }) => Labels?.['com.docker.swarm.service.name'] ?? [],
+    );
+    for (const service of services) addUser(taskNodes, service, engineNodeName(engine, nodes));
+  }
   const targetNodes = swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached);
   // The objects of a node that is down say so themselves.
   const unreached = reached.unreached.filter(
@@ -69,6 +76,7 @@ export async function readTarget(
     ...ingressOf(networks),
     networkUsers,
     volumeUsers,
+    taskNodes,
     unnamedVolumes,
     records,
     unreached: unreached.map(({ where, node, reason }) => `${node ?? where}: ${reason}`),

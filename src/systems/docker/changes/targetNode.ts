@@ -1,3 +1,5 @@
+import { shellWord } from '../../../text/escape';
+import { textAt } from '../../shared/jsonValues';
 import type { PlanInput, TargetNode } from './model';
 
 /**
@@ -15,6 +17,22 @@ export function targetNodeFor(
   if (same !== undefined || target.nodes.length !== 1) return same;
   const backupNodes = backupNodeNames(source);
   return backupNodes.size === 1 && backupNodes.has(name) ? target.nodes[0] : undefined;
+}
+
+/** Says how to remove a node that is down and replaced. Until then, each backup misses it. */
+export function nodeRemovalText(
+  name: string,
+  input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
+): string | undefined {
+  const { nodes, definitions } = input.target;
+  const lost = nodes.find((node) => node.name === name && node.isDown);
+  if (lost === undefined || targetNodeFor(name, input) === lost) return undefined;
+  const namesakes = definitions.filter(
+    ({ kind, value }) => kind === 'node' && textAt(value, 'Description', 'Hostname') === name,
+  );
+  const word = shellWord(namesakes.length === 1 ? name : (lost.id ?? name));
+  const demote = lost.role === 'manager' ? `"docker node demote ${word}" and ` : '';
+  return `When all data of ${name} is restored, run ${demote}"docker node rm ${word}". Until then, backups report ${name} as missing.`;
 }
 
 /** Returns the names of the nodes that a backup mentions. */

@@ -13,6 +13,7 @@ import {
   mountedVolumes,
   mountMatchesVolume,
   parseServices,
+  sourceForTask,
   unreachedNodes,
 } from './volumes';
 
@@ -114,11 +115,4 @@ function usesName(id: string, service: Definition, task: unknown): boolean {
   return pathMountsOf(service).some(
     ({ source, readOnly }) => !readOnly && isWithin(expand(source), `/${name}`),
   );
-}
-
-/** Fills in the task's slot. That of a global service is the ID of its node (swarmkit `template/context.go`). */
-export function sourceForTask(source: string, task: unknown): string {
-  const slot = valueAt(task, 'Slot');
-  const text = typeof slot === 'number' ? String(slot) : (textAt(task, 'NodeID') ?? '');
-  return source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, text);
 }

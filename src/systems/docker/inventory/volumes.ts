@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { isCancellation, type ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { textAt, valueAt } from '../../shared/jsonValues';
 import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
 import { serviceSchema, tasksSchema, volumeSchema, type SwarmService } from '../engine/apiSchemas';
@@ -16,7 +17,7 @@ export type EngineOf = (volume: Definition) => DockerEngine;
 /** A volume that a service mounts on a node whose engine was not reached. */
 interface UnreachedVolume {
   node: string;
-  /** The source in the service's mount. It may contain a template, such as `data-{{.Task.Slot}}`. */
+  /** The source in the service's mount. A template that differs for each start, such as `{{.Task.ID}}`, stays. */
   name: string;
   services: string[];
 }
@@ -38,6 +39,13 @@ export function mountMatchesVolume(source: string, volume: string): boolean {
     .split(/\{\{.*?\}\}/)
     .map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
   return new RegExp(`^${parts.join('.+')}$`).test(volume);
+}
+
+/** Fills in the task's slot. That of a global service is the ID of its node (swarmkit `template/context.go`). */
+export function sourceForTask(source: string, task: unknown): string {
+  const slot = valueAt(task, 'Slot');
+  const text = typeof slot === 'number' ? String(slot) : (textAt(task, 'NodeID') ?? '');
+  return source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, text);
 }
 
 /** Returns the services that mount a volume with this name. */
@@ -72,13 +80,18 @@ export async function findUnreachedVolumes(
   const services = new Map(parseServices(definitions).map((service) => [service.ID, service]));
   const reachedIds = new Set(reached.all.map(({ nodeId }) => nodeId));
   const found = new Map<string, UnreachedVolume>();
-  for (const { ServiceID, NodeID } of await listTasks(reached.manager.engine, signal)) {
+  for (const task of await listTasks(reached.manager.engine, signal)) {
+    const { ServiceID, NodeID } = task;
     const service = services.get(ServiceID ?? '');
     if (service === undefined || !NodeID || reachedIds.has(NodeID)) continue;
     const node = nodes.get(NodeID);
     // The history still has the tasks of a node that was removed.
     if (node === undefined) continue;
-    for (const name of sourcesOf(service)) {
+    for (const source of sourcesOf(service)) {
+      const name = sourceForTask(source, task)
+        .replace(/\{\{\s*\.Service\.Name\s*\}\}/g, service.Spec.Name)
+        .replace(/\{\{\s*\.Node\.Hostname\s*\}\}/g, node)
+        .replace(/\{\{\s*\.Node\.ID\s*\}\}/g, NodeID);
       const key = `${node}/${name}`;
       const volume = found.get(key) ?? { node, name, services: [] };
       if (!volume.services.includes(service.Spec.Name)) volume.services.push(service.Spec.Name);

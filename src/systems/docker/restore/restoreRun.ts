@@ -41,7 +41,7 @@ import {
 } from '../swarm/restore/applyObjects';
 import { applyFiles, areVolumeFileChanges } from './singleFiles/restoreFiles';
 import { namedServices, nameUnnamedVolumes } from './volumes/nameVolumes';
-import { checkApplied, reportUnnamedMounts } from './apply/results';
+import { checkApplied, reportLostNodes, reportUnnamedMounts } from './apply/results';
 import { reportTasks } from './apply/reportTasks';
 import { placeService } from '../swarm/restore/placement';
 import { buildRestoreSource } from '../changes/source';
@@ -314,6 +314,7 @@ class RestoreRun extends RunState {
         results.appendMessage(change, `The service ${name} was started again.`);
     }
     reportUnnamedMounts(source, active, results);
+    reportLostNodes(this.planning, results);
   }
 
   private changeTask(change: PlannedChange): ChangeTask {

@@ -73,6 +73,8 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
       kept.text,
       /service\/db: A task is pending: [^.]+\. Check .* meets node\.hostname/,
     );
+    assert.match(kept.text, new RegExp(`done: volume/${spare.hostname}/db`));
+    assert.match(kept.text, new RegExp(`Results.*docker node rm ${lost.hostname}`));
     assert.doesNotMatch(kept.text, /db was started again/);
     assert.match(kept.text, new RegExp(`service/web: A task runs on ${manager.hostname}, but`));
 

@@ -12,6 +12,7 @@ import { askForFolders } from '../../../../src/cli/terminal/folderQuestions';
 import { enteredKeys } from '../../../../src/core/copies/bucketKeys';
 import type { PlanLine } from '../../../../src/core/plan';
 import { blocker, info } from '../../../../src/core/planLines';
+import { runInit } from '../../../../src/cli/commands/setup/runInit';
 import { consul } from '../../../../src/systems/consul/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { cluster, NOW, platform } from '../mocks';
@@ -59,6 +60,12 @@ describe('The questions of init', () => {
     await writeFile(file, '{ "clusters": { "prod": { "policy": { "retries": 1 } } } }');
   });
   afterEach(() => folder.remove());
+
+  it('blame --json only if it was given', async () => {
+    const cli = { ...typing([]).cli, interactive: false };
+    await assert.rejects(runInit(cli, 'c', {}), /need a terminal\.$/);
+    await assert.rejects(runInit({ ...cli, argv: ['--json'] }, 'c', {}), /with --json/);
+  });
 
   it('add a nightly schedule, but not if the platform makes the backups', async () => {
     await offerSchedule(typing([]).cli, cluster({ file }), platform);

@@ -249,6 +249,16 @@ describe('The list of what is protected', () => {
     );
   });
 
+  it('says why a node is missing, and what to do', () => {
+    const nodeProblems = ['Run "docker node rm b".'];
+    const inventory = nextInventory(
+      { stored: { [ID]: { files: 1, bytes: 1 } }, nodeProblems, isExcluded: () => false },
+      [],
+    );
+    const { reasons } = judge({ incomplete: ['node/b'], inventory });
+    assert.match(reasons[0]?.next ?? '', /docker node rm b/);
+  });
+
   it('is not green for a cause that only a newer version knows', () => {
     const lacking = [{ id: ID, cause: 'constructor' }];
     assert.equal(judge({ inventory: { stored: {}, lacking } }).state, 'atRisk');

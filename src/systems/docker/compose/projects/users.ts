@@ -15,6 +15,8 @@ import {
   volumeData,
   type Data,
 } from '../../changes/mountedData';
+import { isLocalFolder } from '../../inventory/volumes';
+import { mayRunOn } from '../../objects/nodeConstraints';
 import { liveContainers } from './selection';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 
@@ -40,7 +42,10 @@ export function usersOf(change: PlannedChange, definition: Definition, planning:
       ? (target.volumeUsers.get(definitionId('volume', name, node)) ?? [])
       : [];
   const services = target.definitions.filter(
-    (one) => one.kind === 'service' && (listed.includes(`service ${one.name}`) || uses(one)),
+    (one) =>
+      one.kind === 'service' &&
+      (listed.includes(`service ${one.name}`) ||
+        (uses(one) && canReach(one, change, definition, planning))),
   );
   const textOf = ({ kind, name }: Definition) => `${kind} ${name}`;
   const known = [...containers, ...services].map(textOf);
@@ -55,6 +60,24 @@ export function usersOf(change: PlannedChange, definition: Definition, planning:
         .map(textOf),
     ],
   };
+}
+
+/** Whether a service has or may get a task that sees what a change writes. */
+function canReach(
+  service: Definition,
+  change: PlannedChange,
+  definition: Definition,
+  planning: Planning,
+): boolean {
+  const node = planning.nodeFor(definition.node ?? '');
+  if (node === undefined || planning.target.nodes.length === 1) return true;
+  const volume =
+    planning.findLive('volume', change.target ?? definition.name, node.name) ?? definition;
+  // Docker does not say whether the existing files of a folder are on a share.
+  const mayBeShared =
+    change.kind === 'volume' ? !isLocalFolder(volume) : change.destructive === true;
+  if (mayBeShared || planning.target.taskNodes?.get(service.name)?.includes(node.name)) return true;
+  return mayRunOn(service, planning.findLive('node', node.name), planning.labelsOf(node));
 }
 
 function usageTest(

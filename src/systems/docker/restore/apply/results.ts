@@ -9,7 +9,7 @@ import { compareObjects } from '../plan/planner';
 import { isUnnamedVolume } from '../../inventory/unnamedVolumes';
 import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../../changes/unnamed';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
-import { targetNodeFor } from '../../changes/targetNode';
+import { backupNodeNames, nodeRemovalText, targetNodeFor } from '../../changes/targetNode';
 
 /** Collects the result of each chosen change. */
 export class RestoreResults {
@@ -136,6 +136,17 @@ export function checkApplied(
     if (changesOnlyState(change)) continue;
     const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
     results.failed(id, `It was restored, but differs from the backup: ${differences}.`);
+  }
+}
+
+/** Adds to the last result of each lost node how to remove the node. */
+export function reportLostNodes(input: PlanInput, results: RestoreResults): void {
+  for (const name of backupNodeNames(input.source)) {
+    const text = nodeRemovalText(name, input);
+    const last = input.source.definitions.findLast(
+      ({ id, node }) => node === name && results.isDone(id),
+    );
+    if (text !== undefined && last !== undefined) results.appendMessage(last.id, text);
   }
 }
 

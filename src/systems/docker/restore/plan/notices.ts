@@ -21,7 +21,7 @@ import {
 } from '../../changes/model';
 import { projectFileNotices } from '../../compose/files/decideFile';
 import { isMountedFileId } from '../../objects/mountedFiles';
-import { targetNodeFor, backupNodeNames } from '../../changes/targetNode';
+import { targetNodeFor, backupNodeNames, nodeRemovalText } from '../../changes/targetNode';
 import { replacementQuestions } from './replacementNodes';
 import { processorNotices } from './processorNotices';
 
@@ -35,7 +35,11 @@ function* nodeNotices(
   for (const name of backupNodeNames(input.source)) {
     const node = targetNodeFor(name, input);
     if (node !== undefined && node.name !== name) {
-      yield info('swarm.nodeMapped', `The machine ${node.name} replaces the machine ${name}`);
+      yield info(
+        'swarm.nodeMapped',
+        `The machine ${node.name} replaces the machine ${name}`,
+        nodeRemovalText(name, input),
+      );
     }
     const isNeeded = changes.some(
       ({ id, chosen, code }) =>

@@ -1,36 +1,10 @@
-import { listAt, objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
+import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { cloneDefinitionValue } from '../../changes/expectedState';
 import { answeredYes, type Planning, type TargetNode } from '../../changes/model';
 import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { backupNodeNames } from '../../changes/targetNode';
-
-const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
-
-/** Lists a service's placement constraints. */
-export function placementConstraints(spec: unknown): string[] {
-  const placement = objectAt(spec, 'TaskTemplate', 'Placement');
-  return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
-}
-
-/** Whether a node meets a constraint. Unknown keys count as met. Follows swarmkit `manager/constraint`. */
-function meetsConstraint(
-  constraint: string,
-  node: TargetNode,
-  labels: Readonly<Record<string, string>>,
-): boolean {
-  const [, key = '', operator, wanted = ''] = CONSTRAINT.exec(constraint) ?? [];
-  const matches = (found: string): boolean =>
-    (found.toLowerCase() === wanted.toLowerCase()) === (operator === '==');
-  const lower = key.toLowerCase();
-  if (lower === 'node.hostname') return matches(node.name);
-  // A node that does not exist yet has no ID.
-  if (lower === 'node.id') return node.id === undefined || matches(node.id);
-  if (lower === 'node.role') return matches(node.role);
-  if (lower.startsWith('node.labels.'))
-    return matches(labels[key.slice('node.labels.'.length)] ?? '');
-  return true;
-}
+import { CONSTRAINT, meetsConstraint, placementConstraints } from '../../objects/nodeConstraints';
 
 /**
  * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their

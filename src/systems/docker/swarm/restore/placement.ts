@@ -8,12 +8,8 @@ import { shortListText } from '../../changes/decideNetwork';
 import { expectedService } from '../../changes/expectedState';
 import type { Planning, TargetNode } from '../../changes/model';
 import { modeText } from '../../objects/serviceMode';
-import {
-  allowedNodes,
-  placementConstraints,
-  withConstraints,
-  withTargetHostName,
-} from './constraints';
+import { allowedNodes, withConstraints, withTargetHostName } from './constraints';
+import { placementConstraints } from '../../objects/nodeConstraints';
 import { keptServices, placingMountsOf, replicasOf, type NodePlace } from './localData';
 
 /** Empty if the tasks find their data wherever they start. */

@@ -1,10 +1,10 @@
 import { textAt, valueAt } from '../../../shared/jsonValues';
 import { shortListText } from '../../changes/decideNetwork';
 import type { TargetNode } from '../../changes/model';
-import { sourceForTask } from '../../inventory/serviceUses';
+import { sourceForTask } from '../../inventory/volumes';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { machinePathOf } from '../../objects/folders/folder';
-import { placementConstraints } from './constraints';
+import { placementConstraints } from '../../objects/nodeConstraints';
 import type { LocalMount, NodePlace } from './localData';
 
 /** What a task mounts, and on which node. */

@@ -5,7 +5,7 @@ import type { ClusterDefinitions } from '../../../../../src/systems/docker/inven
 import { leftOutUnreachable } from '../../../../../src/systems/docker/backup/leftOut';
 import type { BackupSelection } from '../../../../../src/systems/docker/inventory/scope';
 
-const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+const Mounts = [{ Type: 'volume', Source: 'data-{{.Task.Slot}}', Target: '/data' }];
 const service = {
   id: 'service/web',
   kind: 'service',
@@ -19,7 +19,7 @@ const service = {
 
 describe('Docker Swarm: a node whose engine was not reached', () => {
   it('makes the backup incomplete if the engine is configured, and adds a note if it is not', async () => {
-    const tasks = ['n2', 'n3'].map((NodeID) => ({ ID: NodeID, ServiceID: 's1', NodeID }));
+    const tasks = ['n2', 'n3'].map((NodeID) => ({ ID: NodeID, ServiceID: 's1', Slot: 1, NodeID }));
     const engine = {
       json: (_: string, __: unknown, schema: { parse(value: unknown): unknown }) =>
         Promise.resolve(schema.parse(tasks)),
@@ -45,14 +45,14 @@ describe('Docker Swarm: a node whose engine was not reached', () => {
     assert.deepEqual(
       left.map(({ kind, name, node, reason }) => [kind, name, node, reason]),
       [
-        ['volume', 'data', 'node2', 'notKept'],
-        ['volume', 'data', 'node3', 'notReached'],
+        ['volume', 'data-1', 'node2', 'notKept'],
+        ['volume', 'data-1', 'node3', 'notReached'],
         ['node', 'node2', undefined, 'notKept'],
         ['node', 'node3', undefined, 'notReached'],
         ['node', 'node4', undefined, 'notReached'],
       ],
     );
-    assert.deepEqual(incomplete, ['volume/node2/data', 'node/node2']);
+    assert.deepEqual(incomplete, ['volume/node2/data-1', 'node/node2']);
     assert.match(left[0]?.message ?? '', /It was refused\./);
   });
 });

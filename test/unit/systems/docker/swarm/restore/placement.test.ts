@@ -15,6 +15,9 @@ import {
   pendingProblem,
 } from '../../../../../../src/systems/docker/swarm/restore/taskProblems';
 import { splitDataNotices } from '../../../../../../src/systems/docker/swarm/restore/splitData';
+import { stackAmounts } from '../../../../../../src/systems/docker/backup/stackAmounts';
+import { nodeRemovalText } from '../../../../../../src/systems/docker/changes/targetNode';
+import { usersOf } from '../../../../../../src/systems/docker/compose/projects/users';
 import { objectAt } from '../../../../../../src/systems/shared/jsonValues';
 import { overwrittenName } from '../../../../../../src/sheets/planAnswer';
 import { definitionsOf } from '../../../../../support/swarm/definitions';
@@ -348,5 +351,54 @@ describe('a task after a restore', () => {
       rejectionProblem([{ Status: { State: 'rejected', Err: 'No such image' } }]) ?? '',
       /No such image/,
     );
+  });
+});
+
+describe('a folder with the same path on several nodes', () => {
+  const ON_W2 = 'node.hostname==w2';
+  const inputWith = (constraint: string) =>
+    inputOf({ isFolder: true, web: { constraints: [constraint] } });
+
+  function stoppedFor(constraint: string, taskNode = 'w2', destructive = false): string[] {
+    const input = inputWith(constraint);
+    const { definitions } = input.source;
+    const folder = definitions.find(({ id }) => id === 'folder/w1/data');
+    assert.ok(folder);
+    const target = { ...input.target, definitions, taskNodes: new Map([['web', [taskNode]]]) };
+    const change = { ...folder, action: 'update', chosen: true, destructive } as const;
+    return usersOf(change, folder, emptyPlanning({ ...input, target })).services;
+  }
+
+  it('is filled without stopping a service that is kept off its node', () => {
+    assert.deepEqual(stoppedFor(ON_W2), []);
+  });
+
+  it('stops a service that may run there, has a task there, or may share replaced files', () => {
+    assert.deepEqual(stoppedFor('node.role==worker'), ['web']);
+    assert.deepEqual(stoppedFor(ON_W2, 'w1'), ['web']);
+    assert.deepEqual(stoppedFor(ON_W2, 'w2', true), ['web']);
+  });
+
+  it('is needed by a stack only where its services may run', () => {
+    const places = ['folder/w1/data', 'folder/w2/data'];
+    const neededWith = (constraint: string) => {
+      const all = inputWith(constraint).source.definitions.map((saved) => ({
+        ...saved,
+        stack: 'shop',
+      }));
+      const stacks = stackAmounts(all, places, new Map([['folder/w2/data', []]]));
+      return stacks['stack/shop']?.needs?.filter((id) => places.includes(id));
+    };
+    assert.deepEqual(neededWith(ON_W2), ['folder/w2/data']);
+    assert.deepEqual(neededWith('node.role==worker'), places);
+  });
+});
+
+describe('the advice to remove a node', () => {
+  it('is given only if the node is down and replaced', () => {
+    const textFor = (scene: Scene) => nodeRemovalText('w1', inputOf(scene));
+    assert.match(textFor({ down: ['w1'], choices: W1_TO_W2 }) ?? '', /"docker node rm w1"/);
+    assert.equal(textFor({ down: ['w1'] }), undefined);
+    assert.equal(textFor({ choices: W1_TO_W2 }), undefined);
   });
 });
