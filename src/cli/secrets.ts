@@ -162,8 +162,8 @@ async function askSecret(cli: Cli, { title }: SecretNeed): Promise<string | unde
 async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<string | undefined> {
   for (;;) {
     const typed = await askSecret(cli, need);
-    if (!typed) return undefined;
-    const problem = secretProblem(typed);
+    if (typed === undefined) return undefined;
+    const problem = typed === '' ? 'is empty' : secretProblem(typed);
     if (problem !== undefined) {
       cli.out.warn(`Your input ${problem}. Enter it again.`);
       continue;

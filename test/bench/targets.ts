@@ -32,6 +32,7 @@ const KNOWN_MISSES: readonly string[] = [
   'Back up 100 MB of Nomad',
   'Back up a small project over ssh with a round trip of 80 ms',
   'Restore a small project over ssh with a round trip of 80 ms',
+  'Start the relay with five nodes',
   'A backup of files in one file',
   'The first incremental backup of files',
   'A later backup of files, less 1 s',

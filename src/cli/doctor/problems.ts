@@ -111,9 +111,14 @@ function healthProblem({ document, canRecover }: ClusterReport): Problem | undef
   if (error) return { code: 'connection', text: error.message, next: error.next, steps: [] };
   if (status === undefined || status.health === 'healthy') return undefined;
   const state = status.health === 'noLeader' ? 'has no leader' : 'is degraded';
-  const next = canRecover
-    ? `To see the steps, run "${commandText(['repair', name])}".`
-    : 'Check the cluster with the tools of its platform.';
+  const lost = status.servers.filter(({ healthy }) => !healthy);
+  const areOnlyWorkersLost =
+    status.health === 'degraded' && lost.length > 0 && !lost.some(({ voter }) => voter);
+  // A recovery is about the quorum, so it has no steps for them.
+  const steps = areOnlyWorkersLost
+    ? 'Start what is down. If a machine is lost, restore its data on another, and remove it from the cluster.'
+    : `To see the steps, run "${commandText(['repair', name])}".`;
+  const next = canRecover ? steps : 'Check the cluster with the tools of its platform.';
   return { code: 'health', text: status.reason ?? `The cluster ${state}.`, next, steps: [] };
 }
 

@@ -52,7 +52,8 @@ async function measureData(): Promise<BenchRow[]> {
 
 function compare(action: string, ssh: Measured, relay: Measured): BenchRow[] {
   const what = `${action} 1 GB through the relay`;
-  const time = { floorValue: ssh.ms, ours: relay.ms, atMost: 1.3 + ALLOWANCE_MS / ssh.ms };
+  const atMost = Math.floor(100 * (1.3 + ALLOWANCE_MS / ssh.ms)) / 100;
+  const time = { floorValue: ssh.ms, ours: relay.ms, atMost };
   const memory = { floorValue: 200, ours: relay.rss, atMost: 1 };
   return [
     { what, floor: 'ssh://', unit: 'ms', ...time },

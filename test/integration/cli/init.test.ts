@@ -141,7 +141,8 @@ describe('init, on a machine without an outside connection', function () {
       [/every night[^]*\[yes\]: /, 'no'],
       [/Location for copies.*: /, ''],
       [/now\? \[yes\]: /, ''],
-      [/Passphrase for [^\n]*: /, PASSPHRASE],
+      [/Passphrase for [^\n]*: /, ''],
+      [/is empty[^]*Passphrase for [^\n]*: /, PASSPHRASE],
       [/again: /, PASSPHRASE],
     ]);
     assert.equal(code, 0, text);
