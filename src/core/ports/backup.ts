@@ -21,8 +21,8 @@ export interface BackupRequest extends BackupChoices {
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
   purpose?: 'safety' | 'comparison';
   isScheduled?: boolean;
-  /** The Raft index of the newest complete backup, to notice a server that has older data. */
-  newestIndex?: () => Promise<number | undefined>;
+  /** The newest complete backup, to notice a server that has older data. */
+  newestComplete?: () => Promise<Pick<Manifest, 'snapshot' | 'source'> | undefined>;
   /** A safety backup stores these, and reports them as its `tables`. */
   countedTables?: TablesByServer;
   /** Set for the safety backup of data. Each of its places that is not stored completely is `incomplete`. */

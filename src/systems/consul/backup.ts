@@ -7,6 +7,7 @@ import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { dataAgeOf, type DataAge } from './dataAge';
 import { consulErrors } from './errors';
+import { isSameCluster, originOf } from './origin';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
@@ -39,7 +40,8 @@ export async function startBackup(
   const stale = request.mode === 'stale';
   context.progress({ phase: 'Checking the status of the cluster' });
   // A backup folder that can't be listed must not stop a rescue.
-  const storedIndex = stale ? await request.newestIndex?.().catch(() => undefined) : undefined;
+  const previous = await request.newestComplete?.().catch(() => undefined);
+  const storedIndex = previous?.snapshot?.index ?? 0;
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
   const explain = timeTransfer(context);
   const { status, reply } = await sendRequest(client, context).catch((error: unknown) => {
@@ -59,6 +61,9 @@ export async function startBackup(
       notes.push('The health of the servers is unknown: the token lacked operator = "read".');
     }
     const size = Number(reply.headers['content-length']);
+    const origin: Record<string, string> = {};
+    // A rescue without a leader is never refused.
+    const isCompared = previous?.source !== undefined && status.health !== 'noLeader';
     return {
       stream: withExplainedError(reply.body, explain),
       ...defined({ systemVersion: status.version }),
@@ -66,12 +71,16 @@ export async function startBackup(
       ...(Number.isSafeInteger(size) && size > 0 && { size }),
       notes,
       incomplete,
-      // The core reads both lists once this has returned.
+      origin,
+      ...(isCompared && { isSameCluster: (earlier) => isSameCluster(earlier, origin) }),
+      // The core reads the other members once this has returned.
       validate(report) {
         notes.push(...snapshotRemarks(report).map(remarkText));
         // With a leader, a lower index is that of a new cluster.
-        if (status.health === 'noLeader' && (report.identity.index ?? 0) < (storedIndex ?? 0))
+        if (status.health === 'noLeader' && (report.identity.index ?? 0) < storedIndex)
           incomplete.push('writes that an earlier backup contains');
+        if (incomplete.length === 0 && report.notUnderstood === undefined)
+          Object.assign(origin, originOf(report));
       },
     };
   } catch (error) {

@@ -42,7 +42,7 @@ export async function readRecovery(
 ): Promise<Recovery> {
   const cluster = connections.name;
   const client = await connections.client(signal);
-  const { health, servers, reason = '' } = await readSettledStatus(client, signal);
+  const { health, servers, serverIds, reason = '' } = await readSettledStatus(client, signal);
   if (health === 'degraded') return degradedRecovery(reason);
   if (health === 'healthy') {
     throw coreErrors.unsupported({
@@ -57,18 +57,27 @@ export async function readRecovery(
     unlessDenied(client.json('/v1/agent/self', selfSchema, options)),
     unlessDenied(client.json('/v1/agent/members', membersSchema, options)),
   ]);
-  const remaining = members.flatMap(({ Name, Addr, Status, Tags }): RemainingServer[] => {
+  const alive = members.flatMap(({ Name, Addr, Status, Tags }): RemainingServer[] => {
     const { role, id, port } = Tags ?? {};
     if (Status !== ALIVE || role !== 'consul' || id === undefined) return [];
     const host = Addr.includes(':') ? `[${Addr}]` : Addr;
     return [{ name: Name, id, address: `${host}:${port ?? 8300}` }];
   });
+  // A server that has joined without a leader is empty, and does not start with peers.json (hashicorp/consul#2782).
+  const isPeer = ({ id, address }: RemainingServer) =>
+    serverIds.length > 0
+      ? serverIds.includes(id)
+      : servers.some((peer) => peer.address === address);
+  const remaining = alive.filter(isPeer);
+  const empty = alive.filter((server) => !isPeer(server)).map(({ name }) => name);
+  const leaveOut =
+    empty.length > 0 ? ` Leave out ${listText(empty)}: new servers have no data to recover.` : '';
   const running =
     remaining.length === 0
       ? 'Consul does not show which servers still run'
       : `${counted(remaining.length, 'server')} still ${remaining.length === 1 ? 'runs' : 'run'} (${listText(remaining.map(({ name }) => name))})`;
   return {
-    summary: `No leader can be elected: ${running}. If the others will come back, start them instead.`,
+    summary: `No leader can be elected: ${running}. If the others will come back, start them instead.${leaveOut}`,
     state: 'lost',
     steps: recoverySteps(cluster, remaining, self?.DebugConfig.DataDir),
   };
@@ -91,7 +100,8 @@ function degradedRecovery(reason: string): Recovery {
 /** Empty servers have no Raft state that `peers.json` could recover. */
 function newClusterRecovery(cluster: string): Recovery {
   return {
-    summary: 'Consul lists no voters: its servers are new, or this agent reaches none of them.',
+    summary:
+      'Consul lists no voters: its servers are new, or this agent reaches none of them. If an earlier server remains, add it to "address", and recover that one instead.',
     state: 'lost',
     steps: [
       {
@@ -175,7 +185,7 @@ function recoverySteps(
       id: 'compare',
       title: 'Compare the cluster with the last backup',
       detail:
-        'Data that only the lost servers had is missing. To see what, plan a restore of the last complete backup; it changes nothing. If that is the backup of step 1, also plan a restore of the backup before it.',
+        'Do not restore the whole backup if the cluster has your data: the cluster can be newer than every backup, and what the plan deletes or changes would be lost. The plan itself changes nothing. If it creates keys that you miss, restore only those. If it uses the backup of step 1, also compare with the backup before it.',
       state: 'waiting',
       commands: [`cluster-backup restore ${shellWord(cluster)} --dry-run`],
     },

@@ -2,6 +2,8 @@ import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model';
 import type { ClusterBackupError } from '../../core/errors';
 import { sleepUnlessCancelled } from '../../core/util/retry';
+import { listText } from '../../text/figures';
+import { addressText } from './api/address';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
 import { isEnterpriseVersion } from './snapshot/recordTypes';
@@ -24,6 +26,8 @@ import type { AutopilotHealth } from './api/apiSchemas';
 const LEADERLESS_TIMEOUT_MS = 1500;
 /** How long an election and the new leader's first health check may take. */
 const ELECTION_TIMEOUT_MS = 5000;
+/** Raft may still list a server that the gossip has forgotten. It then has no name, and the status `none`. */
+const UNHEALTHY_STATES: Record<string, string> = { alive: 'behind', none: 'gone' };
 
 /** The cluster status, with details that only this adapter needs. */
 export interface ConsulStatus extends ClusterStatus {
@@ -83,6 +87,12 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   if (hasNoSpareVoter(servers)) {
     warnings.add(
       'If one more server is lost, the cluster loses its quorum. Start or add a server.',
+    );
+  }
+  if (dependsOnOneServer(client, servers)) {
+    const hosts = listText(servers.map(hostOf));
+    warnings.add(
+      `Backups stop if the server at "address" is lost. Add the other servers to "address" in the configuration, as a list. The servers are at ${hosts}.`,
     );
   }
   const ownDatacenter = agent?.Datacenter ?? soleItem(datacenters);
@@ -255,13 +265,28 @@ function assessHealth(
   const down = health.Servers.filter((server) => !server.Healthy);
   if (health.Healthy && down.length === 0) return { health: 'healthy' };
   const names = down.map(
-    (server) => `${server.Name} (${server.SerfStatus === 'alive' ? 'behind' : server.SerfStatus})`,
+    ({ Name, Address, ID, SerfStatus }) =>
+      `${Name || Address || ID} (${UNHEALTHY_STATES[SerfStatus] ?? SerfStatus})`,
   );
   const reason =
     names.length === 0
       ? 'Consul reports that it is not healthy.'
       : `Not healthy: ${names.join(', ')}.`;
   return { health: 'degraded', reason };
+}
+
+/** Any other host may be a load balancer or a client agent, which finds a running server by itself. */
+function dependsOnOneServer(
+  { isOnlyAddress, target }: ConsulClient,
+  servers: readonly ServerStatus[],
+): boolean {
+  const address = addressText(target.address, target.tls);
+  const isAddressed = (server: ServerStatus) => address.includes(`//${hostOf(server)}:`);
+  return isOnlyAddress && servers.length > 1 && servers.some(isAddressed);
+}
+
+function hostOf({ name, address = name }: ServerStatus): string {
+  return address.replace(/:\d+$/, '');
 }
 
 function majorityOf(voters: number): number {

@@ -118,7 +118,7 @@ export async function backUpLocked(
       knownDatabases,
       purpose,
       isScheduled: options.origin?.kind === 'schedule' || undefined,
-      newestIndex: () => newestIndexOf(deps),
+      newestComplete: () => newestCompleteOf(deps),
       standstill: options.standstill,
       countedTables: options.countedTables,
     });
@@ -270,13 +270,12 @@ async function writeAndCommit(
   }
 }
 
-async function newestIndexOf({
+async function newestCompleteOf({
   backupFolder,
   name,
-}: ClusterDependencies): Promise<number | undefined> {
+}: ClusterDependencies): Promise<Manifest | undefined> {
   const manifests = (await backupFolder.list(name)).map(({ manifest }) => manifest);
-  return manifests.find((manifest) => isCompared(manifest) && !manifest.incomplete)?.snapshot
-    ?.index;
+  return manifests.find((manifest) => isCompared(manifest) && !manifest.incomplete);
 }
 
 /** Newest first. On a new machine, only the copies show what the cluster had. */

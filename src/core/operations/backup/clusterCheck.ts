@@ -48,11 +48,14 @@ export async function guardClusterChange(
     ? !isSame(previous.manifest.source ?? {})
     : files.length === 0 && backupFolder.problems(name).length > 0;
   if (isChanged && options.newCluster !== true) {
+    const restore = previous
+      ? ` If the cluster has lost its data, restore backup ${previous.manifest.id}.`
+      : '';
     throw coreErrors.otherCluster({
       message: previous
         ? `"${name}" now leads to another cluster than at its backup from ${previous.manifest.created}. Nothing was backed up.`
         : `The manifests of "${name}" can't be read, so it may now lead to another cluster. Nothing was backed up.`,
-      next: advise`Check the connection in the configuration. If this is the right cluster, run ${confirmCommand(name)} once.`,
+      next: advise`Check the connection in the configuration.${restore} If this is the right cluster, run ${confirmCommand(name)} once.`,
     });
   }
   if (files.length === 0) await guardFirstBackup(deps, isSame, options, context);

@@ -16,7 +16,7 @@ import {
   type HttpUpload,
 } from '../../shared/http/client';
 import type { ConsulTarget } from './connection';
-import { consulErrors } from '../errors';
+import { consulErrors, START_NEW_SERVERS } from '../errors';
 
 const LIST_ADDRESSES = '"address" can be a list of servers.';
 const QUOTE = 0x22;
@@ -120,7 +120,7 @@ export class ConsulClient {
   constructor(
     readonly target: ConsulTarget,
     settings: HttpSettings,
-    private readonly isOnlyAddress = false,
+    readonly isOnlyAddress = false,
   ) {
     this.#secrets = Object.values(settings.headers);
     this.#http = new HttpClient(settings);
@@ -297,7 +297,9 @@ export class ConsulClient {
       return await send();
     } catch (error) {
       if (this.isOnlyAddress && hasCode(error, /^http\.unreachable$/))
-        throw rewordError(error, ({ next }) => ({ next: `${next} ${LIST_ADDRESSES}` }));
+        throw rewordError(error, ({ next }) => ({
+          next: `${next} ${LIST_ADDRESSES} ${START_NEW_SERVERS}`,
+        }));
       if (!(error instanceof HttpStatusError)) throw error;
       throw this.toConsulError(error, options.purpose, options.needs);
     }

@@ -1,4 +1,4 @@
-import { throwIfCancelled } from '../../../core/errors';
+import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { RestorePlan, RestorePlanItem } from '../../../core/plan';
 import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
@@ -11,6 +11,7 @@ import { readSettledStatus, type ConsulStatus } from '../status';
 import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
 import { BOOTSTRAP_ACLS } from '../errors';
 import { checkedNeedLines } from '../needs';
+import { testSnapshotAccess } from '../testAccess';
 import { versionItems, type Versions } from './versionItems';
 
 /** The service mesh CA of a running cluster. */
@@ -23,6 +24,8 @@ export interface MeshCa {
 export interface TargetState {
   status: ConsulStatus;
   token: TokenAccess;
+  /** Consul itself has said that the token may not restore. */
+  isDenied?: boolean;
   ca: MeshCa | undefined;
   live: LiveObjects;
   /** Of all tokens of the cluster, if they could be listed. */
@@ -38,6 +41,13 @@ export async function readTargetState(
   const status = await readSettledStatus(client, signal);
   const query: Record<string, string> = status.health === 'noLeader' ? { stale: '' } : {};
   const token = await readTokenAccess(client, signal, query);
+  const isDenied =
+    token.refused &&
+    status.health !== 'noLeader' &&
+    (await testSnapshotAccess(client, signal).then(
+      () => false,
+      (error: unknown) => hasCode(error, /^consul\.(denied|tokenUnknown)$/),
+    ));
   const purpose = 'show its CA';
   const roots = await unlessDenied(
     client.json('/v1/connect/ca/roots', caRootsSchema, { purpose, query, signal }),
@@ -53,23 +63,30 @@ export async function readTargetState(
         .json('/v1/acl/tokens', tokensSchema, { purpose: 'list its tokens', query, signal })
         .catch(() => throwIfCancelled(signal))
     : undefined;
-  return { status, token, ca, live, accessors: tokens?.map(({ AccessorID }) => AccessorID) };
+  return {
+    status,
+    token,
+    isDenied,
+    ca,
+    live,
+    accessors: tokens?.map(({ AccessorID }) => AccessorID),
+  };
 }
 
 export function restorePlanItems(
   content: SnapshotReport,
-  { status, token, ca, live, accessors }: TargetState,
+  { status, token, isDenied, ca, live, accessors }: TargetState,
   backup: Omit<Versions, 'target'> = {},
 ): RestorePlanItem[] {
   const general = [
     ...healthItems(status),
-    // Not a blocker: a proxy may refuse only the request that shows the token.
+    // Not always a blocker: a proxy may refuse only the request that shows the token.
     ...applicableLines(
       token.refused &&
-        warning(
+        (isDenied ? blocker : warning)(
           'consul.tokenRefused',
           'The cluster does not accept the token in use',
-          BOOTSTRAP_ACLS,
+          `Use a token with acl = "write". ${BOOTSTRAP_ACLS}`,
         ),
     ),
     ...versionItems(content, { ...backup, target: status.version }),
