@@ -28,6 +28,8 @@ export interface Place {
   paths?: string[] | undefined;
   /** The ID of the change that writes all of it. */
   change?: string | undefined;
+  /** The half-restored place on a lost machine that its users leave for this one. */
+  supersedes?: string | undefined;
   /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
   isReplaced: boolean;
   /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */

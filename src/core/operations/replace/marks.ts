@@ -3,7 +3,7 @@ import type { Mark, RestoreRecord, User } from '../../restoreRecord';
 
 /** Whether writing these places replaces all that a mark is about. */
 export function endsMark(places: readonly Place[], mark: Mark): boolean {
-  if (places.some((place) => overwrites(place, mark))) return true;
+  if (places.some((place) => overwrites(place, mark) || place.supersedes === mark.id)) return true;
   const { storedIn = [] } = mark;
   // A built-in load of the same dump replaces the whole server.
   if (places.some(({ id, change }) => change === mark.id && storedIn.includes(id))) return true;

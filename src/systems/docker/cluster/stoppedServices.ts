@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { tryParse } from '../../../core/util/catchErrors';
 import { fixedPauses, retry } from '../../../core/util/retry';
@@ -148,6 +149,20 @@ export async function restartService(
   return released;
 }
 
+/** Replaces the constraints of a service. A stopped one stays stopped. */
+export async function constrainService(
+  engine: DockerEngine,
+  id: string,
+  constraints: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const replace = (all: string[]) => [
+    ...constraints,
+    ...all.filter((constraint) => constraint === STOP_CONSTRAINT),
+  ];
+  await updateService(engine, id, (spec) => withConstraints(spec, replace), signal);
+}
+
 function restartedSpec(
   spec: JsonObject,
   { Labels, Mode }: SwarmService['Spec'],
@@ -233,7 +248,7 @@ function withConstraints(spec: JsonObject, change: (all: string[]) => string[]):
   const placement = task.Placement as JsonObject | null | undefined;
   const before = (placement?.Constraints ?? []) as string[];
   const after = change(before);
-  if (after.length === before.length) return spec;
+  if (isDeepStrictEqual(after, before)) return spec;
   const { Constraints: _, ...rest } = placement ?? {};
   const Placement = after.length === 0 ? rest : { ...rest, Constraints: after };
   return { ...spec, TaskTemplate: { ...task, Placement } };

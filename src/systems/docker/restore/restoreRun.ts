@@ -226,7 +226,7 @@ class RestoreRun extends RunState {
   /** Services that were updated have started with their update. */
   private async releaseServices(): Promise<void> {
     const { replacement } = this.request;
-    const names = [...new Set(this.active.flatMap(({ stops = [] }) => stops))];
+    const names = [...new Set([...this.active.flatMap(({ stops = [] }) => stops), ...this.moved])];
     const problems = await replacement.release(names.map((name) => definitionId('service', name)));
     for (const { id: change, kind, stops = [] } of this.active) {
       for (const name of kind === 'volume' ? stops : []) {

@@ -28,7 +28,11 @@ export function withMark(decision: Decision, definition: Definition, planning: P
   const { choices, source } = planning;
   const target = choices.rename?.[id] ?? decision.target;
   const marked = blockedPlaces(planning.target.records ?? []);
-  if (marked.size === 0 || !marked.has(placeIdOf(definition, target, planning))) return decision;
+  if (marked.size === 0) return decision;
+  // The mark may also be on the node that this one replaces.
+  const isMarked =
+    marked.has(placeIdOf(definition, target, planning)) || (!target && marked.has(id));
+  if (!isMarked) return decision;
   const reason = 'An earlier restore of it did not finish.';
   if (decision.action === 'conflict')
     return { ...decision, reason: `${reason} Its files stay, unless you choose "replace".` };
@@ -46,13 +50,18 @@ export function withMark(decision: Decision, definition: Definition, planning: P
 }
 
 /** Blocks a container or a service that would start on a half-restored place, unless this plan writes that place. */
-export function halfRestoredBlockers(user: Definition, planning: Planning): ObjectBlocker[] {
+export function halfRestoredBlockers(
+  user: Definition,
+  planning: Planning,
+  isAbandoned?: (id: string, changes: PlannedChange[], planning: Planning) => boolean,
+): ObjectBlocker[] {
   const { records = [] } = planning.target;
   const marked = blockedPlaces(records);
   if (marked.size === 0) return [];
   const changes = planning.source.definitions.flatMap(({ id }) => planning.changeOf(id) ?? []);
   for (const { change, definition } of localChanges(changes, planning))
     marked.delete(placeIdOf(definition, change.target, planning));
+  for (const id of marked) if (isAbandoned?.(id, changes, planning)) marked.delete(id);
   const places = placesNeededBy(user, marked, changes, planning);
   if (places.length === 0) return [];
   const reason = `It would run on half-restored data: ${shortListText(places)}. Finish that restore or go back first.`;

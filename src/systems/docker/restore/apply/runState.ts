@@ -15,6 +15,9 @@ import type { RunHelpers } from '../../helperContainers/runHelpers';
 import type { Definition } from '../../archive/layout';
 import type { DockerConnections } from '../../cluster/connections';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
+import { constrainService } from '../../cluster/stoppedServices';
+import { isAbandoned, movesFor } from '../../swarm/restore/abandonedPlaces';
+import { managerOf } from '../../swarm/restore/holdServices';
 import { runningUsers } from '../places/runningUsers';
 import { writesPlace } from '../places/plannedData';
 import type { LiveSecrets } from '../folders/targetFolders';
@@ -45,6 +48,8 @@ export class RunState {
   readonly writes = new Map<string, PlaceWrite>();
   /** The IDs of the dumps that were loaded. */
   readonly loaded = new Set<string>();
+  /** The names of the services that have followed their data from a lost node. */
+  readonly moved = new Set<string>();
 
   constructor(
     readonly swarm: DockerConnections,
@@ -99,8 +104,20 @@ export class RunState {
   async completeWrites(): Promise<void> {
     for (const [id, write] of this.writes) {
       if (!this.results.isDone(id) || this.unloadedIn(id).length > 0) continue;
-      await write.complete().catch((error: unknown) => this.results.failed(id, messageOf(error)));
+      await this.moveServices(id)
+        .then(() => write.complete())
+        .catch((error: unknown) => this.results.failed(id, messageOf(error)));
       if (this.results.isDone(id)) this.writes.delete(id);
+    }
+  }
+
+  /** Runs before the mark on a lost node ends, so that no service can start there. */
+  private async moveServices(id: string): Promise<void> {
+    const { active, planning, live, context } = this;
+    if (!isAbandoned(id, active, planning)) return;
+    for (const { service, constraints } of movesFor(id, active, planning) ?? []) {
+      await constrainService(managerOf(live.reached), service.name, constraints, context.signal);
+      this.moved.add(service.name);
     }
   }
 

@@ -12,6 +12,7 @@ import { isMountedFile } from '../../objects/mountedFiles';
 import { knownContainerNames, usersOf } from '../../compose/projects/users';
 import { liveMembers } from '../../compose/projects/members';
 import { savedFolderOf } from '../../changes/savedFolder';
+import { isAbandoned, movesFor } from '../../swarm/restore/abandonedPlaces';
 import { serviceUser } from '../../swarm/restore/holdServices';
 import { sortByDependencies } from '../../objects/containers/order';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
@@ -31,6 +32,8 @@ export function plannedData(
   const places = localChanges(changes, planning)
     .filter((local) => writesPlace(local, planning))
     .map((local) => placeOf(local, planning));
+  for (const place of places)
+    if (isAbandoned(place.change ?? '', changes, planning)) place.supersedes = place.change;
   const ids = places.map(({ id }) => id);
   for (const user of planning.source.definitions) {
     if (user.kind !== 'service' && user.kind !== 'container') continue;
@@ -56,6 +59,10 @@ function expectedPrograms(
   if (answeredYes(planning.choices, WITHOUT_CONTAINERS)) return mustRun;
   const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
   for (const { id, code } of active.values()) if (code === NOT_IN_BACKUP) mustRun[id] = false;
+  const moves = places.flatMap(
+    ({ supersedes = '' }) => movesFor(supersedes, changes, planning) ?? [],
+  );
+  for (const { service } of moves) mustRun[service.id] = !isJob(service);
   for (const saved of planning.source.definitions) {
     const change = active.get(saved.id);
     if (saved.kind === 'service' && change && places.length > 0)

@@ -51,12 +51,15 @@ export function unmetConstraints(spec: JsonObject, planning: Planning): string[]
 
 /** Lists the nodes that are up, and meet all of a service's constraints. */
 export function allowedNodes(spec: JsonObject, planning: Planning): TargetNode[] {
+  return matchingNodes(spec, planning).filter((node) => !node.isDown);
+}
+
+/** As `allowedNodes`, with those that are down. */
+export function matchingNodes(spec: JsonObject, planning: Planning): TargetNode[] {
   const { constraints, gone } = resolveConstraints(spec, planning);
   if (gone.length > 0) return [];
-  return planning.target.nodes.filter(
-    (node) =>
-      !node.isDown &&
-      constraints.every((constraint) => meetsConstraint(constraint, node, planning.labelsOf(node))),
+  return planning.target.nodes.filter((node) =>
+    constraints.every((constraint) => meetsConstraint(constraint, node, planning.labelsOf(node))),
   );
 }
 

@@ -21,6 +21,7 @@ import {
   unnamedVolumesByService,
   type UnnamedVolume,
 } from '../../changes/unnamed';
+import { isAbandoned } from './abandonedPlaces';
 import { unmetConstraints } from './constraints';
 import { getsDataOnReplacement, mayMissData, placeService } from './placement';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
@@ -121,7 +122,7 @@ function serviceBlockers(
   planning: Planning,
 ): ObjectBlocker[] {
   const { expected, missing, spec } = expectedService(definition, target, planning);
-  const found = halfRestoredBlockers(definition, planning);
+  const found = halfRestoredBlockers(definition, planning, isAbandoned);
   for (const { kind, name } of missing.filter((one) => one.kind !== 'node')) {
     found.push({
       code: BLOCKER_CODES.dependencyMissing,

@@ -132,7 +132,7 @@ async function waitUntil(isDone: () => Promise<boolean>, subject: string, limit:
   });
 }
 
-function managerOf({ manager }: ReachedEngines): DockerEngine {
+export function managerOf({ manager }: ReachedEngines): DockerEngine {
   if (manager !== undefined) return manager.engine;
   throw coreErrors.planChanged({ message: 'No manager of the swarm is connected.' });
 }

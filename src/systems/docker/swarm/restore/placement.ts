@@ -8,7 +8,8 @@ import { shortListText } from '../../changes/decideNetwork';
 import { expectedService } from '../../changes/expectedState';
 import type { Planning, TargetNode } from '../../changes/model';
 import { modeText } from '../../objects/serviceMode';
-import { allowedNodes, withConstraints, withTargetHostName } from './constraints';
+import { movesFor, type ServiceMove } from './abandonedPlaces';
+import { allowedNodes, matchingNodes, withConstraints, withTargetHostName } from './constraints';
 import { placementConstraints } from '../../objects/nodeConstraints';
 import { keptServices, placingMountsOf, replicasOf, type NodePlace } from './localData';
 
@@ -96,7 +97,11 @@ function findPlacement(service: Definition, spec: JsonObject, planning: Planning
       return {
         obstacle: `${where}, and a node may run only ${limit} of its ${replicas} tasks. The others start without that data.`,
       };
-    return allowed.length > 1 ? { home } : {};
+    // A replaced node may return with old or half-restored data.
+    const mayReturn = matchingNodes(spec, planning).some(
+      ({ name, isDown }) => isDown && name === home.saved.node,
+    );
+    return allowed.length > 1 || mayReturn ? { home } : {};
   }
   if (replicas === 0 || (homes.length === allowed.length && replicas >= homes.length)) return {};
   if (nodes.length === 1)
@@ -150,12 +155,30 @@ export function getsDataOnReplacement(service: Definition, planning: Planning): 
   });
 }
 
+function moveNotice({ service, constraints, lacking }: ServiceMove): PlanLine {
+  if (lacking.length > 0)
+    return warning(
+      'swarm.awayFromData',
+      `The service ${service.name} stays stopped without ${shortListText(lacking)}`,
+      'Restore all its volumes to the replacement node together.',
+    );
+  const stackNote = service.stack === undefined ? '' : ' Make the same change in the stack file.';
+  return warning(
+    'swarm.serviceMoved',
+    `The service ${service.name} leaves its lost node`,
+    `Its constraints become ${constraints.join(', ')}.${stackNote}`,
+  );
+}
+
 /** Warns of the services that are kept as they are, and may run without their restored data. */
 export function keptServiceNotices(
   changes: readonly PlannedChange[],
   planning: Planning,
 ): PlanLine[] {
+  const moves = changes.flatMap(({ id }) => movesFor(id, changes, planning) ?? []);
   return keptServices(changes, planning).flatMap(({ service }) => {
+    const move = moves.find((planned) => planned.service === service);
+    if (move !== undefined) return moveNotice(move);
     const spec = objectAt(service.value, 'Spec');
     // Restored labels can change which nodes are allowed.
     const getsLabels = changes.some((change) => change.kind === 'node' && isActiveChange(change));

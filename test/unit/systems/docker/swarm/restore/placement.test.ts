@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RestoreChoices } from '../../../../../../src/core/model';
+import type { RestoreRecord } from '../../../../../../src/core/restoreRecord';
 import type { PlanInput } from '../../../../../../src/systems/docker/changes/model';
 import { WITHOUT_CONTAINERS } from '../../../../../../src/systems/docker/changes/rehearsal';
 import {
@@ -261,6 +262,47 @@ describe('the placement of a restored service', () => {
     };
     assert.deepEqual(warningsFor({}), ['swarm.awayFromData']);
     assert.deepEqual(warningsFor({ constraints: ['node.id==id-w1'] }), []);
+  });
+});
+
+describe('a service whose half-restored volume is on a lost node', () => {
+  const id = 'volume/w1/data';
+  const user = {
+    id: 'service/web',
+    name: 'service web',
+    places: [id],
+    state: { service: 'id-web', name: 'web' },
+  };
+  const record: RestoreRecord = {
+    version: 1,
+    id: '',
+    since: '',
+    hasEnded: true,
+    users: [user],
+    marks: [{ id }],
+    completed: [],
+    finish: [],
+    back: [],
+  };
+  const cases: [string, ServiceShape, RegExp][] = [
+    ['is kept on the replacement', {}, /become node.hostname == w2\.$/],
+    ['loses a constraint for that node', ON_ID_OF_W1, /become node.hostname == w2\.$/],
+    ['keeps the other nodes for its replicas', { mode: TWO }, /become node.hostname != w1\.$/],
+    ['does not move without its other volume', { volumes: ['data', 'more'] }, /all its volumes/],
+  ];
+  for (const [title, live, expected] of cases) {
+    it(title, () => {
+      const choices = { ...W1_TO_W2, only: [{ kind: 'volume', name: 'data' }] };
+      const scene = inputOf({ live, down: ['w1'], choices });
+      const input = { ...scene, target: { ...scene.target, records: [record] } };
+      const [notice] = keptServiceNotices(planObjects(input), emptyPlanning(input));
+      assert.match(notice?.detail ?? '', expected);
+    });
+  }
+
+  it('gets a constraint when it is restored to the only node that is left', () => {
+    const changes = planObjects(inputOf({ down: ['m1', 'w1'], choices: W1_TO_W2 }));
+    assert.match(changes.find(({ kind }) => kind === 'service')?.reason ?? '', /keeps it on w2/);
   });
 });
 
