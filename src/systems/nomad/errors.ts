@@ -23,6 +23,11 @@ export const nomadErrors = errorTable('nomad', {
     category: 'refused',
     next: 'Start enough servers to elect a leader, or back up in mode "stale" to save the data of a follower.',
   },
+  /** An undo did not purge a job, because Nomad was still placing it. That can crash a server. */
+  stillPlacing: {
+    category: 'refused',
+    next: 'Wait until "nomad eval list -status pending" does not list the job, then undo again.',
+  },
   /** The agent has no route to the configured region. */
   wrongRegion: {
     category: 'refused',

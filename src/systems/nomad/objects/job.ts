@@ -1,9 +1,12 @@
 import * as z from 'zod';
+import { hasCode } from '../../../core/errors';
+import { fixedPauses, retry } from '../../../core/util/retry';
 import { HttpStatusError } from '../../shared/http/client';
 import { objectAt, omitKeys, type JsonObject } from '../../shared/jsonValues';
 import { differingFields } from '../../shared/objects/differences';
 import { maskOfValues, submittedValues } from '../contents/masking';
 import { jobObject } from '../contents/objects';
+import { nomadErrors } from '../errors';
 import {
   allocationsText,
   interruptionOf,
@@ -23,6 +26,13 @@ const groupsSchema = z.array(
     Volumes: z.record(z.string(), z.object({ Sticky: z.boolean().optional() })).nullish(),
   }),
 );
+const evaluationsSchema = z.array(
+  z.object({ Status: z.string(), WaitUntil: z.string().nullish() }),
+);
+const WHILE_PLACING = fixedPauses((error) => hasCode(error, 'nomad.stillPlacing'), {
+  attempts: 120,
+  pauseMs: 250,
+});
 const sourceSchema = z.looseObject({ Source: z.string().default('') });
 
 export const storedJobSchema = z.object({
@@ -112,11 +122,29 @@ export class Job implements NomadObject {
   }
 
   async delete(access: Access): Promise<boolean> {
+    await retry(() => this.#assertPlaced(access), WHILE_PLACING, access.signal);
     if ((await this.#read(access))?.JobModifyIndex !== this.index) return false;
     const question = this.#question(access, 'purge', 'submit-job');
     const query = { ...question.query, purge: 'true' };
     await access.client.send('DELETE', this.#path, undefined, { ...question, query });
     return true;
+  }
+
+  /** A server of Nomad 1.11.3 crashes if a job is purged while it is placed. */
+  async #assertPlaced(access: Access): Promise<void> {
+    const question = this.#question(access, 'read', 'read-job');
+    const evaluations = await access.client.find(
+      `${this.#path}/evaluations`,
+      evaluationsSchema,
+      question,
+    );
+    // A retry of a failed allocation can be pending for an hour.
+    const isDue = (time?: string | null) => !time || Date.parse(time) <= Date.now() + 1000;
+    if (evaluations?.some(({ Status, WaitUntil }) => Status === 'pending' && isDue(WaitUntil))) {
+      throw nomadErrors.stillPlacing({
+        message: `The job "${this.stored.Job.ID}" was not purged, because Nomad is still placing it.`,
+      });
+    }
   }
 
   #obstacle(): Obstacle | undefined {

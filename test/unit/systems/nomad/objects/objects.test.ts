@@ -63,6 +63,20 @@ describe('Single Nomad objects', () => {
     assert.deepEqual(job.missingParts?.(), ['submitted source']);
   });
 
+  it('are purged only when no evaluation is due', async () => {
+    const Job = { ID: 'web', Namespace: 'default', Type: 'service', JobModifyIndex: 1 };
+    const job = parse('job', { Job }) ?? assert.fail();
+    const later = { Status: 'pending', WaitUntil: '9999-01-01T00:00:00Z' };
+    const evaluations = [[{ Status: 'pending' }], [{ Status: 'complete' }, later]];
+    const access = accessTo();
+    Object.assign(access.client, {
+      find: (path: string) =>
+        Promise.resolve(path.endsWith('/evaluations') ? evaluations.shift() : Job),
+      send: () => Promise.resolve(assert.deepEqual(evaluations, [])),
+    });
+    assert.equal(await job.delete(access), true);
+  });
+
   it('are not written if an item would be lost', () => {
     assert.equal(parse('variable', { ...VARIABLE, Items: { ['__proto__']: 'a' } }), undefined);
   });
