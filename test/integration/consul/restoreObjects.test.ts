@@ -17,6 +17,7 @@ import type { TestFolders } from '../operations/support';
 import { expectStored } from '../../support/expectResult';
 
 const INTENTION = { SourceName: 'web', DestinationName: 'db', Action: 'deny' };
+const EMPTY_SETTINGS = { local_request_timeout_ms: 0, tracing: false, prefix: '', tags: [] };
 const MANAGEMENT = 'f0f0f0f0-0000-4000-8000-000000000001';
 
 describe('Single objects of a Consul backup', function () {
@@ -26,6 +27,8 @@ describe('Single objects of a Consul backup', function () {
   let client: OperationsClient;
   let backup: BackupFile;
   const put = (path: string, body: string) => consul.request('PUT', path, { body });
+  const putProxyDefaults = (Config: object) =>
+    put('/v1/config', JSON.stringify({ Kind: 'proxy-defaults', Name: 'global', Config }));
   const value = async (key: string): Promise<string | undefined> => {
     const reply = await fetch(`${consul.address}/v1/kv/${key}?raw`, {
       headers: { 'x-consul-token': MANAGEMENT },
@@ -63,6 +66,7 @@ describe('Single objects of a Consul backup', function () {
       '/v1/config',
       JSON.stringify({ Kind: 'service-defaults', Name: 'web', Protocol: 'http' }),
     );
+    await putProxyDefaults(EMPTY_SETTINGS);
     await put('/v1/acl/policy', JSON.stringify({ Name: 'ops', Rules: 'operator = "read"' }));
     await consul.request('POST', '/v1/connect/intentions', { body: JSON.stringify(INTENTION) });
     backup = await expectStored(
@@ -74,6 +78,19 @@ describe('Single objects of a Consul backup', function () {
     await place.remove();
     await consul.stop();
   });
+
+  for (const name of Object.keys(EMPTY_SETTINGS)) {
+    it(`get the empty value of ${name} back, and then match`, async () => {
+      const choices = only('config/proxy-defaults/global');
+      await putProxyDefaults({ ...EMPTY_SETTINGS, [name]: undefined });
+      const planned = await plan(choices);
+      assert.deepEqual(planned.changes?.[0]?.differences, ['Config']);
+      await restore(planned);
+      const { body } = await consul.request('GET', '/v1/config/proxy-defaults/global');
+      assert.deepEqual((JSON.parse(String(body)) as { Config: object }).Config, EMPTY_SETTINGS);
+      assert.equal((await plan(choices)).changes?.[0]?.action, 'leave');
+    });
+  }
 
   it('are restored without changing identical or other objects', async () => {
     await put('/v1/kv/app/a', 'changed');

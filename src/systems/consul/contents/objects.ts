@@ -83,7 +83,16 @@ function factsOf(fields: RecordFields, names: readonly string[]): ObjectFacts {
 }
 
 /** Fields with user-defined content, in which empty values matter too. */
-const USER_DEFINED_FIELDS = new Set(['Config', 'Header', 'Meta', 'Opaque', 'TaggedAddresses']);
+export const USER_DEFINED_FIELDS = new Set([
+  'Add',
+  'Arguments',
+  'Config',
+  'Header',
+  'Meta',
+  'Opaque',
+  'Set',
+  'TaggedAddresses',
+]);
 const SECRET_FIELD =
   /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
 const DURATION_FIELD = /(After|Delay|Interval|Timeout|TTL)$/;

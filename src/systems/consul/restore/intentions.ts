@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { differingFields, withoutEmptyValues } from '../../shared/objects/differences';
+import { differingSettings, setFields } from './setFields';
 import type { ComparedObject } from '../../shared/objects/changes';
 import type { ConsulClient } from '../api/client';
 
@@ -41,7 +41,7 @@ export class IntentionRestore {
       return { index: 0, same: false, differences: [], cannot };
     }
     const { now, byName } = lookup;
-    const dropsMetadata = byName && withoutEmptyValues(intention['Meta']) !== undefined;
+    const dropsMetadata = byName && setFields(intention['Meta'], 'Meta') !== undefined;
     const entry = `config/service-intentions/${String(intention['DestinationName'])}`;
     const details = {
       state: comparableIntentionJson(now),
@@ -50,7 +50,7 @@ export class IntentionRestore {
       }),
     };
     if (now === undefined) return { index: 0, same: false, differences: [], ...details };
-    const differences = differingFields(
+    const differences = differingSettings(
       writableFields(intention, byName),
       writableFields(now, byName),
     );
@@ -169,7 +169,7 @@ export function writableFields(intention: Json, byName: boolean): Record<string,
 }
 
 function comparableIntentionJson(now: Intention | undefined): string {
-  return now === undefined ? '' : JSON.stringify(withoutEmptyValues(writableFields(now, false)));
+  return now === undefined ? '' : JSON.stringify(setFields(writableFields(now, false)));
 }
 
 /**
@@ -187,7 +187,7 @@ export function withoutLegacyFields(entry: Json): { entry: Json; cut?: string } 
     Object.fromEntries(Object.entries(source).filter((field) => !isLegacy(field))),
   );
   const dropsMetadata = sources.some(
-    ({ LegacyMeta }) => withoutEmptyValues(LegacyMeta) !== undefined,
+    ({ LegacyMeta }) => setFields(LegacyMeta, 'Meta') !== undefined,
   );
   return {
     entry: { ...entry, Sources: cleaned },

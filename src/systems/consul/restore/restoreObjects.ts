@@ -22,7 +22,7 @@ import {
   plannedChange,
   writeChanges,
 } from '../../shared/objects/changes';
-import { differingFields } from '../../shared/objects/differences';
+import { differingSettings } from './setFields';
 import { failureOf, outcomeOf } from '../../shared/objects/outcomes';
 import { Selection } from '../../shared/objects/selection';
 import { decodeRecord, isBrowsableType, keyPath, KV_FOLDER } from '../contents/records';
@@ -199,7 +199,7 @@ export class ObjectRestore {
     const { entry, cut } = withoutLegacyFields(json);
     const details = cut === undefined ? {} : { reason: cut };
     if (now === undefined) return { index: 0, same: false, differences: [], ...details };
-    const differences = differingFields(entry, withoutLegacyFields(now).entry);
+    const differences = differingSettings(entry, withoutLegacyFields(now).entry);
     return { index: now.ModifyIndex, same: differences.length === 0, differences, ...details };
   }
 

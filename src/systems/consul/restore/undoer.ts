@@ -14,7 +14,7 @@ import type {
 import type { ConsulClient } from '../api/client';
 import type { ConsulConnections } from '../connections';
 import { IntentionRestore, writableFields } from './intentions';
-import { withoutEmptyValues } from '../../shared/objects/differences';
+import { setFields } from './setFields';
 import { ObjectWriter, writableConfig } from './objectWriter';
 import { NOT_UTF8_REASON, objectPlanLines } from './objectChecks';
 import { failureOf, isUnconfirmed, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
@@ -206,7 +206,7 @@ async function differInLegacyMetadata(...entries: ContentsObject[]): Promise<boo
   const texts = new Set<string>();
   for (const entry of entries) {
     const metadata = (await legacySourcesOf(entry)).map(({ LegacyMeta }) =>
-      withoutEmptyValues(LegacyMeta),
+      setFields(LegacyMeta, 'Meta'),
     );
     if (metadata.length > 0) texts.add(JSON.stringify(metadata));
   }

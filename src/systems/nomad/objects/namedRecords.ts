@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import { differingFields } from '../../shared/objects/differences';
+import { objectAt } from '../../shared/jsonValues';
+import { settingsOf } from '../contents/apiJson';
 import { MISSING } from './object';
 import type { Access, LiveObject, NomadObject } from './object';
 
@@ -69,7 +71,7 @@ function namedRecord(kind: keyof typeof KINDS, stored: NamedRecord) {
     async compare(access: Access): Promise<LiveObject> {
       const live = await read(access);
       if (live === undefined) return MISSING;
-      const differences = differingFields(writableFields(stored), writableFields(live));
+      const differences = differingFields(comparedFields(stored), comparedFields(live));
       return { index: live.ModifyIndex, same: differences.length === 0, differences };
     },
     write: (access: Access, index: number) => change(access, index, writableFields(stored)),
@@ -80,4 +82,8 @@ function namedRecord(kind: keyof typeof KINDS, stored: NamedRecord) {
 /** Nomad computes the others. */
 function writableFields({ Hash: _, RulesJSON: __, ...fields }: NamedRecord) {
   return fields;
+}
+
+function comparedFields(record: NamedRecord) {
+  return settingsOf(objectAt(writableFields(record)));
 }
