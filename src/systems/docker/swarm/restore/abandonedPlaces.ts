@@ -7,6 +7,7 @@ import type { Planning, TargetNode } from '../../changes/model';
 import { serviceVolumes } from '../../changes/placeIds';
 import { serviceStateOf } from '../../inventory/heldState';
 import { mountMatchesVolume } from '../../inventory/volumes';
+import { foldersMountedBy } from '../../objects/folders/mounts';
 import { mayRunOn, meetsConstraint, placementConstraints } from '../../objects/nodeConstraints';
 import { modeText } from '../../objects/serviceMode';
 import { withTargetHostName } from './constraints';
@@ -16,7 +17,7 @@ export interface ServiceMove {
   service: Definition;
   /** They exclude the lost node, which may return. */
   constraints: string[];
-  /** The volumes that it would find empty on the replacement. */
+  /** The volumes and folders whose data it would lack on the replacement. */
   lacking: string[];
 }
 
@@ -44,14 +45,23 @@ export function movesFor(
     ...definitions.filter((live) => live.node === node.name),
     ...written.filter((saved) => planning.nodeFor(saved.node ?? '') === node),
   ].filter(({ kind }) => kind === 'volume');
+  const leftBehind = planning.source.definitions.filter(
+    (saved) =>
+      saved.node === place.node &&
+      !written.includes(saved) &&
+      !changes.some((change) => change.id === saved.id && change.action === 'leave'),
+  );
   return definitions
     .filter((live) => held.some((user) => user.id === live.id))
     .map((service) => ({
       service,
       constraints: movedConstraints(service, place, node, planning),
-      lacking: serviceVolumes(service).filter(
-        (mounted) => !volumes.some(({ name }) => mountMatchesVolume(mounted, name)),
-      ),
+      lacking: [
+        ...serviceVolumes(service).filter(
+          (mounted) => !volumes.some(({ name }) => mountMatchesVolume(mounted, name)),
+        ),
+        ...foldersMountedBy(service, leftBehind).map(({ name }) => `/${name}`),
+      ],
     }));
 }
 

@@ -160,7 +160,7 @@ function moveNotice({ service, constraints, lacking }: ServiceMove): PlanLine {
     return warning(
       'swarm.awayFromData',
       `The service ${service.name} stays stopped without ${shortListText(lacking)}`,
-      'Restore all its volumes to the replacement node together.',
+      'Restore all its volumes and folders to the replacement node together.',
     );
   const stackNote = service.stack === undefined ? '' : ' Make the same change in the stack file.';
   return warning(

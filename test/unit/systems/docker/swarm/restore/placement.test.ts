@@ -300,6 +300,23 @@ describe('a service whose half-restored volume is on a lost node', () => {
     });
   }
 
+  it('does not move without its folder', () => {
+    const choices = { ...W1_TO_W2, only: [{ kind: 'volume', name: 'data' }] };
+    const scene = inputOf({ live: {}, down: ['w1'], choices });
+    const folders = inputOf({ isFolder: true }).source.definitions.filter(
+      ({ kind }) => kind === 'folder',
+    );
+    const web = scene.target.definitions.find(({ kind }) => kind === 'service');
+    objectAt(web?.value, 'Spec', 'TaskTemplate', 'ContainerSpec').Mounts = [
+      { Type: 'volume', Source: 'data', Target: '/v' },
+      { Type: 'bind', Source: '/data', Target: '/f' },
+    ];
+    const source = { ...scene.source, definitions: [...scene.source.definitions, ...folders] };
+    const input = { ...scene, source, target: { ...scene.target, records: [record] } };
+    const [notice] = keptServiceNotices(planObjects(input), emptyPlanning(input));
+    assert.match(notice?.detail ?? '', /all its volumes and folders/);
+  });
+
   it('gets a constraint when it is restored to the only node that is left', () => {
     const changes = planObjects(inputOf({ down: ['m1', 'w1'], choices: W1_TO_W2 }));
     assert.match(changes.find(({ kind }) => kind === 'service')?.reason ?? '', /keeps it on w2/);
