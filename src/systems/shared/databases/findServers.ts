@@ -30,6 +30,8 @@ export interface SearchedContainer extends Pick<ServerAccess, 'shell' | 'dialogu
   name: string;
   settings: ServerSettings;
   image: StoredDatabase['image'];
+  /** A larger table is not read to describe the server. A backup has no such limit. */
+  maxScanBytes?: number | undefined;
   /** Its program and arguments. */
   command: string[];
   /** The places that it mounts. */
@@ -74,6 +76,8 @@ export interface UnaskedServer {
   /** The IDs of the places that may have its files. */
   places: string[];
   problem: string;
+  /** A function, so that no copy of this record has a password. */
+  getAccess?: () => ServerAccess;
 }
 
 /** Finds the database servers in a running container by their processes, and logs in. It changes nothing. */
@@ -98,6 +102,7 @@ export async function findServers(
     const variables = {
       ...located,
       has_hints: hints && 'yes',
+      max_scan_bytes: container.maxScanBytes,
       login_user: settings.user,
       login_variable: settings.passwordVariable,
       login_file: settings.passwordFile,
@@ -149,7 +154,7 @@ async function describe(
     folder === undefined ? undefined : container.locate(folder, mountWith(points, folder)?.target);
   if (folder !== undefined && location === undefined) return undefined;
   const places = (location ? [location] : container.mounts).map(({ place }) => place);
-  const unasked = (problem: string) => ({ title, places, problem });
+  const unasked = (problem: string) => ({ title, places, problem, getAccess: () => access });
   if (code === NO_LOGIN)
     return unasked(
       `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`,
