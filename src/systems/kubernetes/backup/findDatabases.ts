@@ -42,7 +42,6 @@ export async function findDatabases(
   run: DataRun,
   claims: readonly ClaimName[],
   annotated: readonly StoredDump[],
-  maxScanBytes?: number,
 ): Promise<{ servers: PodServer[]; unasked: UnaskedServer[] }> {
   const { cluster, context } = run;
   context.progress({ phase: 'Looking for databases' });
@@ -67,7 +66,7 @@ export async function findDatabases(
       );
     });
   const all = await pLimit(run.parallel).map(containers, ([pod, container]) =>
-    lookInto(run, pod, container, places, { isShared, maxScanBytes }).catch((error: unknown) => {
+    lookInto(run, pod, container, places, isShared).catch((error: unknown) => {
       throwIfCancelled(context.signal);
       // The container may have no shell, or may have ended. The files of a database are noticed anyway.
       context.log.debug(`No database was found in ${pod.metadata.name}: ${messageOf(error)}`);
@@ -109,7 +108,7 @@ async function lookInto(
   pod: KubernetesObject,
   spec: JsonObject,
   backedUp: ReadonlySet<string>,
-  common: Pick<SearchedContainer, 'isShared' | 'maxScanBytes'>,
+  isShared: SearchedContainer['isShared'],
 ): Promise<(Candidate | UnaskedServer)[]> {
   const { namespace = '', name: podName } = pod.metadata;
   const owner = { namespace, workload: lastingNameOf(pod), container: textAt(spec, 'name') ?? '' };
@@ -135,7 +134,7 @@ async function lookInto(
       (word) => typeof word === 'string',
     ),
     mounts: places,
-    ...common,
+    isShared,
     locate(folder, mountPoint = '') {
       const { place, path, target = '' } = mountWith(mounts, folder) ?? {};
       if (place === undefined) return undefined;

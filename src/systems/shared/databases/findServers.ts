@@ -30,8 +30,6 @@ export interface SearchedContainer extends Pick<ServerAccess, 'shell' | 'dialogu
   name: string;
   settings: ServerSettings;
   image: StoredDatabase['image'];
-  /** A larger table is not read to describe the server. A backup has no such limit. */
-  maxScanBytes?: number | undefined;
   /** Its program and arguments. */
   command: string[];
   /** The places that it mounts. */
@@ -76,10 +74,6 @@ export interface UnaskedServer {
   /** The IDs of the places that may have its files. */
   places: string[];
   problem: string;
-  /** A function, so that no copy of this record has a password. */
-  getAccess?: () => ServerAccess;
-  /** Not even a pause protects it. */
-  hasUnsavedData?: boolean;
 }
 
 /** Finds the database servers in a running container by their processes, and logs in. It changes nothing. */
@@ -104,7 +98,6 @@ export async function findServers(
     const variables = {
       ...located,
       has_hints: hints && 'yes',
-      max_scan_bytes: container.maxScanBytes,
       login_user: settings.user,
       login_variable: settings.passwordVariable,
       login_file: settings.passwordFile,
@@ -156,14 +149,7 @@ async function describe(
     folder === undefined ? undefined : container.locate(folder, mountWith(points, folder)?.target);
   if (folder !== undefined && location === undefined) return undefined;
   const places = (location ? [location] : container.mounts).map(({ place }) => place);
-  const hasUnsavedData = type.hasUnsavedData?.(settingsOf(said));
-  const unasked = (problem: string) => ({
-    title,
-    places,
-    problem,
-    getAccess: () => access,
-    ...defined({ hasUnsavedData }),
-  });
+  const unasked = (problem: string) => ({ title, places, problem });
   if (code === NO_LOGIN)
     return unasked(
       `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`,
@@ -199,15 +185,11 @@ function otherFilesOf(server: Server, said: Said): string | undefined {
   return createHash('sha256').update(lines.join('\n')).digest('base64');
 }
 
-function settingsOf(said: Said): Record<string, string> {
+function parseServer(type: DatabaseType, said: Said): Server | undefined {
   const settings = said
     .keys()
     .filter((key) => key.startsWith('setting.'))
     .map((key): [string, string] => [key.slice('setting.'.length), said.all(key).join('\n')]);
-  return Object.fromEntries(settings);
-}
-
-function parseServer(type: DatabaseType, said: Said): Server | undefined {
   const { data: server } = serverSchema.safeParse({
     type: type.id,
     version: said.first('version'),
@@ -216,7 +198,7 @@ function parseServer(type: DatabaseType, said: Said): Server | undefined {
     uid: Number(said.first('uid')),
     gid: Number(said.first('gid')),
     files: said.all('file'),
-    settings: settingsOf(said),
+    settings: Object.fromEntries(settings),
   });
   return server && { ...server, loadScript: loadScriptOf(server) };
 }

@@ -11,7 +11,6 @@ import {
   type JsonObject,
 } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { isGeneratedName } from './hostname';
 import { withTargetNames, type ContainerNames, type NameMapping } from './references';
 
 /** Fields of `Config` that are the container's own settings. */
@@ -97,10 +96,8 @@ export function endpointBody(endpoint: Json, shortId: string): JsonObject {
   const body = isObject(endpoint)
     ? pickKeys(endpoint, 'IPAMConfig', 'Links', 'Aliases', 'DriverOpts', 'GwPriority')
     : {};
-  // Engines before 25 add the ID and the host name as aliases.
-  body.Aliases = [...new Set(listAt(body, 'Aliases'))].filter(
-    (alias) => !isGeneratedName(alias, shortId),
-  );
+  // Engines before 25 add the ID as an alias.
+  body.Aliases = [...new Set(listAt(body, 'Aliases'))].filter((alias) => alias !== shortId);
   return withoutEmptyValues(body) as JsonObject;
 }
 
