@@ -197,9 +197,9 @@ describe('Consul: over a faulty connection', function () {
 
   it('marks a backup without a leader as incomplete if an earlier backup has newer data', async () => {
     const at = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });
-    const backUp = async (address: string) => {
+    const backUp = async (address: string, ...options: string[]) => {
       await at.configure({ prod: { system: 'consul', address, token: { env: 'TOKEN' } } });
-      return at.run(['backup', 'prod', '--mode', 'stale']);
+      return at.run(['backup', 'prod', '--mode', 'stale', ...options]);
     };
     const when = (_: string, path: string) => path.startsWith('/v1/status/leader');
     proxy.inject({ kind: 'answer', status: 200, body: '""' }, { when });
@@ -209,7 +209,7 @@ describe('Consul: over a faulty connection', function () {
       const { index = 0 } = (await save(adapter(), 'stale')).report.identity;
       for (let write = 0; write < index + 20; write++)
         await requestOk(ahead, 'PUT', '/v1/kv/a', write);
-      assert.equal((await backUp(ahead.address)).code, 0);
+      assert.equal((await backUp(ahead.address, '--new-cluster')).code, 0);
     } finally {
       await ahead.stop();
     }
