@@ -21,7 +21,7 @@ export function originOf({
 }
 
 /**
- * A cluster is another one if it has started anew, and lacks most objects of a type. Neither is enough alone: users
+ * A cluster is another one if it was set up again, and lacks most objects of a type. Neither is enough alone: users
  * delete keys, and restore backups on new servers.
  */
 export function isSameCluster(earlier: Origin, now: Origin): boolean | undefined {
