@@ -93,31 +93,16 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
     await workbench.screenshotsInThemes('nodes-backup');
   });
 
-  it('loses that worker, and accepts the proposed replacement', async () => {
-    await lost.kill();
-    for (const engine of [manager, spare]) await inVolume(engine, 'uploads', 'echo newer > file');
-    const readState = () =>
-      manager.docker('node', 'inspect', '-f', '{{.Status.State}}', lost.hostname);
-    await waitFor(
-      'the worker to be down',
-      async () => /down/.test(await readState()) || undefined,
-      {
-        timeoutMs: SLOW_MS,
-      },
-    );
+  async function planWithReplacement(): Promise<void> {
     await button('Restore…').click();
     const proposal = page().getByLabel(`Replacement for node ${lost.hostname}`);
     await proposal.waitFor({ timeout: SLOW_MS });
     await workbench.screenshotsInThemes('nodes-plan');
     await proposal.selectOption({ label: `${spare.hostname} (proposed)` });
-    const replace = button(`Replace What Differs on ${spare.hostname}`);
-    await replace.waitFor({ timeout: SLOW_MS });
-    await workbench.screenshotsInThemes('nodes-replace');
-    await replace.click();
-    await button('Replace What Differs').waitFor({ state: 'hidden', timeout: SLOW_MS });
-  });
+  }
 
-  it('restores, and reads the data in the service on the other worker', async () => {
+  /** Returns the title of the result. */
+  async function confirmRestore(): Promise<string> {
     await button('Restore…').click();
     await workbench.answerDialog('Restore prod');
     const result = page()
@@ -125,10 +110,41 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
       .first();
     await result.waitFor({ timeout: SLOW_MS });
     await workbench.screenshotsInThemes('nodes-result');
-    const title = (await result.innerText()).trim();
-    assert.equal(title, `Restored, except for volume/${manager.hostname}/uploads`);
+    return (await result.innerText()).trim();
+  }
+
+  it('loses that worker, and accepts the proposed replacement', async () => {
+    await lost.kill();
+    const readState = () =>
+      manager.docker('node', 'inspect', '-f', '{{.Status.State}}', lost.hostname);
+    const isDown = async () => /down/.test(await readState()) || undefined;
+    await waitFor('the worker to be down', isDown, { timeoutMs: SLOW_MS });
+    await planWithReplacement();
+    await page()
+      .getByRole('heading', { name: /Ready to restore/ })
+      .waitFor({ timeout: SLOW_MS });
+    assert.equal(await button('Replace What Differs').count(), 0);
+  });
+
+  it('restores, and reads the data in the service on the other worker', async () => {
+    assert.equal(await confirmRestore(), 'Restored');
     const task = await spare.docker('ps', '-q', '--filter', 'volume=orders');
     assert.equal(await spare.docker('exec', task.trim(), 'cat', '/orders/first'), 'paid\n');
+  });
+
+  it('replaces what differs on that worker, and keeps the newer data of the manager', async () => {
+    for (const engine of [manager, spare]) await inVolume(engine, 'uploads', 'echo newer > file');
+    await workbench.hideNotifications();
+    await workbench.runCommand('View: Close Editor');
+    await button('Find the files of orders').waitFor();
+    await planWithReplacement();
+    const replace = button(`Replace What Differs on ${spare.hostname}`);
+    await replace.waitFor({ timeout: SLOW_MS });
+    await workbench.screenshotsInThemes('nodes-replace');
+    await replace.click();
+    await button('Replace What Differs').waitFor({ state: 'hidden', timeout: SLOW_MS });
+
+    assert.equal(await confirmRestore(), `Restored, except for volume/${manager.hostname}/uploads`);
     assert.equal(await inVolume(spare, 'uploads', 'cat file'), 'saved\n');
     assert.equal(await inVolume(manager, 'uploads', 'cat file'), 'newer\n');
   });

@@ -210,5 +210,9 @@ describe('The pages about a swarm, with their commands as printed @repeatable', 
     assert.equal(await inTask(w3, 'cat /data/*'), 'saved\n');
     assert.equal(await inTask(w3, 'cat /data/*', 'blog_db'), 'saved\n');
     assert.equal(await inVolume(manager, 'uploads', 'cat file'), 'newest\n');
+
+    const [, lostId] = /^(\w+) +w3 +Down/m.exec(await onManager('node ls')) ?? assert.fail();
+    await onManager(`node rm ${lostId}`);
+    assert.match(await type('cluster-backup backup prod'), /Backed up/);
   });
 });
