@@ -32,7 +32,7 @@ describe('After a restore of data', () => {
 
   it('only the container that crashes is a problem, and a paused one is paused', async () => {
     await up(
-      `store: ${service(STORE)}`,
+      `store: ${service(STORE, `healthcheck: { test: 'true', interval: 200ms }`)}`,
       `app: ${service(`! rm /data/early || exit 1; ${IDLE}`, 'restart: always')}`,
       `job: ${service(`[ ! -e /data/torn ] || exit 0; ${IDLE}`)}`,
       `mailer: ${service(IDLE)}`,
@@ -82,7 +82,7 @@ describe('After a restore of data', () => {
   });
 
   it('containers have stopped together but in order, and a healthy one is not watched', async () => {
-    const settings = `healthcheck: { test: 'true', interval: 1s }, stop_signal: SIGTERM, stop_grace_period: 60s`;
+    const settings = `healthcheck: { test: 'true', interval: 3s }, stop_signal: SIGTERM, stop_grace_period: 60s`;
     const stopping = (steps: string, more = '') =>
       service(`trap "${steps}; exit" TERM; sleep 1000 & wait`, `${settings}, ${more}`);
     const meeting = (own: string, other: string) =>

@@ -49,7 +49,7 @@ export function readyPodsOf(workload: KubernetesObject): number {
 /**
  * Waits for workloads and claims as long as that can help, and returns those that are not ready.
  *
- * @param provesSteady a workload that becomes ready must also stay so for a while, unless its probes have passed
+ * @param provesSteady a workload that becomes ready must also stay so for a while: only briefly if its probes have passed
  *   and it has not failed before
  */
 export async function findNotReady<T extends Watched>(
@@ -64,6 +64,7 @@ export async function findNotReady<T extends Watched>(
   const steadyAt = new Map<T, number>();
   const recovered = new Set<T>();
   const failed = new Set<T>();
+  const unreadyAt = new Map<T, number>();
   let recoveredMs = 0;
   for (;;) {
     const { causes, probed } = await causesOf(cluster, all, hasNodes, provesSteady && clock.now());
@@ -75,10 +76,18 @@ export async function findNotReady<T extends Watched>(
     }
     for (const one of causes.keys())
       steadyAt.set(one, ms + (provesSteady && one.ref.resource !== CLAIMS ? STEADY_MS : 0));
-    for (const [watched, { seconds }] of causes) if (seconds < Infinity) failed.add(watched);
+    for (const [watched, { seconds }] of causes) {
+      unreadyAt.set(watched, ms);
+      if (seconds < Infinity) failed.add(watched);
+    }
     const isWorthWaiting = (one: T) => {
       const seconds = causes.get(one)?.seconds;
-      if (seconds === undefined && probed.has(one) && !failed.has(one)) return false;
+      const delayMs = failed.has(one) ? undefined : probed.get(one);
+      if (seconds === undefined && delayMs !== undefined) {
+        // A probe can pass before the program has read its files.
+        const unreadyMs = unreadyAt.get(one) ?? (one.hasJustStarted ? 0 : -Infinity);
+        return ms - unreadyMs + delayMs < AFTER_START_MS;
+      }
       if (seconds === undefined)
         return ms < (steadyAt.get(one) ?? (one.hasJustStarted ? AFTER_START_MS : 0));
       // Kubernetes doubles its pauses, so what has failed for want of another workload needs that long again.
@@ -109,7 +118,7 @@ async function causesOf<T extends Watched>(
     return known;
   };
   const causes = new Map<T, Cause>();
-  const probed = new Set<T>();
+  const probed = new Map<T, number | undefined>();
   for (const one of all) {
     const { ref, pods, enoughPods = Infinity, hadPods = false } = one;
     const object = found.get(pathOf(ref));
@@ -136,7 +145,7 @@ async function causesOf<T extends Watched>(
       const cause = restartCause(object, await around(one), now);
       // Kubernetes counts a pod as ready between two crashes.
       if (cause) add('just restarted', cause, readyPodsOf(object) - 1);
-      else if (hasProbes(object)) probed.add(one);
+      else probed.set(one, probeDelayMs(object));
     }
     if (readiness?.isReady !== false || valueAt(object, 'spec', 'replicas') === 0) continue;
     const surroundings = hasNodes ? await around(one) : undefined;
@@ -149,12 +158,15 @@ async function causesOf<T extends Watched>(
   return { causes, probed };
 }
 
-/** Without a probe, a container is ready as soon as it has a process. */
-function hasProbes(workload: KubernetesObject): boolean {
-  const containers = containersOf(workload);
-  const isProbed = (container: object) =>
-    'readinessProbe' in container || 'startupProbe' in container;
-  return containers.length > 0 && containers.every(isProbed);
+/** How long a ready workload has run at least. Undefined if a container has no probe. */
+function probeDelayMs(workload: KubernetesObject): number | undefined {
+  const probes = containersOf(workload).map(
+    (container) => valueAt(container, 'readinessProbe') ?? valueAt(container, 'startupProbe'),
+  );
+  if (probes.length === 0 || probes.includes(undefined)) return undefined;
+  return (
+    1000 * Math.min(...probes.map((probe) => Number(valueAt(probe, 'initialDelaySeconds') ?? 0)))
+  );
 }
 
 /** What the user may not list is empty. */

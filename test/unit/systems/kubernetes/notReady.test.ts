@@ -37,7 +37,7 @@ describe('A workload on a mock of Kubernetes', () => {
     assert.equal(cause?.isTolerated, false);
   });
 
-  it('is watched after its start only if a container has no probe', async () => {
+  it('is watched after its start unless each container has a delayed probe', async () => {
     const watch = (...containers: object[]) => {
       const deployment = {
         metadata: { name: 'db' },
@@ -54,7 +54,9 @@ describe('A workload on a mock of Kubernetes', () => {
       const context = { clock: { now: () => new Date() }, progress } as unknown as RunContext;
       return findNotReady(mockCluster, [watched], context, true);
     };
-    assert.equal((await watch({ readinessProbe: {} })).size, 0);
-    await assert.rejects(watch({ readinessProbe: {} }, {}), /It waits/);
+    const delayed = { readinessProbe: { initialDelaySeconds: 5 } };
+    assert.equal((await watch(delayed)).size, 0);
+    await assert.rejects(watch(delayed, {}), /It waits/);
+    await assert.rejects(watch({ readinessProbe: {} }), /It waits/);
   });
 });

@@ -32,6 +32,8 @@ interface Observation {
   state: 'running' | 'waiting' | 'unplaced' | 'idle' | 'crashed';
   /** `starting`, `healthy` or `unhealthy`. */
   health?: string | undefined;
+  /** Its health check can pass before it has read its files. */
+  isCheckedEarly?: boolean;
   /** A sentence about its failed health check. */
   failedCheck?: string | undefined;
   /** Changes with each start. */
@@ -43,7 +45,7 @@ interface Observation {
 interface Watch {
   id: string;
   look(): Promise<Observation>;
-  hasSign(health: Observation['health']): boolean;
+  hasSign(seen: Observation): boolean;
   steadyMs: number;
   wasUnhealthy: boolean;
   last?: Observation & { since: number };
@@ -79,7 +81,8 @@ export async function watchStarts(
       return {
         id,
         look: async () => observe(await reaching, id, signal),
-        hasSign: (health) => isNew && (health === 'healthy' || [...answered].some(isItsServer)),
+        hasSign: ({ health, isCheckedEarly }) =>
+          isNew && ((health === 'healthy' && !isCheckedEarly) || [...answered].some(isItsServer)),
         steadyMs,
         wasUnhealthy: wasUnhealthy.has(id),
       };
@@ -107,12 +110,13 @@ async function awaitAnswer(watch: Watch, signal: AbortSignal): Promise<RestoredA
   const began = performance.now();
   for (;;) {
     const { last, steadyMs, wasUnhealthy } = watch;
-    const { state, start, health, failedCheck, failure = last?.failure } = await watch.look();
+    const seen = await watch.look();
+    const { state, start, health, failedCheck, failure = last?.failure } = seen;
     const now = performance.now();
     if (state === 'idle') return undefined;
     const since = last?.state === state && last.start === start ? last.since : now;
     watch.last = { state, start, failure, since };
-    const firstStartMs = state === 'running' && watch.hasSign(health) ? 0 : steadyMs;
+    const firstStartMs = state === 'running' && watch.hasSign(seen) ? 0 : steadyMs;
     const missingMs = since + (failure === undefined ? firstStartMs : STEADY_MS.afterCrash) - now;
     const isSteady = missingMs <= 0;
     const isWell = health === undefined || health === 'healthy';
@@ -178,7 +182,8 @@ function observeContainer(container: unknown): Observation {
     const health = textAt(container, 'State', 'Health', 'Status') || undefined;
     const failedCheck = health === 'unhealthy' ? failedCheckText(container) : undefined;
     const start = textAt(container, 'State', 'StartedAt');
-    return { state: 'running', start, failure, health, failedCheck };
+    const isCheckedEarly = hasEarlyCheck(valueAt(container, 'Config'));
+    return { state: 'running', start, failure, health, failedCheck, isCheckedEarly };
   }
   if (!ExitCode) return { state: 'idle' };
   const failure = `It ended with exit code ${Number(ExitCode)}: see its log.`;
@@ -212,7 +217,16 @@ function observeTasks(tasks: Awaited<ReturnType<typeof listTasks>>): Observation
     start,
     failure,
     health: wanted.every(hasPassedCheck) ? 'healthy' : undefined,
+    isCheckedEarly: wanted.some((task) => hasEarlyCheck(valueAt(task, 'Spec', 'ContainerSpec'))),
   };
+}
+
+/** The first check comes after an interval. Intervals are in nanoseconds, and their defaults are long enough. */
+function hasEarlyCheck(settings: unknown): boolean {
+  return ['Interval', 'StartInterval'].some((field) => {
+    const ms = Number(valueAt(settings, 'Healthcheck', field)) / 1e6;
+    return ms > 0 && ms < STEADY_MS.onNewData;
+  });
 }
 
 /** A task does not show the check of its image. */

@@ -15,7 +15,7 @@ type Restored = Parameters<typeof askRestoredDatabases>[1];
 const context = { ...SILENT_RUN, log: { ...SILENT_RUN.log, error: () => undefined } };
 
 /** Watches a container that has crashed at the second look. Its PostgreSQL answers before the first. */
-async function watch(serverPid: number, container = 'db') {
+async function watch(serverPid: number, container = 'db', Healthcheck?: object) {
   const backup = serverBackupOf('postgres', {}, 'role\tprimary\n');
   backup.found.access.variables = { pid: serverPid };
   const tables = { [backup.id]: { place: SERVER_PLACE, tables: [] } };
@@ -26,7 +26,9 @@ async function watch(serverPid: number, container = 'db') {
   let looks = 0;
   const json = async () => {
     await new Promise(setImmediate);
-    return { State: ++looks === 1 ? { Status: 'running' } : { Status: 'exited', ExitCode: 1 } };
+    const running = { Status: 'running', Health: Healthcheck && { Status: 'healthy' } };
+    const State = ++looks === 1 ? running : { Status: 'exited', ExitCode: 1 };
+    return { State, Config: { Healthcheck } };
   };
   const mockDocker = {
     reach: () => Promise.resolve({ all: [{ node: 'node1', engine: { json } }] }),
@@ -51,6 +53,12 @@ describe('The watch after a restore, on a mock of an engine', () => {
 
   it('goes on if the database is not the main program of its container', async () => {
     assert.deepEqual(await watch(12), { works: 'no', looks: 2 });
+  });
+
+  it('ends at a passed health check, unless that comes right after the start', async () => {
+    assert.deepEqual(await watch(1, 'web', {}), { works: 'yes', looks: 1 });
+    for (const check of [{ Interval: 1e9 }, { Interval: 30e9, StartInterval: 5e8 }])
+      assert.deepEqual(await watch(1, 'web', check), { works: 'no', looks: 2 });
   });
 
   it('goes on for another container', async () => {
