@@ -97,7 +97,7 @@ function decideDetachedVolume({ service, path }: MountedBy, isSkipped: boolean):
 /** Explains why a volume counts as different, if its differences do not show that. */
 const STATE_REASONS: Partial<Record<VolumeState, string>> = {
   unknown: 'Its content was not compared, because it is large or can’t be read.',
-  restored: 'An earlier restore created this content. It has changed since, or was not compared.',
+  restored: 'Its content may have changed since an earlier restore.',
 };
 
 /** Decides on a volume that exists and differs from the backup. */
