@@ -54,6 +54,7 @@ export class ClusterRepositories implements Repositories {
   constructor(
     private readonly cluster: Cluster,
     private readonly state: string,
+    private readonly verifiesData = false,
   ) {
     this.backups = join(cluster.backupFolder.location, cluster.name);
   }
@@ -63,6 +64,10 @@ export class ClusterRepositories implements Repositories {
     const decryption =
       encryption.kind === 'passphrase' ? { passphrase: encryption.passphrase } : {};
     return new ClusterRepositories({ ...this.cluster, encryption, decryption }, this.state);
+  }
+
+  forSafetyBackup(): Repositories {
+    return new ClusterRepositories(this.cluster, this.state, true);
   }
 
   async assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void> {
@@ -158,7 +163,13 @@ export class ClusterRepositories implements Repositories {
     this.opened.add(ref.name);
     this.written.push(repository);
     const earlier = await this.contentsIn(ref, signal);
-    return new ResticNodeRepository(ref, earlier, repository, await newTag(place));
+    return new ResticNodeRepository(
+      ref,
+      earlier,
+      repository,
+      await newTag(place),
+      this.verifiesData,
+    );
   }
 
   /** The passphrase of a backup must also open its repository, so the password is stored again after a change. */

@@ -30,6 +30,14 @@ export function withStamps(address: string, listed: CopiedFile[]): Promise<Stamp
   });
 }
 
+/** As `Findings.listing`. */
+export function listingChecksum(
+  listed: readonly StampedFile[],
+  damaged: readonly string[],
+): string {
+  return stampOf([listed.map(({ stamp }) => stamp).sort(), damaged.toSorted()]);
+}
+
 export const namesOf = (files: readonly CopiedFile[]): string[] => files.map(({ name }) => name);
 
 /** Returns the IDs of those files that are in one of restic's folders. */

@@ -10,6 +10,8 @@ export interface Observations {
   existing?: string[] | undefined;
   /** The newest restorable backup, if the passphrase or key of this process does not open it. */
   unopened?: UnopenedBackup | undefined;
+  /** The ID of the newest restorable backup, if its repository has lost files that it may need. */
+  mayLackData?: string | undefined;
   /** Set until the user confirms the new cluster. */
   otherCluster?: OtherClusterCopy | undefined;
   /** The cluster was added from a location, and may still be empty. */

@@ -216,6 +216,8 @@ export interface NodeRepository {
 export interface Repositories {
   /** The same repositories, for a backup with another encryption than the cluster's. */
   withEncryption(encryption: EncryptionRequest): Repositories;
+  /** The same repositories, for a backup whose originals are about to be deleted. Saving then reads the data back. */
+  forSafetyBackup(): Repositories;
   /** Changes nothing. @throws `restic.*` if something is missing for an incremental backup */
   assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void>;
   /** As `NodeRepository.earlier`. Changes nothing. */

@@ -36,14 +36,19 @@ export function unreadDataReason(
     const oldest = Math.min(...unread.map(({ created }) => created));
     if (time <= oldest + FIRST_READING_MS + 2 * readingMs) return undefined;
   } else if (!wasRead) return undefined;
-  return {
-    code: 'dataUnread',
-    id: backup.id,
-    label: 'data not read',
-    text: `The data of the incremental backups ${wasRead ? `was last read at ${utcTimeText(lastRead)}` : 'was never read'}, so damage would not be noticed.`,
-    ...fixedBy(advise`Run ${commandPart({ type: 'verify', id: backup.id })}.`, {
-      type: 'verify',
-      id: backup.id,
-    }),
-  } as const;
+  const text = `The data of the incremental backups ${wasRead ? `was last read at ${utcTimeText(lastRead)}` : 'was never read'}, so damage would not be noticed.`;
+  return reasonToVerify(backup.id, 'data not read', text);
+}
+
+/** Only a verification can tell which backups need the lost files. */
+export function lostDataReason(id: string) {
+  const text =
+    'Files of the repository are missing or incomplete. The newest backup may need them.';
+  return reasonToVerify(id, 'data missing', text);
+}
+
+function reasonToVerify(id: string, label: string, text: string) {
+  const verify = { type: 'verify', id } as const;
+  const step = fixedBy(advise`Run ${commandPart(verify)}.`, verify);
+  return { code: 'dataUnread', id, label, text, ...step } as const;
 }

@@ -29,7 +29,7 @@ import {
 } from './platformReasons';
 import type { StorageKind } from '../time/interval';
 import { settingsOffReason } from './settingsOff';
-import { unreadDataReason } from './unreadData';
+import { lostDataReason, unreadDataReason } from './unreadData';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
@@ -159,6 +159,7 @@ export function verdictOf<B extends PolicyBackup>(
     other,
     ...list.unknown.filter(isOwnStorage).map((part) => unreadableReason(part, cluster)),
     ...lost,
+    observed.mayLackData === backup.id && lostDataReason(backup.id),
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
     other === undefined && (elsewhere ?? onlyCopyReason(backup, list, cluster, backUp)),
     unopenedReason(backup, observed),
@@ -174,7 +175,8 @@ export function verdictOf<B extends PolicyBackup>(
     // The next step of an overdue backup already asks for an agent.
     age ?? (!elsewhere && notRunningReason(list, cluster, now)),
     platformOverdueReason(list, cluster.name, now),
-    unreadDataReason(backup, list.backups, cluster.policy, now),
+    observed.mayLackData !== backup.id &&
+      unreadDataReason(backup, list.backups, cluster.policy, now),
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
     settingsOffReason(cluster.off),

@@ -1,3 +1,5 @@
+import { isRemote } from '../../core/copies/copyAddress';
+import { hasCode, rewordError } from '../../core/errors';
 import type { DataContent, RepositoryRef } from '../../core/model/incrementalData';
 import { isExact } from '../../core/incremental/parent';
 import { DATA_ROOT } from '../../core/ports';
@@ -15,6 +17,7 @@ import { untilCancelled } from '../../core/util/untilCancelled';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
 import { listEntries } from '../read/entries';
+import { readAllHere, readAllInHelper } from '../read/readAll';
 import type { Repository } from '../repository';
 import { listSnapshots } from '../storedFiles';
 import { BackupOutput } from './backupOutput';
@@ -32,6 +35,7 @@ export class ResticNodeRepository implements NodeRepository {
     readonly earlier: readonly DataContent[],
     private readonly repository: Repository,
     private readonly tag: string,
+    private readonly verifiesData = false,
   ) {}
 
   async save(shell: HelperShell, request: SaveRequest, context: RunContext) {
@@ -41,6 +45,7 @@ export class ResticNodeRepository implements NodeRepository {
     const output = await this.read(shell, { ...request, parent }, context);
     if (parent !== undefined && parent !== request.parent)
       await this.discard(parent, context.signal);
+    await this.verify(output, shell, context);
     const saved = await this.list(output, request, context);
     const inParent = this.earlier.filter(({ snapshot }) => snapshot === request.parent);
     // A parent can contain more than its backup names, and nothing is known about that.
@@ -63,6 +68,7 @@ export class ResticNodeRepository implements NodeRepository {
       untilCancelled(begin(), signal).then(readFiles).then(end);
     const exact = this.exactParentOf(request);
     const first = await read(exact, readsAhead ? undefined : inStop);
+    await this.verify(first, shell, context);
     const listing = this.list(first, request, context);
     if (!readsAhead) return listing;
 
@@ -79,6 +85,18 @@ export class ResticNodeRepository implements NodeRepository {
     for (const made of new Set([ahead.snapshot, parent, last.summary?.snapshot_id]))
       if (made !== undefined && made !== saved.snapshot) await this.discard(made, signal);
     return { ...saved, added: ahead.added + (last.summary?.data_added_packed ?? 0) };
+  }
+
+  /** restic does not read the earlier data that a snapshot reuses, so it would not notice damage. */
+  private async verify({ summary }: BackupOutput, shell: HelperShell, context: RunContext) {
+    if (!this.verifiesData || summary === undefined) return;
+    const { repository } = this;
+    const saved = { snapshot: summary.snapshot_id, path: DATA_ROOT };
+    context.progress({ phase: `Verifying the data of ${this.ref.node}` });
+    const reading = isRemote(repository.place.address)
+      ? readAllInHelper({ repository, shell }, saved, context)
+      : readAllHere(repository, saved, context.signal);
+    await reading.catch(adviseRetry);
   }
 
   /** Returns a snapshot that lacks some files of another. Undefined if there is none. */
@@ -151,6 +169,8 @@ export class ResticNodeRepository implements NodeRepository {
       output.read,
     );
     const saved = await this.readBack(output, path, { contents }, signal);
+    if (this.verifiesData)
+      await readAllHere(this.repository, { ...saved, path }, signal).catch(adviseRetry);
     const stored = saved.contents[0]?.bytes ?? 0;
     if (stored === sent) return saved;
     throw resticErrors.failed({ message: `restic stored ${stored} of ${sent} bytes of ${id}.` });
@@ -196,6 +216,14 @@ export class ResticNodeRepository implements NodeRepository {
     const flush = { began: flushedAt, ended: Date.parse(time) };
     return { snapshot, contents, problems, unread, flush, added: summary.data_added_packed };
   }
+}
+
+/** A failed backup looks for damage, and the next one repairs it. */
+function adviseRetry(error: unknown): never {
+  if (!hasCode(error, 'restic.failed')) throw error;
+  throw rewordError(error, () => ({
+    next: 'Try again: that repairs damaged data in the repository.',
+  }));
 }
 
 /** Any change counts for all folders above it. */

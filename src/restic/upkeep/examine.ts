@@ -13,7 +13,7 @@ import { duringPhase } from './commands';
 import { chooseFiles, readFiles, type Portion } from './readFiles';
 import { lastFindings, readTimes, type Findings } from './records';
 import { configChecksum, idsIn, isDamagedFile, listLasting } from '../storedFiles';
-import { namesOf, stampOf, withStamps, type StampedFile } from '../storedFiles';
+import { listingChecksum, namesOf, withStamps, type StampedFile } from '../storedFiles';
 
 const MAX_ATTEMPTS = 3;
 const MAX_ERRORS_LENGTH = 1 << 20;
@@ -208,7 +208,7 @@ class Examination {
   }
 
   private listing(): string {
-    return stampOf([this.listed.map(({ stamp }) => stamp).sort(), this.names(true).sort()]);
+    return listingChecksum(this.listed, this.names(true));
   }
 
   private now(): number {

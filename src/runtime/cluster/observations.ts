@@ -5,7 +5,7 @@ import { readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import type { LastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
-import { filesInFolder, isStored } from '../../core/backups/backup';
+import { filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -34,7 +34,7 @@ export async function readObservations(
 ): Promise<Observations> {
   const folder = join(cluster.backupFolder, cluster.name);
   const backup = newestRestorable(backups, cluster, now);
-  const [runners, last, other, takeover, lowSpace, failedWork] = await Promise.all([
+  const [runners, last, other, takeover, lowSpace, failedWork, mayLackData] = await Promise.all([
     cluster.policy?.schedules && readRunners(folder, now).catch(() => undefined),
     backup && readLastStatus(folder),
     readOtherCluster(folder).then(
@@ -44,6 +44,7 @@ export async function readObservations(
     readTakeover(folder).catch(() => undefined),
     findLowSpace(cluster, backups),
     readFailedWork(cluster, backups, now),
+    backup && idIfDataIsLost(backup).catch(() => undefined),
   ]);
   const otherCluster = other && locationsOf(cluster).includes(other.location) ? other : undefined;
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
@@ -60,8 +61,16 @@ export async function readObservations(
     madeElsewhere,
     lowSpace,
     failedWork,
+    mayLackData,
     existing: status?.existing,
   });
+}
+
+async function idIfDataIsLost(backup: Backup): Promise<string | undefined> {
+  const [file] = isStored(backup) ? filesInFolder(backup).filter(isUsableFile) : [];
+  if (file?.manifest.incremental === undefined) return undefined;
+  const { hasLostPacks } = await import('../../restic/upkeep/lostPacks');
+  return (await hasLostPacks(file, 'folder', new AbortController().signal)) ? backup.id : undefined;
 }
 
 async function readFailedWork(cluster: Cluster, backups: readonly Backup[], now: Date) {

@@ -148,7 +148,7 @@ describe('The work on a Docker engine', () => {
       images: 0,
       helpers: 1,
       runningHelpers: 1,
-      resticStarts: 5,
+      resticStarts: 6,
     });
     assert.doesNotMatch(String(commands), /--verbose/);
   });

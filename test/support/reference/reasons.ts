@@ -23,7 +23,7 @@ const VERDICT_REASONS: Record<Exclude<VerdictReason['code'], ProtectionCode>, st
   settingsOff: 'Settings for backups or copies are still off after a recovery',
   notOpened: 'The passphrase or private key on this machine does not open the backup, or is lost',
   keysChanged: 'A Vault was rekeyed after the backup',
-  dataUnread: 'The data of incremental backups was not verified in time',
+  dataUnread: 'The data of incremental backups was not verified in time, or since files were lost',
   copyDamaged: 'A copy is damaged, and was not made again',
   notCopied: 'A location has waited more than 6 hours for a copy',
   undelivered: 'A notification could not be delivered, and is waiting',

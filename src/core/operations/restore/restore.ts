@@ -283,7 +283,7 @@ export async function backUpWithFallback(
   };
   const inMode = (mode: string | undefined) =>
     backUpLocked(
-      { ...deps, encryption },
+      { ...deps, encryption, repositories: deps.repositories?.forSafetyBackup() },
       { ...choices, mode, origin: { kind: 'safety' } },
       { ...context, progress },
     );
@@ -308,6 +308,7 @@ async function assertSourceUnchanged(
   if (planFingerprint(sha256, plan.content, deps) === plan.fingerprint) return;
   throw coreErrors.planChanged({
     message: `${source.name} has changed since the plan was made. Nothing was changed.`,
+    next: 'Restore again, which verifies the backup and makes a new plan.',
   });
 }
 

@@ -1,6 +1,6 @@
-import { devNull } from 'node:os';
 import type { RunContext, UnpackRequest, WithShell } from '../../../core/ports';
-import { isHelpersBucket, readInHelper } from './helperRestore';
+import { readAllHere, readAllInHelper } from '../readAll';
+import { isHelpersBucket } from './helperRestore';
 import type { SavedEntries } from './savedEntries';
 
 /** As `DataReader.assertReadable`. Until the programs stop they can change any file, so all files may be needed. */
@@ -17,17 +17,11 @@ export async function assertReadable(
   const paths = await pathsToRead(saved, request, signal);
   if (request.isMounted === true || isHelpersBucket(repository)) {
     return withShell(async (shell) => {
-      for (const path of paths) {
-        const args = ['dump', '--target=/dev/null', snapshot, path];
-        await readInHelper({ repository, shell }, { purpose: 'read all files', args }, context);
-      }
+      for (const path of paths)
+        await readAllInHelper({ repository, shell }, { snapshot, path }, context);
     });
   }
-  // A pipe would allow for progress, but takes three times as long.
-  for (const path of paths) {
-    const args = ['dump', '--no-lock', `--target=${devNull}`, snapshot, path];
-    await repository.run(args, { purpose: 'read data from', signal });
-  }
+  for (const path of paths) await readAllHere(repository, { snapshot, path }, signal);
 }
 
 async function pathsToRead(saved: SavedEntries, request: UnpackRequest, signal: AbortSignal) {

@@ -63,6 +63,10 @@ export async function twoBackups(site: IncrementalSite) {
     state,
   });
   const open = async () => openRepository(ref.name, await site.readingOptions(), NEVER);
+  async function judge() {
+    const cluster = { name: 'prod', system: 'swarm', backupFolder: root, key: '' };
+    return verdictOf(await backupsOfCluster(cluster, 'ifNeeded', context), cluster, new Date());
+  }
   return {
     first,
     second,
@@ -92,11 +96,8 @@ export async function twoBackups(site: IncrementalSite) {
     /** Oldest first. */
     results: async () =>
       (await folder.list('prod')).map(({ manifest }) => manifest.verification?.result).reverse(),
-    async verdict() {
-      const cluster = { name: 'prod', system: 'swarm', backupFolder: root, key: '' };
-      return verdictOf(await backupsOfCluster(cluster, 'ifNeeded', context), cluster, new Date())
-        .state;
-    },
+    verdict: async () => (await judge()).state,
+    reasons: async () => (await judge()).reasons.map(({ label }) => label),
     async remove(
       { manifest }: MadeIncremental,
       more: { decryption?: DecryptionSecrets; discard?: (path: string) => Promise<void> },
@@ -111,3 +112,26 @@ export async function twoBackups(site: IncrementalSite) {
   };
 }
 export type TwoBackups = Awaited<ReturnType<typeof twoBackups>>;
+
+/** Rolls back to the first backup while the stored data of `new` is damaged, and then goes back. */
+export async function assertSafeRollback(site: IncrementalSite, two: TwoBackups): Promise<void> {
+  const readFiles = () => site.inVolume('data', 'md5sum *');
+  const restore = (id: string, safetyBackup: boolean) =>
+    site.fixture.restore({ ...two.first.ref, id }, site.cluster, {
+      safetyBackup,
+      choices: { conflict: 'replace' },
+    });
+  const before = await readFiles();
+  await assert.rejects(restore(two.first.ref.id, true), {
+    message: /^The safety backup failed, so nothing was changed/,
+    next: /^Try again/,
+  });
+  assert.equal(await readFiles(), before);
+
+  await restore(two.first.ref.id, true);
+  assert.doesNotMatch(await readFiles(), /new/);
+  const [safety] = await two.folder.list('prod');
+  assert.equal(safety?.manifest.origin.kind, 'safety');
+  await restore(safety.manifest.id, false);
+  assert.equal(await readFiles(), before);
+}

@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { withStore } from '../../../../src/restic/files';
 import { newTag } from '../../../../src/restic/upkeep/ownSnapshots';
 import { startMinio } from '../../../programs/storage/minio';
 import { forwardInto } from '../support/bucket';
 import { IncrementalSite, NEVER } from '../support/incrementalSite';
-import { decryption, IS_FULL_RUN, twoBackups, type TwoBackups } from '../support/upkeep';
+import {
+  assertSafeRollback,
+  decryption,
+  IS_FULL_RUN,
+  twoBackups,
+  type TwoBackups,
+} from '../support/upkeep';
 
 describe('the upkeep of a repository in a bucket', function () {
   this.timeout(300_000);
@@ -70,6 +77,7 @@ describe('the upkeep of a repository in a bucket', function () {
   it('finds damage and lost snapshots, and deletes what no backup needs', async () => {
     const { address } = two.place;
     await withStore(address, (store) => store.write(two.ofSecond.pack, 'cut', NEVER));
+    assert.equal(await two.verdict(), 'atRisk');
     assert.equal((await two.verify(two.second)).error?.code, 'restic.damaged');
     assert.deepEqual(await two.results(), ['ok', 'damaged']);
     if (IS_FULL_RUN) {
@@ -87,5 +95,14 @@ describe('the upkeep of a repository in a bucket', function () {
     assert.equal(await two.verdict(), 'notRestorable');
     await two.remove(two.first, {});
     assert.deepEqual(await two.list(''), []);
+  });
+
+  it('deletes no file whose safety backup reuses damaged data', async () => {
+    two = await twoBackups(site);
+    await withStore(two.place.address, async (store) => {
+      const { length } = await buffer(await store.read(two.ofSecond.pack, NEVER));
+      await store.write(two.ofSecond.pack, 'x'.repeat(length), NEVER);
+    });
+    await assertSafeRollback(site, two);
   });
 });

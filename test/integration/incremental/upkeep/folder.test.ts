@@ -12,7 +12,14 @@ import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import type { RunContext } from '../../../../src/core/ports';
 import { waitFor } from '../../../programs/wait';
 import { IncrementalSite, NEVER, type MadeIncremental } from '../support/incrementalSite';
-import { decryption, flipByte, IS_FULL_RUN, twoBackups, type TwoBackups } from '../support/upkeep';
+import {
+  assertSafeRollback,
+  decryption,
+  flipByte,
+  IS_FULL_RUN,
+  twoBackups,
+  type TwoBackups,
+} from '../support/upkeep';
 import { snapshotsAround } from '../support/snapshots';
 import { removeDeadLocks } from '../../../../src/restic/locks';
 import { markProcess } from '../../../../src/restic/processMarks';
@@ -121,6 +128,34 @@ describe('the upkeep of a repository in the backup folder', function () {
   it('stores the data of a lost pack again, without a verification', async () => {
     await rm(stored(two.ofSecond.pack));
     assert.ok(await site.read(await site.backUp(), 'volume/node1/data', 'new'));
+  });
+
+  it('is at risk while a pack is lost, until a verification names the damaged backups', async () => {
+    const away = join(site.fixture.folder, 'away');
+    await rename(stored(two.ofSecond.pack), away);
+    assert.deepEqual(await two.reasons(), ['data missing']);
+    await rename(away, stored(two.ofSecond.pack));
+    assert.deepEqual(await two.reasons(), []);
+    await rm(stored(two.ofSecond.pack));
+    await two.verify(two.second);
+    assert.deepEqual(await two.results(), ['ok', 'damaged']);
+    assert.ok(!(await two.reasons()).includes('data missing'));
+  });
+
+  it('is not at risk during a prune, or after a verification that needs no lost pack', async () => {
+    await two.remove(two.second, {});
+    await (await two.open()).run(['prune'], { purpose: 'prune', signal: NEVER });
+    assert.deepEqual(await two.reasons(), []);
+    // Now it looks like a user's own prune.
+    await rm(stored('unused.json'));
+    assert.deepEqual(await two.reasons(), ['data missing']);
+    await two.verify(two.first);
+    assert.deepEqual(await two.reasons(), []);
+  });
+
+  it('deletes no file whose safety backup reuses damaged data', async () => {
+    await flipByte(stored(two.ofSecond.pack));
+    await assertSafeRollback(site, two);
   });
 
   it('records the damage that stops restic from freeing space', async () => {
