@@ -32,7 +32,7 @@ describe('After a restore of data', () => {
 
   it('only the container that crashes is a problem, and a paused one is paused', async () => {
     await up(
-      `store: ${service(STORE, `healthcheck: { test: 'true', interval: 200ms }`)}`,
+      `store: ${service(STORE)}`,
       `app: ${service(`! rm /data/early || exit 1; ${IDLE}`, 'restart: always')}`,
       `job: ${service(`[ ! -e /data/torn ] || exit 0; ${IDLE}`)}`,
       `mailer: ${service(IDLE)}`,
@@ -51,6 +51,18 @@ describe('After a restore of data', () => {
     assert.equal(code, 4, out);
     assert.deepEqual(out.match(/"problem": "[^:]*/g), ['"problem": "It ended with exit code 2']);
     assert.equal(await docker('inspect', '-f', '{{.State.Status}}', 'shop-mailer-1'), 'paused\n');
+  });
+
+  it('a crash soon after a passed health check is a problem', async () => {
+    const script = `[ ! -e /data/torn ] || { until [ -e /dev/shm/checked ]; do sleep 0.1; done; sleep 1; exit 2; }; ${IDLE}`;
+    const check = `healthcheck: { test: 'sleep 3; touch /dev/shm/checked', interval: 1s }`;
+    await up(`store: ${service(script, check)}`);
+    await at.exec('shop-store-1', 'sleep 1; touch /data/torn');
+    const backup = await at.backUp();
+    await at.exec('shop-store-1', 'rm /data/torn');
+    const { code, out } = await at.tryRestore(backup, '--json', ...REPLACE);
+    assert.equal(code, 4, out);
+    assert.match(out, /It ended with exit code 2/);
   });
 
   it('a failed health check is a problem, unless it failed in the backup too', async () => {

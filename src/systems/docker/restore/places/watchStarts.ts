@@ -49,6 +49,8 @@ interface Watch {
   steadyMs: number;
   wasUnhealthy: boolean;
   last?: Observation & { since: number };
+  /** When it was last seen waiting for its health check. */
+  uncheckedAt?: number;
   answer?: RestoredAnswer | undefined;
 }
 
@@ -117,7 +119,10 @@ async function awaitAnswer(watch: Watch, signal: AbortSignal): Promise<RestoredA
     const since = last?.state === state && last.start === start ? last.since : now;
     watch.last = { state, start, failure, since };
     const firstStartMs = state === 'running' && watch.hasSign(seen) ? 0 : steadyMs;
-    const missingMs = since + (failure === undefined ? firstStartMs : STEADY_MS.afterCrash) - now;
+    if (health === 'starting') watch.uncheckedAt = now;
+    const readyAt = health === 'healthy' ? Math.max(since, watch.uncheckedAt ?? 0) : since;
+    const steadyAt = failure === undefined ? readyAt + firstStartMs : since + STEADY_MS.afterCrash;
+    const missingMs = steadyAt - now;
     const isSteady = missingMs <= 0;
     const isWell = health === undefined || health === 'healthy';
     if (isSteady && state === 'unplaced') return start ? unknown('A task has no node.') : undefined;
