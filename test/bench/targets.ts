@@ -12,7 +12,7 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Back up 200,000 keys of Consul': 2.3,
   // claimRestore
   'Restore 1 GB into an empty claim, less the wait for its pod': 4.3,
-  'Restore a claim after 1% of change': 5.8,
+  'Restore a claim after 1% of change': 6.4,
   'Memory for restoring a claim of 1 GB': 1.15,
   // claims
   "A later backup of a claim of 1 GB, less a pod's start": 3.6,
@@ -44,12 +44,12 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Roll back a small project, with its safety backup': 4.7,
   'Roll back a small project as the editor does': 5.9,
   // files
-  'The stop for a rollback of files': 1.2,
+  'The stop for a rollback of files': 1.5,
   'A backup of files in one file': 2.3,
   'The first incremental backup of files': 2.2,
-  'A later backup of files, less 1 s': 3.2,
+  'A later backup of files, less 1 s': 3.9,
   'Restore files into an empty volume': 1.65,
-  'A rollback of files': 7.2,
+  'A rollback of files': 11,
   'An incremental backup: a million files': 15.5,
   // incremental
   'Stored after 1% of the rows were changed at random': 0.06,

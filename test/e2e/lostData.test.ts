@@ -35,6 +35,6 @@ describe('A person whose repository has lost a file @repeatable', function () {
     await row.click();
     await workbench.answer(decryption.passphrase, { expect: 'assphrase' });
     await workbench.notification(/damaged/i);
-    await workbench.row(VIEW, /^prod(?!.*data missing).*damaged/);
+    await workbench.row(VIEW, /^prodBackup damaged/);
   });
 });
