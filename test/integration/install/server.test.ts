@@ -89,11 +89,13 @@ describe('The program on a server, with the documented commands', function () {
       ['cluster-backup'],
     );
     assert.deepEqual((await readdir(join(modules, 'cluster-backup'))).sort(), [
+      'CHANGELOG.md',
       'LICENSE',
       'README.md',
       'SECURITY.md',
       'dist',
       'docs',
+      'media',
       'package.json',
     ]);
     assert.match(await sh('cluster-backup create prod'), /^Backed up "prod"/m);
