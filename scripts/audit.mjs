@@ -21,7 +21,8 @@ try {
     join(folder, 'package-lock.json'),
     JSON.stringify({ lockfileVersion: 3, packages }),
   );
-  process.exitCode = runNpm('audit', '--prefix', folder, ...process.argv.slice(2));
+  // Offline, npm would report no vulnerabilities without having asked.
+  process.exitCode = runNpm('audit', '--no-offline', '--prefix', folder, ...process.argv.slice(2));
 } finally {
   rmSync(folder, { recursive: true });
 }

@@ -112,7 +112,7 @@ describe('The notices', function () {
     assert.ok((await read('dist/openpgp.cjs')) === (await read(OPENPGP)));
   });
 
-  it('are the list of packages that `npm run audit` asks about', async () => {
+  it('are the list of packages that `npm run audit` asks about, also if npm is set to offline', async () => {
     let asked: Record<string, string[]> = {};
     const registry = createServer((request, response) => {
       void text(request.pipe(createGunzip())).then((body) => {
@@ -133,9 +133,8 @@ describe('The notices', function () {
       address,
       '--noproxy=127.0.0.1',
     ];
-    await run('npm', args, { cwd: repositoryRoot, env: plainEnvironment() }).finally(() =>
-      registry.close(),
-    );
+    const env = { ...plainEnvironment(), npm_config_offline: 'true' };
+    await run('npm', args, { cwd: repositoryRoot, env }).finally(() => registry.close());
     const packages = Object.entries(asked).flatMap(([name, versions]) =>
       versions.map((version) => `${name} ${version}`),
     );
