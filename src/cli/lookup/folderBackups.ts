@@ -91,7 +91,12 @@ export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBacku
   // An unreadable backup folder may contain this backup, or another one with the same prefix.
   if (failure !== undefined && !isCertain) throw fromErrorInfo(failure);
   if (found !== undefined) {
-    await warnIfOnlyCopies(cli, found);
+    // The list of another machine's copies says nothing about the backup folder.
+    const { name } = found.list.cluster;
+    const namesake = lists.includes(found.list)
+      ? undefined
+      : lists.find(({ cluster }) => cluster.name === name);
+    await warnIfOnlyCopies(cli, { ...found, list: namesake ?? found.list });
     return found;
   }
   const unknown = lists.flatMap((list) => list.unknown);

@@ -56,7 +56,12 @@ export async function sortCopies(
   const hasEnded = ({ files }: Line) =>
     areAllOlder(files, isRecovered ? past : past.filter(namesMachine));
   // A renamed host has kept its backup folder, and earlier versions recorded no machine.
-  const mayBeOwn = ({ files }: Line) => files.some(isFromFolder) || !files.some(namesMachine);
+  const ownFolders = new Set([
+    ...folderIds,
+    ...linked.flatMap(({ manifest }) => manifest.vault ?? []),
+  ]);
+  const mayBeOwn = ({ files }: Line) =>
+    files.some(({ manifest }) => ownFolders.has(manifest.vault ?? '')) || !files.some(namesMachine);
   for (const file of filesOf(lines.filter(mayBeOwn).filter(hasEnded))) own.add(file);
 
   const linesWithout = (files: Set<BackupFile>) =>

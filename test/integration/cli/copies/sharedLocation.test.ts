@@ -79,6 +79,7 @@ describe('Two machines with the same cluster name and location', function () {
     const { out, err } = await web2.run(args, { KEY: PASSPHRASES.web1 });
     assert.match(out + err, /This is a backup of another machine, \S+@web1/);
     await site.engine.docker('volume', 'rm', 'data');
+    assert.doesNotMatch((out + err).replace(/\s+/g, ' '), /has no backups of/);
   });
 
   it('refills a lost backup folder with its own backups, also under a new host name', async () => {

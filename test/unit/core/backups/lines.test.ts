@@ -54,6 +54,13 @@ describe('The lines at a location', () => {
     assert.deepEqual(recoverableLines(copies).map(foldersOf), ['B', 'AX']);
   });
 
+  it("include the recovered folder's time on an earlier host, but not on a clone", async () => {
+    const moved = [copy('A', 1, web1), copy('A', 2, web2)];
+    const continues = ['A web2/00000000'];
+    assert.deepEqual(await seenBy(web3, moved, continues), ['AA', 'AA']);
+    assert.deepEqual(await seenBy(web3, [...moved, copy('A', 3, web1)], continues), ['A', 'A']);
+  });
+
   it("keep the copies of earlier versions, except those of another machine's folder", async () => {
     const copies = [copy('A', 1), copy('X', 2), copy('X', 3, web1)];
     assert.deepEqual(recoverableLines(copies).map(foldersOf), ['AXX']);
