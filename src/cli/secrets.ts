@@ -109,7 +109,7 @@ export function createSecretLookup(
       value = await (need.opens === undefined ? askSecret : askForPassphrase)(cli, need);
       if (value) cli.typedSecrets.set(purpose, value);
     }
-    if (!value) throw missingSecretError(cli, need, variable);
+    if (!value) throw missingSecretError(cli, need, variable, mayAsk);
     cli.out.maskSecret(value);
     return value;
   };
@@ -143,10 +143,12 @@ function missingSecretError(
   { terminal: { env, laptop } }: Cli,
   need: SecretNeed,
   variable: string,
+  mayAsk: boolean,
 ) {
   const state = env[variable] === undefined ? 'not set' : 'empty';
   const set = `Set ${variable}, or set ${variable}_FILE to the path of a file that contains the secret.`;
-  const enter = 'env' in need.reference ? '' : ' In a terminal, you can also enter it when asked.';
+  const enter =
+    'env' in need.reference || !mayAsk ? '' : ' In a terminal, you can also enter it when asked.';
   return configErrors.secretMissing({
     message: `The ${need.title} is missing: the environment variable ${variable} is ${state}.`,
     next: laptop ? STORE_SECRET : `${set}${enter}`,

@@ -88,6 +88,12 @@ describe('Secrets on the command line', () => {
     }
   });
 
+  it('are not promised a prompt by a command that never asks', async () => {
+    const { out, err } = await run(['status', 'prod', '--json'], withToken({ secret: 'my-token' }));
+    assert.match(out + err, /Set CLUSTER_BACKUP_SECRET_MY_TOKEN/);
+    assert.doesNotMatch(out + err, /when asked/);
+  });
+
   it('come from a file that a variable names, without surrounding whitespace', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-secrets-'));
     try {
