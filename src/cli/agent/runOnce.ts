@@ -36,8 +36,9 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
   const state = agent.state();
   if (state.noClusters !== undefined) log.warn(state.noClusters.message);
   const open = state.clusters.flatMap(({ openProblems = [], verdict }) =>
-    openProblems.map(({ kind, text }) => ({
+    openProblems.map(({ kind, text, next }) => ({
       kind,
+      next,
       isLogged: logged.some((message) => message.startsWith(text)),
       text:
         kind === 'verdictWorse' || kind === 'vanished'
@@ -46,7 +47,9 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
     })),
   );
   for (const { kind, text, isLogged } of open) if (WARNINGS.has(kind) && !isLogged) log.warn(text);
-  const failed = open.filter(({ kind }) => !WARNINGS.has(kind)).map(({ text }) => text);
+  const failed = open
+    .filter(({ kind }) => !WARNINGS.has(kind))
+    .map(({ text, next }) => (next ? `${text} ${next}` : text));
   const problems = [...failed, ...skippedWorkMessages(state), ...(hooks.undelivered?.() ?? [])];
   if (problems.length > 0) {
     throw agentErrors.runsFailed({

@@ -24,7 +24,9 @@ export interface OpenProblem {
   at: number;
   /** What it affects, such as the IDs of backups. */
   items: readonly string[];
-  /** A notification about it was under way, so the recipients may take it for open or for solved. */
+  /** The recipients of its notification. A hash, because an address may be a secret. */
+  sentTo?: string | undefined;
+  /** The recipients may take it for open or for solved: a notification was under way, or went to others. */
   isUnsure?: boolean | undefined;
 }
 

@@ -89,8 +89,11 @@ export class ClusterRunner {
     this.verdict = new VerdictTracker(() => this.cluster, deps, agent.track);
     this.memory = new ClusterMemory(() => this.cluster, deps, agent.waitFor);
     this.next = new NextBackup(agent.isOnce, this.memory);
-    this.openProblems = new OpenProblems(this.memory, deps.clock, (one) =>
-      this.announcementOf(one),
+    this.openProblems = new OpenProblems(
+      this.memory,
+      deps.clock,
+      (notice) => this.announcementOf(notice),
+      () => this.cluster.policy.notices ?? [],
     );
     this.notices = new ClusterNotifier(cluster.name, this.openProblems, this.memory, agent.isOnce);
     this.copyLosses = new CopyLossNotifier(cluster.name, this.openProblems);
@@ -198,7 +201,7 @@ export class ClusterRunner {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
-      openProblems: this.openProblems.all.map(([, { kind, text }]) => ({ kind, text })),
+      openProblems: this.openProblems.all.map(([, { kind, text, next }]) => ({ kind, text, next })),
       verdict: this.verdict.report,
       ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
         running,

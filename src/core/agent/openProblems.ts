@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import type { Hook } from '../config/hooks';
 import type { Clock } from '../ports';
 import type { Announcement, ClusterMemory, OpenProblem } from './clusterMemory';
 import type { AgentEvent } from './ports';
@@ -22,12 +24,16 @@ const STILL_OPEN: Readonly<Record<string, (items: readonly string[]) => string |
   hookFailed: (results) => (results.includes('done') ? 'a hook fails' : undefined),
 };
 
-/** A cluster's open problems, by key. Each is notified when it opens, when it affects more, and when it is solved. */
+/**
+ * A cluster's open problems, by key. Each is notified when it opens, when it affects more, when it is seen after the
+ * recipients have changed, and when it is solved.
+ */
 export class OpenProblems {
   constructor(
     private readonly memory: ClusterMemory,
     private readonly clock: Clock,
     private readonly announcementOf: (notice: ClusterNotice) => Announcement,
+    private readonly recipients: () => readonly Hook[],
   ) {}
 
   get all(): [string, OpenProblem][] {
@@ -38,7 +44,8 @@ export class OpenProblems {
 
   get(key: string): OpenProblem | undefined {
     const entry = this.memory.all.get(key);
-    return entry?.type === 'problem' ? entry : undefined;
+    if (entry?.type !== 'problem') return undefined;
+    return entry.sentTo === this.recipientsHash ? entry : { ...entry, isUnsure: true };
   }
 
   /** Returns those of the items that the recipients are not known to have heard of. */
@@ -68,6 +75,7 @@ export class OpenProblems {
       text,
       at,
       items,
+      sentTo: this.recipientsHash,
       ...defined({ cause, next: notice.error?.next }),
     } as const;
     if (isNews || before === undefined || before.isUnsure === true)
@@ -94,6 +102,10 @@ export class OpenProblems {
   /** Sends a notification about something that is over already. */
   tell(notice: ClusterNotice): void {
     this.memory.announce(this.announcementOf(notice));
+  }
+
+  private get recipientsHash(): string {
+    return hash('sha256', JSON.stringify(this.recipients()));
   }
 
   private recovery(text: string, solved: readonly string[]): ClusterNotice {

@@ -236,7 +236,7 @@ export interface AgentClusterState {
   /** Due work is still waiting, because another run had the cluster's lock. */
   locked?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** The problems that were notified, by this process or an earlier one, and are not solved. */
-  openProblems?: Pick<OpenProblem, 'kind' | 'text'>[];
+  openProblems?: Pick<OpenProblem, 'kind' | 'text' | 'next'>[];
   /** The runs since the agent started. An incomplete backup does not count as done. */
   runs: { done: number; incomplete: number; failed: number };
   failuresInARow: number;

@@ -20,6 +20,7 @@ const schema = z.object({
       next: z.string().optional(),
       at: z.number(),
       items: z.array(z.string()),
+      sentTo: z.string().optional(),
       isUnsure: z.boolean().optional(),
     }),
     z.object({

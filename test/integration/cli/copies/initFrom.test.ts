@@ -97,7 +97,7 @@ describe('init --from', function () {
     const at = await machine('new');
     assert.deepEqual((await addTo(at, ...OPEN)).off, ['policy.before']);
     const early = await at.run(['agent', '--once']);
-    assert.match(early.out + early.err, /is not restored yet/);
+    assert.match(early.out + early.err, /is not restored yet[^]*backup\s+prod"\s+once/);
     assert.deepEqual(await backupsIn(location), copies);
 
     await at.json(['restore', 'prod', '--yes']);

@@ -6,7 +6,14 @@ import type { MemoryEntry, MemoryStore } from '../../../../src/core/agent/cluste
 import { temporaryFolder } from '../../../programs/folders';
 
 const PROD = { key: 'vault/prod', name: 'prod', policy: {}, file: '/etc/a.jsonc' };
-const PROBLEM: MemoryEntry = { type: 'problem', kind: 'failed', text: 'No.', at: 1, items: ['x'] };
+const PROBLEM: MemoryEntry = {
+  type: 'problem',
+  kind: 'failed',
+  text: 'No.',
+  at: 1,
+  items: ['x'],
+  sentTo: 'a',
+};
 
 describe('what the agent stores in the state folder', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

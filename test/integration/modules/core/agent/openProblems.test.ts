@@ -130,6 +130,27 @@ describe('open problems', () => {
     });
   }
 
+  for (const [name, [kind, policy, cause]] of Object.entries(PROBLEMS)) {
+    it(`reach a recipient who was added after they began, once: ${name}`, async () => {
+      const world = worldWith(policy);
+      let isBroken = false;
+      cause(world, () => isBroken);
+      await cron(world);
+      isBroken = true;
+      const countAfterThreeHours = async () => {
+        for (let hour = 0; hour < 3; hour++) {
+          await world.clock.advance(HOUR);
+          await cron(world);
+        }
+        return kindsOf(world).filter((sent) => sent === kind).length;
+      };
+      assert.equal(await countAfterThreeHours(), 1);
+      for (const cluster of world.clusters)
+        cluster.policy = { ...policy, notices: [{ command: ['page'] }] };
+      assert.equal(await countAfterThreeHours(), 2);
+    });
+  }
+
   it('include a missed backup, which cron reports once', async () => {
     const world = worldWith(HOURLY);
     world.failsAlways = BROKEN;
