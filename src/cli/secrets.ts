@@ -186,7 +186,7 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
     const repeated = await promptHidden(
       cli,
       newest === undefined
-        ? 'Enter the new passphrase again: '
+        ? 'Enter the passphrase again: '
         : 'To use it as a new passphrase, enter it again. To correct it, press Enter: ',
     );
     if (repeated === typed) return typed;

@@ -162,7 +162,7 @@ describe('The command line as a process', function () {
       onTerminal(at, `cluster-backup ${args.join(' ')}`, answers);
     const secret: Answer = [/Passphrase for backups of cluster "prod": /, PASSPHRASE];
     // A new passphrase is typed twice.
-    const again: Answer = [/Enter the new passphrase again: /, PASSPHRASE];
+    const again: Answer = [/Enter the passphrase again: /, PASSPHRASE];
     const made = await typing(['create', 'prod'], [secret, again]);
     assert.equal(made.code, 0, made.text);
     assert.ok(!made.text.includes(PASSPHRASE));

@@ -176,7 +176,8 @@ async function confirm(cli: Cli, { name, file }: ClusterConfig, { yes }: InitOpt
 function showAdded(cli: Cli, { proposed, config }: RecoveredCluster, options: InitOptions): void {
   cli.out.text(`Added "${config.name}" to ${config.file}\n`);
   cli.out.note(`Its new backups are stored in ${config.backupFolder}`);
-  if (config.policy?.schedules?.length) cli.out.note('Its schedules wait until it is restored.');
+  if (config.policy?.schedules?.length)
+    cli.out.note('Its schedules wait until you restore it or back it up.');
   if (!canAsk(cli, options) || !hasSetupCommand(config)) noteSecrets(cli, config, proposed.system);
   const warning = offText(proposed.off);
   if (warning !== undefined) cli.out.alert(warning);
