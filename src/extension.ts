@@ -78,7 +78,12 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const focused = new FocusedRows(view);
   const reveal = async (entry: ClusterEntry) => {
     const node = tree.clusterNode(entry);
-    if (node !== undefined) await view.reveal(node, { select: true, focus: true, expand: true });
+    try {
+      if (node !== undefined) await view.reveal(node, { select: true, focus: true, expand: true });
+    } catch (error) {
+      // VS Code gives up if the tree is read again meanwhile. A setup or a recovery must still go on.
+      log.debug(String(error));
+    }
   };
   const baseServices = {
     context,

@@ -35,7 +35,7 @@ export interface Services {
   statusBar: StatusBar;
   /** Runs schedules in this window if the setting is on. */
   schedules: vscode.Disposable & { state: AgentState | undefined; isRunning: boolean };
-  /** Reveals a cluster in the *Clusters* view. */
+  /** Reveals a cluster in the *Clusters* view. Never rejects. */
   reveal: (entry: ClusterEntry) => Promise<void>;
   /** Returns the rows of the *Clusters* view that a key was pressed on. */
   focusedRows: () => readonly ClusterTreeNode[];

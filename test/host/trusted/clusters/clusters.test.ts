@@ -125,6 +125,14 @@ describe('Clusters in the editor @repeatable', function () {
     assert.match(ui.told.join(), /Added tried: .*\[Back Up Now\]/);
   });
 
+  it('are revealed without an error while the tree is being read again', async () => {
+    // A hidden view has no rows, so each call reads them, and cancels the other's reading.
+    await vscode.commands.executeCommand('workbench.view.explorer');
+    await configure(services, { clusters: { east: entry(), west: entry() } });
+    assert.equal(services.store.entries.length, 2);
+    await assert.doesNotReject(Promise.all(services.store.entries.map(services.reveal)));
+  });
+
   it('show an error row with the reason when they are not reachable', async () => {
     await configure(services, {
       clusters: { gone: entry({ address: 'unix:///nobody/consul.sock' }) },
