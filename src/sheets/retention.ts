@@ -56,13 +56,15 @@ export function retentionPolicyText({
 
 /** Builds a table of a platform's policy and backups for each kind of environment. */
 export function retentionSettingsTable({ kinds }: RetentionSettings): Table {
-  const rows = kinds.map(({ id, policy, isDefault, existing }) => {
+  const rows = kinds.map(({ id, policy, isDefault, isUnknown, existing }) => {
     const schedules = policy.schedules.map(({ interval, count }) => `${interval}=${count}`);
-    const limits = [schedules.join(' ') || 'none', policy.manualCount, policy.maxBackups];
+    const unset = isDefault ? 'default' : '-';
     const automated = existing?.filter((backup) => backup.automated).length ?? 0;
     const cells = [
       id,
-      ...limits.map((limit) => (isDefault ? 'unknown' : (limit ?? '-'))),
+      isUnknown ? 'unknown' : schedules.join(' ') || 'none',
+      policy.manualCount ?? unset,
+      policy.maxBackups ?? unset,
       existing ? `${automated} automated, ${existing.length - automated} manual` : 'unknown',
       isDefault ? 'default' : 'own',
     ];

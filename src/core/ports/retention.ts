@@ -14,8 +14,10 @@ export interface RetentionOfKind {
   title: string;
   /** The current policy. Empty if it is unknown. */
   policy: RetentionPolicy;
-  /** Nothing was ever set, so the platform's default applies, which it does not report. */
+  /** Nothing was ever set, so the platform's default applies. A limit that `policy` lacks is not reported. */
   isDefault: boolean;
+  /** The default depends on the project's plan, and is not reported. It can't be changed either. */
+  isUnknown?: true;
   /** The existing backups of this kind, newest first, for the preview. Absent if they could not be read. */
   existing?: RetainedBackup[];
 }

@@ -38,7 +38,7 @@ export async function planPlatformChange(
           ...warnings.map((warning) => `${warning.title}.`),
         ],
         [
-          `Until now: ${kind.isDefault ? 'the default of the platform.' : retentionPolicyText(kind.policy)}`,
+          `Until now: ${retentionPolicyText(kind.policy)}`,
           ...warnings.map(({ detail }) => detail),
           `This will be sent to the platform: ${line}`,
         ],

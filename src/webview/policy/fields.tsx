@@ -115,9 +115,10 @@ export function PolicyFields(props: Props) {
   );
 }
 
-function leadText({ isDefault, policy }: PolicySubject): string | undefined {
-  if (isDefault) return 'Default policy of the platform: unknown, because it is not reported.';
-  return policy && `Current policy: ${retentionPolicyText(policy)}`;
+function leadText({ isDefault, isUnknown, policy }: PolicySubject): string | undefined {
+  if (isUnknown) return 'The policy depends on the project’s plan, and is not reported.';
+  const title = isDefault ? 'Default policy of the platform' : 'Current policy';
+  return policy && `${title}: ${retentionPolicyText(policy)}`;
 }
 
 function PolicyFieldInput(props: Props & { line: PolicyField }) {

@@ -36,7 +36,7 @@ interface Props {
 const TOO_DENSE_TEXT =
   'The forecast does not support schedules with more than one backup per minute.';
 const NO_FORECAST_TEXT =
-  'There is no forecast, because the platform does not report how long it keeps backups. Enter a policy to see its effect.';
+  'There is no forecast, because the platform does not report how long it keeps backups.';
 
 /** Shows which backups will exist on each date. */
 export function Forecast(props: Props) {

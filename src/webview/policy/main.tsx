@@ -260,7 +260,7 @@ function buildPreview(
     ? spansFor([current, changed].filter(canDraw), from)
     : [];
   const policies = new Map<string, EditedPolicy>();
-  if (canDraw(current) && !subject.isDefault) policies.set('Current policy', current ?? {});
+  if (canDraw(current) && !subject.isUnknown) policies.set('Current policy', current ?? {});
   if (changed) policies.set('With the change', changed);
   const forecast = (
     <Forecast

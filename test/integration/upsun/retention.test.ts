@@ -95,7 +95,7 @@ describe('Upsun: the retention settings', function () {
     assert.deepEqual(
       kinds.map(({ id, policy, isDefault }) => [id, policy, isDefault]),
       [
-        ['production', { schedules: [] }, true],
+        ['production', daily(2), true],
         ['staging', { schedules: [] }, true],
         ['development', { schedules: [] }, true],
       ],
@@ -193,8 +193,8 @@ describe('Upsun: the retention settings', function () {
   }
 
   it('name in the plan the backups that will be deleted earlier, by environment', async () => {
-    const unknown = await plan('production', daily(1));
-    assert.ok(unknown.items.some(({ code }) => code === 'upsun.retentionUnknown'));
+    const fromDefault = await plan('production', daily(1));
+    assert.equal(codes(fromDefault)[0], 'warning upsun.retentionGoes');
     mockServer.project().settings.data_retention = {
       production: {
         max_backups: 40,
@@ -248,7 +248,7 @@ describe('Upsun: the retention settings', function () {
     await write(await plan('production', daily(5)));
     const again = await plan('production', daily(5));
     assert.deepEqual(codes(again), ['blocker upsun.retentionSame']);
-    assert.deepEqual(codes(await plan('staging', { schedules: [] })).slice(0, 1), [
+    assert.deepEqual(codes(await plan('production', { schedules: [] })).slice(0, 1), [
       'warning upsun.retentionNoSchedule',
     ]);
     assert.equal(patches().length, 1);
@@ -256,7 +256,11 @@ describe('Upsun: the retention settings', function () {
 
   it('are not sent if the platform does not allow changes', async () => {
     mockServer.project().capabilities.data_retention.enabled = false;
-    assert.match(String((await read()).editable), /does not allow/);
+    const settings = await read();
+    assert.match(String(settings.editable), /does not allow/);
+    // Such a project has the schedule of its plan.
+    assert.equal(production(settings)?.isUnknown, true);
+    assert.deepEqual(production(settings)?.policy, { schedules: [] });
     const planned = await plan('production', daily(7));
     assert.deepEqual(codes(planned), ['blocker upsun.retentionLocked']);
     await expectError(write(planned), 'core.badRetention');

@@ -110,6 +110,34 @@ describe('Upsun (mock): schedules and the verdict', function () {
     assert.match(text, /Nothing of shop is stored outside the platform/);
   });
 
+  it('shows the default policy, and keeps its daily backups when only a limit is set', async () => {
+    const { settings } = site.mockServer.project();
+    settings.data_retention = null;
+    add(3, { automated: true });
+    const others = structuredClone({ ...settings, data_retention: undefined });
+    const retention = async (...args: string[]) => {
+      const { code, text } = await cli(undefined, 'manage', 'retention', ...args);
+      assert.equal(code, 0, text);
+      return text;
+    };
+    assert.match(await retention('show', 'shop'), /^production +1d=2 .* default$/m);
+    assert.match(await retention('preview', 'shop'), /^Production: 2 daily\.$/m);
+    for (const kind of ['staging', 'production']) {
+      const text = await retention('set', 'shop', '--kind', kind, '--manual-count', '4', '--yes');
+      assert.doesNotMatch(text, /WARNING/);
+      assert.match((await cli(undefined, 'status')).text, /should make a backup every day/);
+    }
+    const stored = Object.entries(site.mockServer.project().settings.data_retention ?? {});
+    assert.deepEqual(
+      stored.map(([kind, { default_config: config }]) => [kind, config]),
+      [
+        ['staging', { manual_count: 4, schedule: [] }],
+        ['production', { manual_count: 4, schedule: [{ interval: '1d', count: 2 }] }],
+      ],
+    );
+    assert.deepEqual({ ...settings, data_retention: undefined }, others);
+  });
+
   it('calls the heartbeat after a backup on the platform', async () => {
     const { origin, counted, stop } = await startMockHeartbeats();
     const policy = { schedules: DAILY, heartbeat: `${origin}/shop` };

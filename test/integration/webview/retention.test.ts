@@ -204,7 +204,8 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     assert.equal(await staging.getAttribute('aria-selected'), 'true');
     assert.equal(await focused(), 'tab-staging');
     await screen.page.getByRole('tabpanel', { name: 'Staging' }).waitFor();
-    await screen.page.getByText('Default policy of the platform').waitFor();
+    await screen.page.getByText('Default policy of the platform: 2 daily').waitFor();
+    await screen.page.getByRole('listbox', { name: /^Current policy/ }).waitFor();
     await screen.page.keyboard.press('End');
     await screen.page.getByText('No schedule:').waitFor();
     await screen.page.getByText('could not be read').waitFor();

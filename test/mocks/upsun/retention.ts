@@ -10,11 +10,14 @@ interface PatchOfType {
 /** How a PATCH is merged. The platform's real behavior is unknown. */
 export type Merge = 'deep' | 'types' | 'whole';
 
-/** The defaults for an environment type that a PATCH names for the first time. */
-const DEFAULT_RETENTION: RetentionOfType = {
-  max_backups: 100,
-  default_config: { manual_count: 10, schedule: [{ interval: '1d', count: 2 }] },
-};
+/**
+ * The defaults for an environment type that a PATCH names for the first time. Only production has a schedule
+ * (platformsh-docs, sites/upsun/src/environments/backup.md). The limits are guessed.
+ */
+function defaultRetention(type: string): RetentionOfType {
+  const schedule = type === 'production' ? [{ interval: '1d', count: 2 }] : [];
+  return { max_backups: 100, default_config: { manual_count: 10, schedule } };
+}
 
 /**
  * Returns the retention settings after a PATCH.
@@ -29,7 +32,7 @@ export function mergeRetention(
   if (patch === null) return null;
   const next: Record<string, RetentionOfType> = merge === 'whole' ? {} : { ...now };
   for (const [type, given] of Object.entries(patch)) {
-    const before = merge === 'deep' ? (now?.[type] ?? DEFAULT_RETENTION) : DEFAULT_RETENTION;
+    const before = (merge === 'deep' ? now?.[type] : undefined) ?? defaultRetention(type);
     next[type] = {
       max_backups: given.max_backups ?? before.max_backups,
       default_config: { ...before.default_config, ...given.default_config },

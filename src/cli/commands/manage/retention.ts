@@ -152,9 +152,9 @@ function previewRetentionCommand(retention: Command, withCli: WithCli): void {
       const cluster = await resolveRetentionCluster(cli, name);
       const settings = await (await cli.operations()).retention({ cluster }, context);
       const kind = findRetentionKind(settings, options.kind);
-      if (kind.isDefault && !hasPolicyOptions(options)) {
+      if (kind.isUnknown && !hasPolicyOptions(options)) {
         throw cliErrors.usage({
-          message: `How long the platform keeps backups of ${kind.id} is unknown: no policy was set, and the platform does not report its default.`,
+          message: `How long the platform keeps backups of ${kind.id} is unknown: no policy was set, and the default depends on the project's plan.`,
           next: 'Add a policy to preview, e.g. --schedule 1d=7.',
         });
       }

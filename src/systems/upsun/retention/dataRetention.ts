@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { maybe } from '../api/apiSchemas';
-import type { RetentionPolicy, RetentionChange } from '../../../core/ports';
+import type { RetentionPolicy, RetentionChange, RetentionSchedule } from '../../../core/ports';
 
 // `data_retention` of a project's settings. Unknown fields are kept, and sent back unchanged.
 
@@ -38,19 +38,23 @@ export function environmentTypesOf(settings: DataRetention): { id: string; title
 }
 
 /**
- * Returns the policy of one environment type. It is empty if nothing was ever set: the platform then uses undisclosed
- * defaults of the project's plan.
+ * The API does not report the default. It is documented in platformsh-docs, sites/upsun/src/environments/backup.md,
+ * which names no default for the limits.
  */
+function defaultSchedulesOf(kind: string): RetentionSchedule[] {
+  return kind === 'production' ? [{ interval: '1d', count: 2 }] : [];
+}
+
+/** Returns the policy that applies to one environment type: what is set, and otherwise the default. */
 export function policyOf(
   settings: DataRetention,
   kind: string,
 ): { policy: RetentionPolicy; isDefault: boolean } {
   const set = settings?.[kind];
-  if (set === undefined) {
-    return { policy: { schedules: [] }, isDefault: true };
-  }
-  const { max_backups: maxBackups, default_config: config } = set;
-  const schedules = (config?.schedule ?? []).map(({ interval, count }) => ({ interval, count }));
+  const { max_backups: maxBackups, default_config: config } = set ?? {};
+  const schedules =
+    config?.schedule?.map(({ interval, count }) => ({ interval, count })) ??
+    defaultSchedulesOf(kind);
   const manualCount = config?.manual_count;
   return {
     policy: {
@@ -59,7 +63,7 @@ export function policyOf(
       // The meaning of 0 is not documented. Projects that do have backups report it.
       ...(maxBackups && { maxBackups }),
     },
-    isDefault: false,
+    isDefault: set === undefined,
   };
 }
 
@@ -84,7 +88,11 @@ export function applyRetentionChange(
       default_config: {
         ...config,
         ...defined({ manual_count: manual }),
-        schedule: schedules.map(({ interval, count }) => ({ interval, count })),
+        schedule: schedules.map(({ interval, count }) => ({
+          ...config?.schedule?.find((stored) => stored.interval === interval),
+          interval,
+          count,
+        })),
       },
     } as NonNullable<DataRetention>[string],
   };
@@ -124,8 +132,10 @@ function differenceText(path: string, sent: unknown, stored: unknown): string {
 export function sortKeysDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortKeysDeep);
   if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value).filter(([, one]) => one !== undefined);
+  const entries = Object.entries(value).filter(([, member]) => member !== undefined);
   return Object.fromEntries(
-    entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, one]) => [name, sortKeysDeep(one)]),
+    entries
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([name, member]) => [name, sortKeysDeep(member)]),
   );
 }

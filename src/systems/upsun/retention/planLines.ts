@@ -9,8 +9,7 @@ import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
 /** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {
   kind: string;
-  /** Undefined if the platform does not report the current policy. */
-  before: RetentionPolicy | undefined;
+  before: RetentionPolicy;
   after: RetentionPolicy;
   editable: true | string;
   /** Whether the change has no effect. */
@@ -26,7 +25,7 @@ const YEAR_MS = 366 * 86_400_000;
 
 /** Returns the plan lines for a change of the retention. */
 export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
-  const { kind, after, editable, same } = facts;
+  const { kind, before, after, editable, same } = facts;
   const items: PlanLine[] = [];
   if (editable !== true) {
     items.push(blocker('upsun.retentionLocked', editable));
@@ -43,7 +42,7 @@ export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
     const title = `Nothing would change: ${kind} already has these settings`;
     return [...items, blocker('upsun.retentionSame', title)];
   }
-  if (after.schedules.length === 0) {
+  if (before.schedules.length > 0 && after.schedules.length === 0) {
     const title = `No more automatic backups of ${kind} will be made`;
     items.push(warning('upsun.retentionNoSchedule', title));
   }
@@ -51,14 +50,8 @@ export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
 }
 
 function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFacts): PlanLine[] {
-  const unknown =
-    existing === undefined
-      ? 'they could not be read'
-      : before === undefined
-        ? 'the platform does not report how long it keeps them now'
-        : undefined;
-  if (existing === undefined || before === undefined) {
-    const title = `It is not known which backups of ${kind} will be deleted earlier: ${unknown ?? ''}`;
+  if (existing === undefined) {
+    const title = `It is not known which backups of ${kind} will be deleted earlier: they could not be read`;
     return [warning('upsun.retentionUnknown', title, undefined, { destructive: true })];
   }
   const time = { from: now, until: new Date(now.getTime() + YEAR_MS) };

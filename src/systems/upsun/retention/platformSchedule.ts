@@ -1,9 +1,6 @@
 import { compareIntervals, parseInterval } from '../../../core/time/interval';
 import type { Environment, ProjectSettings } from '../api/apiSchemas';
-import { retentionSchema } from './dataRetention';
-
-/** The API does not report the default. The vendor documents a daily backup of production. */
-const PRODUCTION_DEFAULT = '1d';
+import { policyOf, retentionSchema } from './dataRetention';
 
 /**
  * Returns the shortest interval at which the platform backs up an environment.
@@ -14,9 +11,8 @@ export function platformScheduleOf(
   settings: ProjectSettings | undefined,
   { type = '' }: Environment,
 ): string | undefined {
-  const schedules =
-    retentionSchema.safeParse(settings).data?.data_retention?.[type]?.default_config?.schedule;
-  if (schedules === undefined) return type === 'production' ? PRODUCTION_DEFAULT : undefined;
+  const stored = retentionSchema.safeParse(settings).data?.data_retention;
+  const { schedules } = policyOf(stored, type).policy;
   return schedules
     .flatMap(({ interval: text, count }) => {
       const interval = parseInterval(text, 'platform');

@@ -67,7 +67,7 @@ export class UpsunRetention implements HostedRetention {
     const after = applyRetentionChange(settings, change);
     const items = retentionPlanLines({
       kind: change.kind,
-      before: kind.isDefault ? undefined : kind.policy,
+      before: kind.policy,
       after: policyOf(after, change.kind).policy,
       editable: known.editable,
       same: findDifferences(after, settings ?? {}).length === 0,
@@ -143,10 +143,13 @@ export class UpsunRetention implements HostedRetention {
         return undefined;
       });
       const { policy, isDefault } = policyOf(settings, kind.id);
+      // A fixed plan has no settings, and the API does not report which of its schedules was bought.
+      const isUnknown = isDefault && editable !== true;
       return {
         ...kind,
         policy,
         isDefault,
+        ...(isUnknown && { policy: { schedules: [] }, isUnknown }),
         ...(existing && { existing: newestFirst(existing) }),
       };
     });

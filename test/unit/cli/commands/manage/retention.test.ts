@@ -70,7 +70,10 @@ describe('retention on the command line', () => {
     const { out, code, err } = await run(['retention', 'show', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^KIND +AUTOMATED +MANUAL +MAXIMUM +EXISTING +POLICY$/m);
-    assert.match(out, /^production +unknown +unknown +unknown +2 automated, 1 manual +default$/m);
+    assert.match(
+      out,
+      /^production +1d=2 +default +default +2 automated, 1 manual +default$/m,
+    );
     assert.match(out, /^staging +none +2 +5 +unknown +own$/m);
     const json = await run(['retention', 'show', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', ...settings });
@@ -125,7 +128,11 @@ describe('retention on the command line', () => {
   });
 
   it('refuses a preview if the platform does not report its policy', async () => {
-    const { code, err } = await run(['retention', 'preview', 'prod'], world());
+    const kinds = settings.kinds.map((kind) => ({ ...kind, isUnknown: true as const }));
+    const fixedPlan = world({}, { retention: () => Promise.resolve({ ...settings, kinds }) });
+    const shown = await run(['retention', 'show', 'prod'], fixedPlan);
+    assert.match(shown.out, /^production +unknown +default +default /m);
+    const { code, err } = await run(['retention', 'preview', 'prod'], fixedPlan);
     assert.equal(code, 2);
     assert.match(err, /no policy was set/);
   });
