@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { decodeTime } from 'ulid';
 import { backupFolderError } from '../host/fs/errors';
 import { makeFolder, shareContents } from '../host/fs/files';
 import { isUsableFile } from '../core/backups/backup';
@@ -17,6 +18,8 @@ import { assertResticInstalled } from './program';
 import { Repository } from './repository';
 import { ResticNodeRepository } from './save/nodeRepository';
 import type { Manifest } from '../core/model/model';
+import type { NodeRename } from '../core/model/inventory';
+import { namingBetween, renamedId } from '../core/model/nodeRenames';
 import { isPartialScope } from '../core/backups/policyBackup';
 import type { ReadingOptions } from './read/dataReader';
 import { review } from './upkeep/verifyData';
@@ -46,15 +49,16 @@ function failureOf(outcome: Parameters<Repositories['finish']>[0]): string | und
 export class ClusterRepositories implements Repositories {
   private readonly backups: string;
   /** The existing repositories that the running backup adds to. */
-  private readonly opened = new Set<string>();
+  private opened = new Set<string>();
   /** Those, and the new ones. */
-  private readonly written: Repository[] = [];
+  private written: Repository[] = [];
 
   /** @param state the user's state folder */
   constructor(
     private readonly cluster: Cluster,
     private readonly state: string,
     private readonly verifiesData = false,
+    private readonly renames: readonly NodeRename[] = [],
   ) {
     this.backups = join(cluster.backupFolder.location, cluster.name);
   }
@@ -68,6 +72,14 @@ export class ClusterRepositories implements Repositories {
 
   forSafetyBackup(): Repositories {
     return new ClusterRepositories(this.cluster, this.state, true);
+  }
+
+  withRenames(renames: readonly NodeRename[]): Repositories {
+    const renamed = new ClusterRepositories(this.cluster, this.state, this.verifiesData, renames);
+    // It works for the same backup, which this object finishes.
+    renamed.opened = this.opened;
+    renamed.written = this.written;
+    return renamed;
   }
 
   async assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void> {
@@ -144,9 +156,11 @@ export class ClusterRepositories implements Repositories {
   private async current(node: string, bucket: string | undefined) {
     for (const name of await listRepositories(this.backups)) {
       const record = await readRecord(this.backups, name);
-      if (record?.node !== node || record.retired === true) continue;
+      if (record === undefined || record.retired === true) continue;
+      const created = decodeTime(name.slice(name.lastIndexOf('-') + 1));
+      if (namingBetween(this.renames, created)(record.node) !== node) continue;
       const { version: _, retired: __, ...ref } = record;
-      if (ref.address === addressIn(bucket, name)) return ref;
+      if (ref.address === addressIn(bucket, name)) return { ...ref, node };
     }
     return undefined;
   }
@@ -216,7 +230,13 @@ export class ClusterRepositories implements Repositories {
     const names = new Set(stored.map(({ name }) => name));
     return (await backupFolder.list(cluster))
       .filter(isUsableFile)
-      .flatMap(({ manifest }) => manifest.incremental?.contents ?? [])
+      .flatMap(({ manifest: { incremental, created } }) => {
+        const naming = namingBetween(this.renames, Date.parse(created));
+        return (incremental?.contents ?? []).map((content) => ({
+          ...content,
+          id: renamedId(content.id, naming),
+        }));
+      })
       .filter(({ snapshot }) => names.has(`snapshots/${snapshot}`));
   }
 

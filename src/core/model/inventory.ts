@@ -99,6 +99,13 @@ const lossSchema = amountSchema.extend({
   left: count.optional(),
 });
 
+const nodeRenameSchema = z.object({
+  from: z.string(),
+  to: z.string(),
+  /** When the first backup with the new name was made. */
+  at: z.iso.datetime({ offset: true }),
+});
+
 /** What a cluster had when it was backed up, by IDs such as `volume/node1/data`. */
 export const inventorySchema = z.object({
   stored: z.record(z.string(), amountSchema),
@@ -115,6 +122,10 @@ export const inventorySchema = z.object({
   lost: z.array(lossSchema).optional(),
   /** The causes that the user has accepted. Each backup passes on those that still apply. */
   acknowledged: z.array(lackSchema.pick({ id: true, cause: true })).optional(),
+  /** The IDs of the nodes, by their names. */
+  nodes: z.record(z.string(), z.string()).optional(),
+  /** Oldest first. Each backup passes these on, and has today's names in all its IDs, also in `lost`. */
+  renames: z.array(nodeRenameSchema).optional(),
 });
 
 export type Inventory = z.infer<typeof inventorySchema>;
@@ -123,6 +134,7 @@ export type ServiceUse = z.infer<typeof serviceUseSchema>;
 export type SelectionRule = z.infer<typeof selectionRuleSchema>;
 export type Lack = z.infer<typeof lackSchema>;
 export type DatabaseEntry = z.infer<typeof databaseSchema>;
+export type NodeRename = z.infer<typeof nodeRenameSchema>;
 export type Loss = z.infer<typeof lossSchema>;
 
 /**
@@ -161,11 +173,28 @@ export type LackCause =
   | 'changedWhileRead'
   | 'unusedExclusion';
 
+export interface FoundNode {
+  name: string;
+  /** It stays when the node is renamed. Clones may share it. */
+  id?: string | undefined;
+  /** When it joined its swarm. */
+  joined?: string | undefined;
+  /** Another name than before is not taken for a rename. */
+  isInDoubt?: boolean;
+}
+
+/** All nodes of a cluster, also those that are down, and as many of their places as are known. */
+export interface FoundNodes {
+  nodes?: readonly FoundNode[];
+  stored: Record<string, Pick<Amount, 'instance'>>;
+}
+
 /** The part of an inventory that a cluster type reports. */
 export interface FoundInventory extends Pick<
   Inventory,
   'stored' | 'excluded' | 'selection' | 'databases' | 'nodeProblems'
 > {
+  nodes?: readonly FoundNode[];
   lacking?: (Lack & { cause: LackCause })[];
   /** Whether the configuration leaves something out, also if it no longer exists. */
   isExcluded(id: string): boolean;

@@ -1,5 +1,7 @@
 import { toErrorInfo } from '../errors';
 import type { Manifest } from '../model/model';
+import type { NodeRename } from '../model/inventory';
+import { namingBetween, renamesIn } from '../model/nodeRenames';
 import type { BackupRequest, RunContext, ClusterDependencies } from '../ports';
 
 type Cluster = Pick<ClusterDependencies, 'name' | 'definition' | 'backupFolder'>;
@@ -11,9 +13,13 @@ type Cluster = Pick<ClusterDependencies, 'name' | 'definition' | 'backupFolder'>
  * @param manifests newest first
  */
 export function knownFoldersOf(
-  manifests: readonly Pick<Manifest, 'folders'>[],
+  manifests: readonly Partial<Pick<Manifest, 'folders' | 'created' | 'inventory'>>[],
+  renames: readonly NodeRename[] = renamesIn(manifests),
 ): BackupRequest['knownFolders'] {
-  const all = manifests.toReversed().flatMap(({ folders = [] }) => folders);
+  const all = manifests.toReversed().flatMap(({ folders = [], created = '' }) => {
+    const naming = namingBetween(renames, Date.parse(created));
+    return folders.map((folder) => ({ ...folder, node: naming(folder.node) }));
+  });
   const newest = new Map(all.map((folder) => [`${folder.node}\0${folder.path}`, folder]));
   return newest.size === 0 ? undefined : [...newest.values()];
 }

@@ -6,19 +6,25 @@ import type { Repositories } from './repositories';
 import type { SnapshotReport, TablesByServer } from '../model/snapshot';
 import type { SnapshotChecker } from './checker';
 import type { Standstill } from './places';
-import type { FoundInventory, DatabaseEntry } from '../model/inventory';
+import type { FoundInventory, DatabaseEntry, FoundNodes } from '../model/inventory';
 
-/** The choices as an adapter gets them. */
-export interface BackupRequest extends BackupChoices {
-  mode: string;
-  /** The configured encryption, for a system that can encrypt by itself. */
-  encryption?: EncryptionRequest | undefined;
+/** What a backup takes from the earlier ones. */
+export interface EarlierFacts {
   /** The mounted folders as the cluster's recent backups found them. A folder that was included stays included. */
   knownFolders?: Manifest['folders'];
   /** The databases that the previous backup has noticed. Some show only while their files are read. */
   knownDatabases?: readonly DatabaseEntry[];
   /** Where an incremental backup stores its data. Without them, everything is in the stream. */
   repositories?: Repositories | undefined;
+}
+
+/** The choices as an adapter gets them. */
+export interface BackupRequest extends BackupChoices, EarlierFacts {
+  mode: string;
+  /** The configured encryption, for a system that can encrypt by itself. */
+  encryption?: EncryptionRequest | undefined;
+  /** Returns the facts with the names that these nodes have today. */
+  forNodes?: (found: FoundNodes) => EarlierFacts;
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
   purpose?: 'safety' | 'comparison';
   isScheduled?: boolean;

@@ -1,3 +1,4 @@
+import type { NodeRename } from '../model/inventory';
 import type { Readable } from 'node:stream';
 import type { DataContent, RepositoryRef } from '../model/incrementalData';
 import type { Space, Unknown } from './places';
@@ -218,6 +219,8 @@ export interface Repositories {
   withEncryption(encryption: EncryptionRequest): Repositories;
   /** The same repositories, for a backup whose originals are about to be deleted. Saving then reads the data back. */
   forSafetyBackup(): Repositories;
+  /** The same repositories, in which a renamed node goes on with its repository and its snapshots. */
+  withRenames(renames: readonly NodeRename[]): Repositories;
   /** Changes nothing. @throws `restic.*` if something is missing for an incremental backup */
   assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void>;
   /** As `NodeRepository.earlier`. Changes nothing. */

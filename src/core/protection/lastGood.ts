@@ -3,6 +3,7 @@ import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup'
 import { isProtection } from '../backups/restorable';
 import type { Inventory, Loss } from '../model/inventory';
 import { hasContents } from '../model/lossCauses';
+import { namingBetween, renamedId } from '../model/nodeRenames';
 
 type Inventoried<B> = B & { inventory: Inventory };
 
@@ -19,13 +20,17 @@ export function newestInventoried<B extends PolicyBackup>(
 export function lossesOf<B extends PolicyBackup>(
   backups: readonly B[],
 ): { loss: Loss; backup: B | undefined }[] {
-  const lost = newestInventoried(backups)?.inventory.lost ?? [];
+  const { lost = [], renames = [] } = newestInventoried(backups)?.inventory ?? {};
   if (lost.length === 0) return [];
   const candidates = backups
     .filter((one) => isProtection(one) && !one.imported)
     .filter((one) => isUsable(one) || one.intactCopy !== undefined)
     .sort(newerFirst);
-  return lost.map((loss) => ({ loss, backup: candidates.find((one) => contains(one, loss)) }));
+  return lost.map((loss) => {
+    const idIn = ({ created }: B) => renamedId(loss.id, namingBetween(renames, Infinity, created));
+    const backup = candidates.find((candidate) => contains(candidate, idIn(candidate), loss.at));
+    return { loss, backup };
+  });
 }
 
 /** Returns the backups that are the last to have something, with the IDs of these places. */
@@ -37,7 +42,7 @@ export function lastGoodOfPlaces<B extends PolicyBackup>(backups: readonly B[]):
   return places;
 }
 
-function contains(backup: PolicyBackup, { id, at }: Loss): boolean {
+function contains(backup: PolicyBackup, id: string, at: Loss['at']): boolean {
   if (!isDatedBy(backup, Date.parse(at))) return false;
   const { inventory, incomplete = [], part } = backup;
   const amount = inventory?.stored[id];

@@ -4,6 +4,7 @@ import type { FixAction } from '../fixAction';
 import { isDumpId, isInDump, pathInDump } from '../model/dumpId';
 import type { Inventory, Loss } from '../model/inventory';
 import type { Alarm } from '../model/lossCauses';
+import { renamedId, type NodeNaming } from '../model/nodeRenames';
 import { tablesCanBeLoaded } from '../model/tablePaths';
 import { placeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
@@ -60,6 +61,8 @@ const NEEDS_RESTORE: readonly Alarm[] = ['emptied', 'replaced', 'dropped', 'tabl
 export interface KeptLoss {
   loss: Loss;
   keptIn: string | undefined;
+  /** Returns the name that a node has in that backup. */
+  naming?: NodeNaming | undefined;
   /** What that backup has stored, if that is known. */
   stored?: Inventory['stored'] | undefined;
   /** There may be backups that could not be listed. */
@@ -179,10 +182,11 @@ function keptBackups(losses: readonly KeptLoss[]): string[] {
 }
 
 /** A database's ID is no path in a backup: it is restored from its dump, or with its server's files. */
-function pathOf({ loss: { id, place }, stored = {} }: KeptLoss): string {
-  if (place === undefined) return id;
+function pathOf({ loss, stored = {}, naming = (node) => node }: KeptLoss): string {
+  const id = renamedId(loss.id, naming);
+  if (loss.place === undefined) return id;
   const dumps = Object.keys(stored).filter(isDumpId);
-  return dumps.some((dump) => isInDump(id, dump)) ? pathInDump(id) : place;
+  return dumps.some((dump) => isInDump(id, dump)) ? pathInDump(id) : renamedId(loss.place, naming);
 }
 
 function restoreAdvice(

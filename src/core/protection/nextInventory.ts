@@ -9,6 +9,8 @@ import { lastRehearsalOf } from './dumpProof';
 import { findLosses } from './losses';
 import type { State } from './lossRules';
 import { withNormalLossesCleared } from './normalLosses';
+import { nextNodeIds, nextRenames, renamedAmount, renamedInventory } from './renamedNodes';
+import { namingBetween, renamedId, type NodeNaming } from '../model/nodeRenames';
 import { MAX_STORED } from './protection';
 import { UNDUMPED } from './reasons';
 import { isDumpId, isInDump } from '../model/dumpId';
@@ -28,6 +30,9 @@ type Earlier = Pick<
   | 'folders'
 > & { vault?: string | undefined };
 
+/** `isEstimated`: an older version has made it, without an inventory. */
+type Previous = Earlier & { inventory: Inventory; isEstimated: boolean };
+
 /**
  * Completes the inventory of a new backup with what the cluster has lost. That is decided now, because the backups in
  * between may be pruned, and a slow change would then look like a sudden one.
@@ -43,9 +48,13 @@ export function nextInventory(
     moves?: readonly MovedPlace[] | undefined;
   } = {},
 ): Inventory {
-  const compared = earlier.filter(isCompared);
-  const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
-  const { stored: before = {} } = previous?.inventory ?? {};
+  const saved = previousOf(earlier);
+  const renames = nextRenames(saved, found, made.created ?? '');
+  const namingSince = (time: string) => namingBetween(renames, Date.parse(time));
+  const inventoryOf = ({ inventory, created }: Earlier) =>
+    inventory && renames.length > 0 ? renamedInventory(inventory, namingSince(created)) : inventory;
+  const previous = saved?.isEstimated === false ? inventoryOf(saved) : undefined;
+  const { stored: before = {} } = previous ?? {};
   // The amount of a half-restored place or database says nothing about a loss.
   const isHalfRestored = (id: string) =>
     (made.halfRestored ?? []).some(
@@ -65,7 +74,7 @@ export function nextInventory(
     const field = found.unmatchedField?.(id);
     const selectorIn = ({ selection }: Pick<Inventory, 'selection'> = {}) =>
       selection?.find((rule) => rule.field === field)?.patterns.join();
-    return field !== undefined && selectorIn(previous?.inventory) === selectorIn(found);
+    return field !== undefined && selectorIn(saved?.inventory) === selectorIn(found);
   };
   const isUnread = (id: string) =>
     isPartialScope(made.scope) ||
@@ -74,8 +83,8 @@ export function nextInventory(
     found.isUnread?.(id) === true ||
     (!found.stored[id] && found.unseenUses?.(id) !== undefined) ||
     isMissedDump(id, found);
-  const rehearsals = compared.map((backup) => ({
-    inventory: backup.inventory,
+  const rehearsals = earlier.filter(isCompared).map((backup) => ({
+    inventory: found.lacking?.length ? inventoryOf(backup) : undefined,
     rehearsed: rehearsalOf(backup),
   }));
   const lacking = (found.lacking ?? []).map((lack) => ({
@@ -83,23 +92,24 @@ export function nextInventory(
     ...defined({ rehearsed: lastRehearsalOf(lack, rehearsals) }),
   }));
   const acknowledged = stillAcknowledged(
-    previous?.inventory ?? {},
+    previous ?? {},
     lacking,
     (id) => !found.stored[id] && isUnread(id),
   );
-  const states = [
-    ...(previous?.inventory?.lost ?? []),
-    ...(previous ? statesOf(previous, found) : []),
-  ];
+  const writes = (made.moves ?? []).map((write) => ({
+    ...write,
+    to: renamedId(write.to, namingSince(write.at)),
+  }));
+  const states = saved ? statesOf(saved, found, namingSince(saved.created), writes) : [];
   const wanted = states.filter(
     ({ id, place = id }) => !found.isExcluded(place) || isUnlabelled(place),
   );
   const losses = findLosses(wanted, {
     before,
-    beforeAt: previous?.created ?? '',
+    beforeAt: saved?.created ?? '',
     now: Object.fromEntries(amounts),
-    writes: made.moves ?? [],
-    hasUnknownWrites: previous?.vault !== undefined,
+    writes,
+    hasUnknownWrites: saved?.vault !== undefined,
     isUnread,
     isUnlabelled,
     nowAt: made.created,
@@ -119,12 +129,23 @@ export function nextInventory(
       selection: found.selection?.length ? found.selection : undefined,
       lost: lost.length > 0 ? withinLimit(lost) : undefined,
       acknowledged: acknowledged.length > 0 ? acknowledged : undefined,
+      nodes: nextNodeIds(previous?.nodes, found.nodes, lost),
+      renames: renames.length > 0 ? renames : undefined,
     }),
   };
 
   function rankOf(id: string): number {
     return Number(acknowledged.some((one) => one.id === id));
   }
+}
+
+/** Returns the backup that a new one is compared with. @param earlier newest first */
+export function previousOf(earlier: readonly Earlier[]): Previous | undefined {
+  const compared = earlier.filter(isCompared);
+  const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
+  if (previous === undefined) return undefined;
+  const { inventory = { stored: storedByOlderVersion(previous) } } = previous;
+  return { ...previous, inventory, isEstimated: previous.inventory === undefined };
 }
 
 /** Whether a backup was meant to have the whole cluster, or at least some of its parts. */
@@ -137,18 +158,36 @@ function isMissedDump(id: string, { stored, lacking = [] }: FoundInventory): boo
   return isDumpId(id) && !stored[id] && lacking.some(({ cause }) => UNDUMPED.includes(cause));
 }
 
-function statesOf(backup: Earlier, found: FoundInventory): State[] {
-  return Object.entries(backup.inventory?.stored ?? storedByOlderVersion(backup, found))
-    .filter(([, amount]) => hasContents(amount))
-    .filter(([id, { isTransient }]) => !isTransient || isMissedDump(id, found))
-    .map(([id, amount]) => ({ id, at: backup.created, of: backup.id, ...amount }));
+/** Returns the places that the previous backup has stored or was waiting for, with today's names of their nodes. */
+function statesOf(
+  { inventory, created, id: of, isEstimated, incremental }: Previous,
+  found: FoundInventory,
+  naming: NodeNaming,
+  writes: readonly MovedPlace[],
+): State[] {
+  // A restore may have brought a place to other disks, so its own record counts.
+  const wasMoved = ({ id, at }: State) =>
+    writes.some(
+      (write) => write.from === id && write.to !== id && Date.parse(write.at) > Date.parse(at),
+    );
+  const renamed = (state: State): State =>
+    wasMoved(state) ? state : { ...renamedAmount(state, naming), id: renamedId(state.id, naming) };
+  // Of a folder in an older backup in one file, only the name is known. So it counts if it is missing now.
+  const hasOnlyNames = isEstimated && incremental === undefined;
+  const stored = Object.entries(inventory.stored)
+    .map(([id, amount]) => renamed({ id, at: created, of, ...amount }))
+    .filter(hasContents)
+    .filter(({ id, isTransient }) => !isTransient || isMissedDump(id, found))
+    .filter(({ id }) => !hasOnlyNames || !found.stored[id]?.files);
+  return [...(inventory.lost ?? []).map(renamed), ...stored];
 }
 
-/** Of a folder in a backup in one file, only the name is known. So it counts if it is missing now. */
-function storedByOlderVersion(
-  { incremental, incomplete = [], folders = [], scope }: Earlier,
-  found: FoundInventory,
-): Inventory['stored'] {
+function storedByOlderVersion({
+  incremental,
+  incomplete = [],
+  folders = [],
+  scope,
+}: Earlier): Inventory['stored'] {
   const amounts: [string, Amount][] = incremental
     ? incremental.contents.map(({ id, files, links, bytes }) => [
         id,
@@ -156,8 +195,7 @@ function storedByOlderVersion(
       ])
     : folders
         .filter(({ undecided }) => undecided === undefined && !isPartialScope(scope))
-        .map(({ node, path }) => `folder/${node}${path}`)
-        .flatMap((id) => (found.stored[id]?.files ? [] : [[id, { files: 1, bytes: 0 }]]));
+        .map(({ node, path }) => [`folder/${node}${path}`, { files: 1, bytes: 0 }]);
   return Object.fromEntries(amounts.filter(([id]) => !incomplete.includes(id)));
 }
 

@@ -5,6 +5,7 @@ import { backupName, type PolicyBackup } from '../backups/policyBackup';
 import { lacksParts } from '../backups/restorable';
 import type { Amount, Inventory, Lack } from '../model/inventory';
 import { ALARMS, isAlarm } from '../model/lossCauses';
+import { namingBetween } from '../model/nodeRenames';
 import { missingObjectsText } from '../model/model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
@@ -147,8 +148,12 @@ export function reasonsOf(protection: readonly Protection[]): ProtectionReason[]
 export function inventoryReasons(backup: RehearsedBackup, name: string): ProtectionReason[] {
   const { inventory } = backup;
   if (inventory === undefined) return [];
-  const { lost = [], lacking = [] } = inventory;
-  const losses = lost.map((loss) => ({ loss, keptIn: loss.of }));
+  const { lost = [], lacking = [], renames = [] } = inventory;
+  const losses = lost.map((loss) => ({
+    loss,
+    keptIn: loss.of,
+    naming: namingBetween(renames, Infinity, Date.parse(loss.at)),
+  }));
   return reasonsOf([
     ...alarmingPlaces(losses, { name }, inventory),
     ...lackingPlaces(unprovedLacks(lacking, [backup]), inventory, { name }),
@@ -169,8 +174,10 @@ function lostPlaces(
   cluster: ProtectedCluster,
   { backup: { inventory }, hasUnlisted }: Judged,
 ): Protection[] {
+  const renames = newestInventoried(backups)?.inventory.renames ?? [];
   const losses = lossesOf(backups).map(({ loss, backup }) => ({
     loss,
+    naming: backup && namingBetween(renames, Infinity, backup.created),
     keptIn: backup?.id,
     stored: backup?.inventory?.stored,
     hasUnlisted,

@@ -4,7 +4,7 @@ import type { DatabaseEntry } from '../../model/inventory';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
-import { readKnownFolders, knownFoldersOf, readManifests } from '../../mountedFolders/knownFolders';
+import { readManifests } from '../../mountedFolders/knownFolders';
 import { labelProblem } from '../../model/model';
 import type {
   BackupFile,
@@ -39,6 +39,7 @@ import {
 } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
+import { earlierFacts } from './earlierFacts';
 import { writePlain, writePreEncrypted } from './writeContent';
 import { isCompared, nextInventory } from '../../protection/nextInventory';
 import { backupsOf } from '../../backups/backup';
@@ -117,15 +118,13 @@ export async function backUpLocked(
     return { hosted: await recordNewBackup(deps, made, { origin, at, listedBefore }, context) };
   }
   const earlier = await readManifests(deps, context);
-  const knownFolders = knownFoldersOf(earlier);
   // Runs once: when the adapter asks for it, or else before the backup is stored.
   let checked: Promise<void> | undefined;
   const checkCluster: RunOptions['checkCluster'] = (isSame) =>
     (checked ??= guardClusterChange(deps, isSame, options, context));
   const attempt = (knownDatabases: BackupRequest['knownDatabases'], isRepeated: boolean) => {
     const known = defined({
-      knownFolders,
-      knownDatabases,
+      ...earlierFacts(deps, earlier, context.clock, knownDatabases),
       purpose,
       isScheduled: options.origin?.kind === 'schedule' || undefined,
       newestComplete: () => newestCompleteOf(deps),
@@ -140,8 +139,7 @@ export async function backUpLocked(
       context,
     );
   };
-  const previous = earlier.find(({ inventory }) => inventory?.databases);
-  const making = attempt(previous?.inventory?.databases, false).catch((error: unknown) => {
+  const making = attempt(undefined, false).catch((error: unknown) => {
     if (!(error instanceof MissedPause)) throw error;
     context.log.info(error.message);
     return attempt(error.databases, true);
@@ -418,8 +416,8 @@ export async function planBackup(
   options: BackupChoices,
   context: RunContext,
 ): Promise<BackupPlan> {
-  const knownFolders = await readKnownFolders(deps, context);
-  const request = { ...toBackupRequest(deps, options), ...defined({ knownFolders }) };
+  const earlier = earlierFacts(deps, await readManifests(deps, context), context.clock);
+  const request = { ...toBackupRequest(deps, options), ...earlier };
   context.progress({ phase: 'Asking the cluster' });
   const { backupPlan } = deps.definition.capabilities;
   return (await backupPlan?.plan(deps.adapter.connections, request, context)) ?? { items: [] };

@@ -290,6 +290,8 @@ export const swarmManifestSchema = z.object({
     architecture: text.optional(),
     podman: z.boolean().optional(),
   }),
+  /** The IDs of all nodes in the swarm, or else of their engines, by their names. */
+  nodeIds: z.record(z.string(), text).optional(),
   /** Absent if the engine is not in a swarm. */
   swarm: z
     .object({

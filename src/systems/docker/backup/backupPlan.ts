@@ -50,7 +50,9 @@ import { checkClusterType } from '../swarm/withoutSwarm';
 import { sharedHostNameNotes } from '../cluster/nodeNames';
 import { isLeaderlessError } from '../cluster/nodes';
 import type { Omission } from '../objects/omissions';
-import { isPodman } from '../images/engineImages';
+import { nodeIdsOf } from '../../../core/protection/renamedNodes';
+import { findNodes, isRecentDocker } from '../inventory/foundNodes';
+import type { FoundNodes } from '../../../core/model/inventory';
 import { isOnThisMachine } from '../data/folders/machine';
 import { together } from '../../../core/util/together';
 
@@ -80,6 +82,7 @@ export interface BackupPlan extends Pick<
   /** Set if containers may be paused for SQLite files, also in a live backup. */
   pauseRules: PauseRules | undefined;
   engineOf: EngineOf;
+  nodes: Required<FoundNodes>;
   /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
   /** Docker 24 or later, which mounts a folder without the file systems below it, and reports when a volume was created. */
@@ -102,26 +105,29 @@ export interface BackupPlan extends Pick<
 /** Queries the engines and plans the backup. Throws if the request is impossible. */
 export async function planBackup(
   connections: DockerConnections,
-  request: BackupRequest & { mode: 'live' | 'consistent' },
+  requested: BackupRequest & { mode: 'live' | 'consistent' },
   context: RunContext,
 ): Promise<BackupPlan> {
   const { signal, log, clock } = context;
-  const { mode, scope } = request;
-  const incremental = incrementalPlanOf(connections, request);
-  const isSafety = request.purpose === 'safety';
-  if (!isSafety) await incremental?.repositories.assertReady(incremental.bucket, signal);
+  const { mode, scope, purpose } = requested;
+  const isSafety = purpose === 'safety';
+  const wanted = incrementalPlanOf(connections, requested);
+  if (!isSafety) await wanted?.repositories.assertReady(wanted.bucket, signal);
   const reached = await connections.reach(signal, log);
   // A restore deletes no image, and a comparison reads none.
-  const parts = requestedParts(scope).filter((part) => part !== 'images' || !request.purpose);
+  const parts = requestedParts(scope).filter((part) => part !== 'images' || !purpose);
   const secretsNeed = applicableEntries<string>([
-    (request.encryption?.kind ?? 'none') === 'none' && 'encryption',
+    (requested.encryption?.kind ?? 'none') === 'none' && 'encryption',
     connections.connection.secretValues !== true && 'secretValues',
   ]);
-  const addsSecrets = secretsNeed.length === 0 && !request.purpose && parts.includes('definitions');
+  const addsSecrets = secretsNeed.length === 0 && !purpose && parts.includes('definitions');
   const isDecided = [...parts, ...(scope?.declined ?? [])].includes('secrets');
   if (addsSecrets && !isDecided) parts.splice(1, 0, 'secrets');
   const notes: Note[] = await checkClusterType(connections, reached.main, signal);
   const objects = await readCluster(reached, parts, notes, signal);
+  const nodes = findNodes(reached, objects);
+  const request = { ...requested, ...requested.forNodes?.(nodes) };
+  const incremental = incrementalPlanOf(connections, request);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
   const only = scope?.only?.map(connections.folderNames.selectorOf);
   const chosen = resolveBackupScope(
@@ -206,8 +212,8 @@ export async function planBackup(
     (largeImages || databases ? images.length : 0);
   let isIncremental = incremental !== undefined && dataCount > 0;
   if (incremental !== undefined && isIncremental && isSafety) {
-    const nodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
-    const problem = await incrementalProblem(incremental, nodes, context);
+    const readNodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
+    const problem = await incrementalProblem(incremental, readNodes, context);
     if (problem !== undefined) notes.push(`This safety backup is not incremental. ${problem}`);
     isIncremental = problem === undefined;
   }
@@ -220,6 +226,7 @@ export async function planBackup(
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
       version: versionFor({ repositories: isIncremental, largeImages, orderedDumps }),
+      ...defined({ nodeIds: nodeIdsOf(nodes.nodes) }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
       ...defined({ only: chosen.only, countedTables: request.countedTables }),
@@ -252,6 +259,7 @@ export async function planBackup(
         ? (rules ?? (await readPauseRules(from)))
         : undefined,
     engineOf: engineLookupOf(from),
+    nodes,
     engines,
     recentEngines: new Map(
       reached.all
@@ -290,10 +298,6 @@ async function incrementalProblem(
 /** Empty parts are not listed in the manifest, so that released versions can read the backup. */
 function isEmptyPart(part: BackupPart, { manifest, images }: ServiceParts): boolean {
   return (part === 'dumps' && !manifest.dumps) || (part === 'images' && images.length === 0);
-}
-
-function isRecentDocker(on: NodeEngine): boolean {
-  return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 24;
 }
 
 /** Whether the backup would contain only volume settings, and so nothing that was requested. */

@@ -45,10 +45,7 @@ export async function inventoryOf(
   for (const [id, mount] of mounts) if (stored[id]) stored[id] = { ...stored[id], mount };
   for (const [id, inner] of local?.inner ?? [])
     if (stored[id]) stored[id] = { ...stored[id], inner };
-  for (const { id, kind, node = '', value } of plan.definitions) {
-    // In older engines, this time changes with the files.
-    const instance =
-      kind === 'volume' && plan.recentEngines.has(node) && textAt(value, 'CreatedAt');
+  for (const [id, { instance }] of Object.entries(plan.nodes.stored)) {
     if (instance && stored[id]) stored[id] = { ...stored[id], instance };
   }
   const data = manifest.left.filter(({ kind }) => ['volume', 'folder', 'node'].includes(kind));
@@ -56,6 +53,7 @@ export async function inventoryOf(
   const omitted = listOmissions(plan.omissions);
   return {
     stored,
+    nodes: plan.nodes.nodes,
     selection: selectionRulesOf(connection),
     excluded: [
       ...data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),

@@ -27,6 +27,7 @@ import {
   type ContentSize,
   type ContentSizes,
 } from '../data/pause/pauseLimit';
+import { findNodes } from '../inventory/foundNodes';
 import { readVolumeSizes } from '../inventory/volumes';
 
 /** The time limit for measuring volumes. It is short because the user is waiting for the plan. */
@@ -41,19 +42,21 @@ const VOLUME_SIZES_TIMEOUT_SECONDS = 5;
  */
 export async function planBackupNotices(
   connections: DockerConnections,
-  request: BackupRequest,
+  requested: BackupRequest,
   context: Pick<RunContext, 'signal' | 'log'>,
   timeoutSeconds = VOLUME_SIZES_TIMEOUT_SECONDS,
 ): Promise<BackupPlan> {
-  const { mode, scope } = request;
+  const { mode, scope } = requested;
   const { signal, log } = context;
   const parts = requestedParts(scope);
   // A Raft state on its own may be copied while the engine is stopped.
   if (parts.every((part) => part === 'raft')) return { items: [] };
-  const incremental = incrementalPlanOf(connections, request);
-  await incremental?.repositories.assertReady(incremental.bucket, signal);
+  const wanted = incrementalPlanOf(connections, requested);
+  await wanted?.repositories.assertReady(wanted.bucket, signal);
   const reached = await connections.reach(signal, log);
   const objects = await readCluster(reached, parts, [], signal);
+  const request = { ...requested, ...requested.forNodes?.(findNodes(reached, objects)) };
+  const incremental = incrementalPlanOf(connections, request);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
   const chosen = resolveBackupScope(cluster.definitions, scope);
   const { definitions, only } = chosen;

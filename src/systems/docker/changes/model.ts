@@ -50,6 +50,8 @@ export interface TargetNode {
   /** Host name. */
   name: string;
   id: string | undefined;
+  /** Only without a swarm. */
+  engineId?: string | undefined;
   role: string;
   labels: Readonly<Record<string, string>>;
   /** Whether its engine is connected, so that volumes can be restored on it. */

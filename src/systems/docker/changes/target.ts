@@ -5,6 +5,7 @@ import { definitionId, type Definition } from '../archive/layout';
 import type { ListedContainers } from '../inventory/readContainers';
 import { nameMapOf } from '../objects/portable';
 import type { NodeEngine, ReachedEngines } from '../cluster/engines';
+import { lastingIdOf } from '../cluster/nodeNames';
 import { engineNodeName, readDefinitions } from '../inventory/readDefinitions';
 import { isHelperContainer } from '../helperContainers/helperContainers';
 import { isUnnamedVolume } from '../inventory/unnamedVolumes';
@@ -109,9 +110,10 @@ function swarmNodes(
 
 /** Without a swarm, each engine counts as a node. */
 function standaloneNodes({ all }: ReachedEngines): TargetNode[] {
-  return all.map(({ node }) => ({
-    name: node,
+  return all.map((on) => ({
+    name: on.node,
     id: undefined,
+    engineId: lastingIdOf(on),
     role: 'manager',
     labels: {},
     reached: true,

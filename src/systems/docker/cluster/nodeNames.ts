@@ -1,5 +1,5 @@
 import { listText } from '../../../text/figures';
-import type { SwarmNode } from '../engine/apiSchemas';
+import type { EngineInfo, SwarmNode } from '../engine/apiSchemas';
 
 /**
  * Returns a unique name for each node ID, normally the host name. If nodes share a host name, e.g. after a machine
@@ -17,6 +17,11 @@ export function nodeNames(nodes: readonly SwarmNode[]): Map<string, string> {
     names.set(node.ID, name);
   }
   return names;
+}
+
+/** Returns the ID that a node keeps when it is renamed. Podman has none. */
+export function lastingIdOf({ info }: { info: EngineInfo }): string | undefined {
+  return 'BuildahVersion' in info ? undefined : info.Swarm?.NodeID || info.ID || undefined;
 }
 
 /** Returns a note for each host name that several nodes share, with the names that distinguish their volumes. */

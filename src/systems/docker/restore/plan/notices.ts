@@ -21,7 +21,12 @@ import {
 } from '../../changes/model';
 import { projectFileNotices } from '../../compose/files/decideFile';
 import { isMountedFileId } from '../../objects/mountedFiles';
-import { targetNodeFor, backupNodeNames, nodeRemovalText } from '../../changes/targetNode';
+import {
+  targetNodeFor,
+  backupNodeNames,
+  isRenamedNode,
+  nodeRemovalText,
+} from '../../changes/targetNode';
 import { replacementQuestions } from './replacementNodes';
 import { processorNotices } from './processorNotices';
 
@@ -37,7 +42,9 @@ function* nodeNotices(
     if (node !== undefined && node.name !== name) {
       yield info(
         'swarm.nodeMapped',
-        `The machine ${node.name} replaces the machine ${name}`,
+        isRenamedNode(name, input)
+          ? `The machine ${name} is now named ${node.name}`
+          : `The machine ${node.name} replaces the machine ${name}`,
         nodeRemovalText(name, input),
       );
     }

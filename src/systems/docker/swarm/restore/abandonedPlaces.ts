@@ -4,6 +4,7 @@ import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { blockedPlaces } from '../../../../core/model/restoreRecord';
 import type { Definition } from '../../archive/layout';
 import type { Planning, TargetNode } from '../../changes/model';
+import { isNodeUp } from '../../changes/targetNode';
 import { serviceVolumes } from '../../changes/placeIds';
 import { serviceStateOf } from '../../inventory/heldState';
 import { mountMatchesVolume } from '../../inventory/volumes';
@@ -27,7 +28,7 @@ export function movesFor(
   changes: readonly PlannedChange[],
   planning: Planning,
 ): ServiceMove[] | undefined {
-  const { records = [], nodes, definitions } = planning.target;
+  const { records = [], definitions } = planning.target;
   if (!blockedPlaces(records).has(id)) return undefined;
   const inPlace = changes.filter((change) => isActiveChange(change) && change.target === undefined);
   const written = planning.source.definitions.filter((saved) =>
@@ -36,8 +37,7 @@ export function movesFor(
   const place = written.find((saved) => saved.id === id);
   if (place?.node === undefined) return undefined;
   const node = planning.nodeFor(place.node);
-  const isUp = nodes.some(({ name, isDown }) => name === place.node && !isDown);
-  if (isUp || node === undefined) return undefined;
+  if (isNodeUp(place.node, planning) || node === undefined) return undefined;
   const held = records.flatMap(({ users }) => users).filter(({ places }) => places.includes(id));
   // A container stays on its node.
   if (!held.every(serviceStateOf)) return undefined;

@@ -7,12 +7,15 @@ import { definitionId, type Definition } from '../../archive/layout';
 import { shortListText } from '../../changes/decideNetwork';
 import { expectedService } from '../../changes/expectedState';
 import type { Planning, TargetNode } from '../../changes/model';
-import { isReplacedByNamesake } from '../../changes/targetNode';
+import { isNodeUp, isRenamedNode, isReplacedByNamesake } from '../../changes/targetNode';
 import { modeText } from '../../objects/serviceMode';
 import { movesFor, type ServiceMove } from './abandonedPlaces';
 import { allowedNodes, matchingNodes, withConstraints, withTargetHostName } from './constraints';
 import { placementConstraints } from '../../objects/nodeConstraints';
 import { keptServices, placingMountsOf, replicasOf, type NodePlace } from './localData';
+
+const NODE_TEMPLATE = /\{\{\s*\.Node\./;
+const HOST_NAME_TEMPLATE = /\{\{\s*\.Node\.Hostname/;
 
 /** Empty if the tasks find their data wherever they start. */
 interface Placement {
@@ -60,9 +63,11 @@ export function placeService(service: Definition, planning: Planning): PlacedSer
 function findPlacement(service: Definition, spec: JsonObject, planning: Planning): Placement {
   if (planning.target.nodes.length < 2) return {};
   const mounts = placingMountsOf(service, planning);
-  const ofOldNode = mounts.find(
-    ({ name, places }) =>
-      /\{\{\s*\.Node\./.test(name) && places.some(({ saved, node }) => saved.node !== node.name),
+  const ofOldNode = mounts.find(({ name, places }) =>
+    places.some(({ saved: { node: savedNode = '' }, node }) => {
+      const changed = isRenamedNode(savedNode, planning) ? HOST_NAME_TEMPLATE : NODE_TEMPLATE;
+      return savedNode !== node.name && changed.test(name);
+    }),
   );
   if (ofOldNode !== undefined)
     return {
@@ -151,7 +156,7 @@ export function getsDataOnReplacement(service: Definition, planning: Planning): 
   const places = placingMountsOf(service, planning).flatMap((mount) => mount.places);
   return places.some(({ saved }) => {
     const change = planning.changeOf(saved.id);
-    const isUp = planning.target.nodes.some(({ name, isDown }) => name === saved.node && !isDown);
+    const isUp = isNodeUp(saved.node ?? '', planning);
     const isLost = !isUp || isReplacedByNamesake(saved.node ?? '', planning);
     return isLost && change !== undefined && isActiveChange(change);
   });
