@@ -28,6 +28,7 @@ export function nextRenames(
   const objects = objectsByNode(stored);
   const current = nodes.map((node) => ({
     ...node,
+    id: node.id ?? (node.isInDoubt ? ids[node.name] : undefined),
     objects: objects.get(node.name) ?? new Map<string, undefined>(),
   }));
   // A wrong guess hides no loss, because the contents are compared as for a replacement with the same name.
