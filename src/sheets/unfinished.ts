@@ -1,7 +1,7 @@
 import type { Way } from '../runtime/messages/planMessages';
 import { distinct } from '../core/operations/replace/marks';
 import type { AnyPlan } from '../core/model/plan';
-import type { UnfinishedRestore, WayOut } from '../core/model/restoreRecord';
+import { needsWayOut, type UnfinishedRestore, type WayOut } from '../core/model/restoreRecord';
 import { applicableEntries } from '../core/model/sheet';
 
 /** The code of the cluster's problem, and of the verdict's reason. */
@@ -12,10 +12,6 @@ export function stepsOf(all: readonly UnfinishedRestore[], direction: 'finish' |
   const ordered = direction === 'back' ? all.toReversed() : all;
   // A crash can leave two records of one restore.
   return distinct(ordered.flatMap((one) => one[direction]));
-}
-
-export function isHalfRestored(all: readonly UnfinishedRestore[]): boolean {
-  return all.some(({ halfRestored }) => halfRestored.length > 0);
 }
 
 /** Whether a step can be left out, for example because an earlier attempt has completed it. */
@@ -31,7 +27,7 @@ export const KEEP_RISK =
 /** The editor's buttons for the ways out that exist, the usual one first. */
 export function wayButtons(all: readonly UnfinishedRestore[]): { way: Way; title: string }[] {
   if (all.length === 0) return [];
-  if (!isHalfRestored(all)) return [{ way: 'keep', title: 'Start Programs' }];
+  if (!needsWayOut(all)) return [{ way: 'keep', title: 'Start Programs' }];
   return applicableEntries<{ way: Way; title: string }>([
     stepsOf(all, 'finish').length > 0 && { way: 'finish', title: 'Finish Restore…' },
     stepsOf(all, 'back').length > 0 && { way: 'back', title: 'Go Back…' },
@@ -41,7 +37,7 @@ export function wayButtons(all: readonly UnfinishedRestore[]): { way: Way; title
 
 /** Explains these buttons. */
 export function waysAdvice(all: readonly UnfinishedRestore[]): string {
-  if (!isHalfRestored(all)) return 'No data is half restored, so the programs can be started.';
+  if (!needsWayOut(all)) return 'No data is half restored, so the programs can be started.';
   const finish =
     stepsOf(all, 'finish').length > 0 ? 'Finish the restore' : 'Restore this data again';
   return stepsOf(all, 'back').length > 0

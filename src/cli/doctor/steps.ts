@@ -1,10 +1,9 @@
 import type { ClusterConfig } from '../../core/config/parse';
 import { PERMISSIONS } from '../../core/config/permissions';
 import { commandArguments, type FixAction } from '../../core/fixAction';
-import type { UnfinishedRestore } from '../../core/model/restoreRecord';
+import { needsWayOut, type UnfinishedRestore } from '../../core/model/restoreRecord';
 import { applicableEntries } from '../../core/model/sheet';
 import type { Recovery } from '../../core/ports';
-import { isHalfRestored } from '../../sheets/unfinished';
 
 /** The actions that `repair` can run. The others need a person. */
 const STEP_TITLES = {
@@ -65,7 +64,7 @@ export function stepsFor(config: ClusterConfig, fixes: readonly FixAction[]): St
 export function wayOutSteps(cluster: string, all: readonly UnfinishedRestore[]): Step[] {
   const keep = stepFor(cluster, { type: 'keep' });
   const cleanUp = stepFor(cluster, { type: 'cleanUp' });
-  if (!isHalfRestored(all)) return [all.some(({ mayBeRunning }) => mayBeRunning) ? keep : cleanUp];
+  if (!needsWayOut(all)) return [all.some(({ mayBeRunning }) => mayBeRunning) ? keep : cleanUp];
   return applicableEntries([
     all.some(({ finish }) => finish.length > 0) && stepFor(cluster, { type: 'finish' }),
     all.some(({ back }) => back.length > 0) && stepFor(cluster, { type: 'goBack' }),

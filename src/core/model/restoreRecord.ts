@@ -33,6 +33,8 @@ const markSchema = z.object({
   paths: texts.optional(),
   /** A safety backup has its previous state. */
   isSaved: z.boolean().optional(),
+  /** Nothing was written to it, and finishing keeps any files that it has. It may be empty, so its users wait. */
+  isUnseen: z.boolean().optional(),
   /** Equal for places that are used together. */
   group: text.optional(),
   /** It is about one database of a server, or about a load that needs its server. So it keeps no program stopped. */
@@ -82,6 +84,8 @@ export type RestoreRecord = z.infer<typeof restoreRecordSchema>;
 export interface UnfinishedRestore {
   since: string;
   halfRestored: string[];
+  /** The places that are filled only if they turn out to be empty. Absent if there are none. */
+  unseen?: string[];
   /** Some of `halfRestored`. */
   progress?: RestoreRecord['progress'];
   stopped: string[];
@@ -98,6 +102,19 @@ type Marked = readonly Pick<RestoreRecord, 'marks'>[];
 export function markedPlaces(records: Marked): Set<string> {
   const marks = records.flatMap((record) => record.marks);
   return new Set(marks.flatMap(({ id, storedIn = [] }) => [id, ...storedIn]));
+}
+
+/** The places whose only marks have `isUnseen`. */
+export function unseenPlaces(records: Marked): Set<string> {
+  const marks = records.flatMap((record) => record.marks);
+  const unseen = new Set(marks.map(({ id }) => id));
+  for (const { id, isUnseen } of marks) if (!isUnseen) unseen.delete(id);
+  return unseen;
+}
+
+/** Whether the user has to finish, go back or keep the files. Otherwise programs are only left stopped. */
+export function needsWayOut(all: readonly UnfinishedRestore[]): boolean {
+  return all.some(({ halfRestored, unseen = [] }) => halfRestored.length + unseen.length > 0);
 }
 
 /** The marked places on which no program may start. */

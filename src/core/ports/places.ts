@@ -33,6 +33,8 @@ export interface Place {
   supersedes?: string | undefined;
   /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
   isReplaced: boolean;
+  /** Its storage may have files, but can be looked at only after the restore has created its volume or claim. */
+  isUnseen?: boolean | undefined;
   /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */
   savedAs?: string | undefined;
   /** Names what will use it, for programs that do not exist yet. Places that share a name or a user belong together. */
@@ -123,10 +125,12 @@ export interface PlaceWrite {
 
 /** What an adapter gets to write data with. The users are held by then, and the safety backup is complete. */
 export interface Replacement {
-  /** Call it before the first change to a place. @throws `core.placeHasFiles`, `core.placeInUse` */
+  /**
+   * Call it before the first change to a place. For an unseen place, call it again when its storage can be looked at.
+   *
+   * @throws `core.placeInUse`; `core.placeHasFiles`, after which no other place waits for it, unless "replace" was chosen
+   */
   begin(place: string, access: PlaceAccess): Promise<PlaceWrite>;
-  /** The place keeps its files on purpose, so the places that belong with it do not wait for it. */
-  skip(place: string): void;
   /** Holds further users, for changes that write no data. */
   hold(users: readonly User[]): Promise<void>;
   /** Removes the marks of what is complete. Call it after writing, and before `waitsFor`. */

@@ -1,7 +1,7 @@
 import { toErrorInfo, type ErrorInfo } from '../../core/errors';
-import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
+import { needsWayOut, type UnfinishedRestore, type WayOut } from '../../core/model/restoreRecord';
 import type { Way } from '../../runtime/messages/planMessages';
-import { isHalfRestored, stepsOf } from '../../sheets/unfinished';
+import { stepsOf } from '../../sheets/unfinished';
 
 /** The operations on one cluster. */
 interface WayOutOperations {
@@ -31,15 +31,15 @@ export async function endUnfinishedRestore(
   const found = await operations.unfinished();
   if (way === undefined || found.length === 0) return { found, left: found };
   if (way === 'keep' && !dryRun) {
-    const isRisky = isHalfRestored(found) || found.some(({ mayBeRunning }) => mayBeRunning);
+    const isRisky = needsWayOut(found) || found.some(({ mayBeRunning }) => mayBeRunning);
     if (isRisky) await dialog.confirmKeeping(found);
     await operations.cleanUp(true);
-  } else if (way !== 'keep' && isHalfRestored(found)) {
+  } else if (way !== 'keep' && needsWayOut(found)) {
     try {
       await restoreAll(operations, stepsOf(found, way));
     } catch (error) {
       const rest = needsNewPlan(toErrorInfo(error)) ? await operations.unfinished() : [];
-      if (!isHalfRestored(rest)) throw error;
+      if (!needsWayOut(rest)) throw error;
       dialog.warn(
         'A volume is bound again, and still has its files. A plan to replace them follows.',
       );

@@ -130,6 +130,7 @@ const unfinishedSchema = z.array(
   z.looseObject({
     since: timeString,
     halfRestored: texts,
+    unseen: texts.optional(),
     stopped: texts,
     finish: waysOut,
     back: waysOut,

@@ -4,10 +4,10 @@ import type { Way } from '../../runtime/messages/planMessages';
 import { isRemote, splitAddress } from '../../core/copies/copyAddress';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
-import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
+import { needsWayOut, type UnfinishedRestore, type WayOut } from '../../core/model/restoreRecord';
 import { cancel } from '../../flows/dialog';
 import { endUnfinishedRestore } from '../../flows/restore/endUnfinishedRestore';
-import { isHalfRestored, KEEP_RISK, wayButtons } from '../../sheets/unfinished';
+import { KEEP_RISK, wayButtons } from '../../sheets/unfinished';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { showDetailsPage } from '../ui/messages/detailsPage';
@@ -65,7 +65,7 @@ export async function resolveRestore(
     );
     if (left.length > 0)
       offerWaysOut(ui, entry, left, { more: [...done, unfinishedText(left)].join(' ') });
-    else if (way === 'keep' || !isHalfRestored(found)) {
+    else if (way === 'keep' || !needsWayOut(found)) {
       const text =
         way === 'keep'
           ? `Nothing in "${name}" is kept stopped any more.`

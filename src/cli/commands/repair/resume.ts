@@ -2,10 +2,10 @@ import { Option, type Command } from 'commander';
 import { coreErrors, rewordError } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
-import type { UnfinishedRestore } from '../../../core/model/restoreRecord';
+import { needsWayOut, type UnfinishedRestore } from '../../../core/model/restoreRecord';
 import { endUnfinishedRestore } from '../../../flows/restore/endUnfinishedRestore';
 import type { Way } from '../../../runtime/messages/planMessages';
-import { isHalfRestored, KEEP_RISK } from '../../../sheets/unfinished';
+import { KEEP_RISK } from '../../../sheets/unfinished';
 import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
@@ -99,7 +99,7 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
       },
       {
         confirmKeeping: (all) => {
-          if (yes && isHalfRestored(all)) out.alert(KEEP_RISK);
+          if (yes && needsWayOut(all)) out.alert(KEEP_RISK);
           const question = `${unfinishedText(all)} ${KEEP_RISK} Type the cluster's name to keep the files and start the programs: `;
           return confirmByTyping(cli, yes, question, name);
         },
@@ -108,7 +108,7 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
       { way, dryRun },
     );
     document.unfinished = left;
-    if (isHalfRestored(found)) {
+    if (needsWayOut(found)) {
       if (keep && dryRun) out.alert(KEEP_RISK);
       if (way !== undefined && !keep) document.restores ??= [];
     } else if (way !== undefined && !keep) {

@@ -11,8 +11,16 @@ import type {
   Replacement,
   RunContext,
 } from '../../ports';
-import type { Mark, RestoreRecord, User } from '../../model/restoreRecord';
+import { conflictPolicyOf } from '../../model/restoreChoices';
+import {
+  markedPlaces,
+  unseenPlaces,
+  type Mark,
+  type RestoreRecord,
+  type User,
+} from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
+import { replacing } from './finishChoices';
 import { concerns, distinct, groupsOf, mergeUsers, endsMark } from './marks';
 import type { Records } from './records';
 import { filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
@@ -30,7 +38,10 @@ interface Opened {
 export class ReplacementRun implements Replacement {
   safetyBackup: string | undefined;
   private opened: Opened | undefined;
-  private readonly states = new Map<string, 'begun' | 'complete' | 'skipped'>();
+  /** `kept`: it has turned out to have files of its own. */
+  private readonly states = new Map<string, 'begun' | 'complete' | 'kept'>();
+  /** The places whose files would be kept, and that nobody has seen to be empty. */
+  private readonly unseen: Set<string>;
   /** Whether the stored record marks every place that may still be written. */
   private isMarked = false;
 
@@ -39,7 +50,14 @@ export class ReplacementRun implements Replacement {
     private readonly records: Records,
     private readonly plan: PlannedData & Pick<Writing, 'finish' | 'objects'>,
     private readonly context: RunContext,
-  ) {}
+  ) {
+    const earlier = unseenPlaces(records.all);
+    const marked = markedPlaces(records.all);
+    const isUnseen = (place: Place) =>
+      marked.has(place.id) ? earlier.has(place.id) : place.isUnseen;
+    const unseen = plan.places.filter((place) => this.keepsFiles(place) && isUnseen(place));
+    this.unseen = new Set(unseen.map(({ id }) => id));
+  }
 
   /** Undefined if nothing is held or half restored. */
   get record(): RestoreRecord | undefined {
@@ -54,24 +72,28 @@ export class ReplacementRun implements Replacement {
   }
 
   async begin(id: string, access: PlaceAccess): Promise<PlaceWrite> {
-    const place = this.plan.places.find((one) => one.id === id);
+    const place = this.plan.places.find((planned) => planned.id === id);
     if (place === undefined) throw coreErrors.planChanged({ message: `${id} is not in the plan.` });
     await assertUnused(id, access, 'before it was written');
-    if (!place.isReplaced) await assertNoFiles(id, access);
+    const found = place.isReplaced ? undefined : await access.look();
+    if (found === 'hasData' && this.keepsFiles(place)) {
+      this.states.set(id, 'kept');
+      await this.mark(place);
+    }
+    if (found !== undefined) assertNoFiles(id, found);
     throwIfCancelled(this.context.signal);
-    if (!this.isMarked || place.live) await this.mark(place);
+    const isNowSeen = found === 'empty' && this.unseen.delete(id);
+    if (!this.isMarked || isNowSeen || place.live) await this.mark(place);
     this.states.set(id, 'begun');
     return {
       complete: async () => {
         await assertUnused(id, access, 'while it was written');
         this.states.set(id, 'complete');
       },
-      revert: () => void this.states.delete(id),
+      revert: () => {
+        if (this.states.get(id) !== 'kept') this.states.delete(id);
+      },
     };
-  }
-
-  skip(id: string): void {
-    this.states.set(id, 'skipped');
   }
 
   async settle(): Promise<void> {
@@ -133,11 +155,15 @@ export class ReplacementRun implements Replacement {
     const [written, notStarted]: [string[], string[]] = [[], []];
     for (const { id, change = '' } of this.plan.places) {
       const isItsMark = (mark: Mark) => mark.id === id;
-      if (!marks.some(isItsMark)) continue;
+      if (!marks.some(isItsMark) || this.unseen.has(id)) continue;
       if (this.states.has(id) && done.has(change)) written.push(id);
       else if (!this.states.has(id) && !inherited.marks.some(isItsMark)) notStarted.push(id);
     }
     return written.length + notStarted.length > 0 ? { progress: { written, notStarted } } : {};
+  }
+
+  private keepsFiles({ id, change = id, isReplaced }: Place): boolean {
+    return !isReplaced && conflictPolicyOf(this.plan.finish?.choices ?? {}, change) !== 'replace';
   }
 
   /** Marks all open places at once, because a crash between two of them leaves a mix too. A live one waits for its turn. */
@@ -146,10 +172,16 @@ export class ReplacementRun implements Replacement {
     await this.update((_, inherited) => {
       const { mixed, untouched } = this.sortPlaces(inherited);
       const open = untouched.filter((place) => !place.live || place === next);
+      const marks = this.marksOf([...mixed, ...open], inherited);
+      const hasOwnFiles = (id: string) => this.unseen.has(id) || this.states.get(id) === 'kept';
+      const isHalfRestored = (id: string) => marks.some((mark) => mark.id === id && !mark.isUnseen);
+      const written = this.plan.places.filter(({ id }) => !hasOwnFiles(id) || isHalfRestored(id));
+      const { finish, back } = waysOutOf({ ...this.plan, safetyBackup }, inherited);
       return {
-        marks: this.marksOf([...mixed, ...open], inherited),
+        marks,
         safetyBackups: (inherited.safetyBackups ?? []).concat(safetyBackup ?? []),
-        ...waysOutOf({ ...this.plan, safetyBackup }, inherited),
+        finish: finish.map((way) => replacing(way, written)),
+        back,
       };
     });
     this.isMarked = true;
@@ -163,9 +195,12 @@ export class ReplacementRun implements Replacement {
       const before = earlier.find((mark) => mark.id === id);
       const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
       const group = groups.find((all) => all.some((one) => one.id === id))?.[0]?.id;
-      return { id, ...defined({ paths, isSaved, group, letsUsersRun }), ...live };
+      const isUnseen = this.unseen.has(id) || undefined;
+      return { id, ...defined({ paths, isSaved, isUnseen, group, letsUsersRun }), ...live };
     });
-    return distinct([...earlier, ...own]);
+    const isOutdated = ({ id, isUnseen }: Mark) =>
+      isUnseen && (this.states.get(id) === 'kept' || own.some((mark) => mark.id === id));
+    return distinct([...earlier.filter((mark) => !isOutdated(mark)), ...own]);
   }
 
   /** Sorts the places by the state of their groups. */
@@ -173,7 +208,7 @@ export class ReplacementRun implements Replacement {
     inherited: RestoreRecord,
   ): Record<'complete' | 'mixed' | 'untouched', Place[]> {
     const sorted = { complete: [] as Place[], mixed: [] as Place[], untouched: [] as Place[] };
-    const places = this.plan.places.filter(({ id }) => this.states.get(id) !== 'skipped');
+    const places = this.plan.places.filter(({ id }) => this.states.get(id) !== 'kept');
     const filled = filledByChance(this.plan, inherited);
     for (const group of groupsOf(places, this.plan.users)) {
       const states = group.map(({ id }) => this.states.get(id));
@@ -223,8 +258,7 @@ export class ReplacementRun implements Replacement {
   }
 }
 
-async function assertNoFiles(id: string, access: PlaceAccess): Promise<void> {
-  const found = await access.look();
+function assertNoFiles(id: string, found: Awaited<ReturnType<PlaceAccess['look']>>): void {
   if (found === 'missing' || found === 'empty') return;
   throw coreErrors.placeHasFiles({
     message:

@@ -6,7 +6,10 @@ export function unfinishedText(all: readonly UnfinishedRestore[]): string {
   const places = [...new Set(all.flatMap(({ halfRestored }) => halfRestored))];
   const users = [...new Set(all.flatMap(({ stopped }) => stopped))];
   const written = all.flatMap(({ progress }) => progress?.written ?? []);
-  const notStarted = all.flatMap(({ progress }) => progress?.notStarted ?? []);
+  const notStarted = all.flatMap(({ progress, unseen = [] }) => [
+    ...(progress?.notStarted ?? []),
+    ...unseen,
+  ]);
   const begun = places.filter((id) => !written.includes(id) && !notStarted.includes(id));
   return [
     // If the restore ended between two places, they are a mix only together.

@@ -1,35 +1,20 @@
 import { advise, type Advice } from '../../advice';
 import { resumeCommand } from '../../backups/halfRestored';
 import type { ItemSelector, RestoreChoices } from '../../model/model';
-import type { PlannedChange } from '../../model/plan';
 import type { Place } from '../../ports';
-import { conflictPolicyOf, selectorOfId } from '../../model/restoreChoices';
-import type { RestoreRecord, UnfinishedRestore, WayOut } from '../../model/restoreRecord';
+import { selectorOfId } from '../../model/restoreChoices';
+import {
+  needsWayOut,
+  unseenPlaces,
+  type RestoreRecord,
+  type UnfinishedRestore,
+  type WayOut,
+} from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
 import { distinct, endsMark } from './marks';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
-
-/** The choices that run a restore again over what it has written. Other conflicts stay as the user has decided. */
-export function finishChoices(
-  choices: RestoreChoices,
-  changes: readonly PlannedChange[],
-  places: readonly Place[],
-): RestoreChoices {
-  const conflicts = { ...choices.conflicts };
-  const rename = { ...choices.rename };
-  const written = new Set(places.map(({ change }) => change));
-  // Single files can be too many to name, so the conflicts that stay are named instead.
-  const hasFiles = written.has(undefined);
-  for (const { id, action, target } of changes) {
-    if (hasFiles && action === 'conflict') conflicts[id] = 'skip';
-    if (!written.has(id)) continue;
-    conflicts[id] = 'replace';
-    if (target !== undefined && conflictPolicyOf(choices, id) === 'rename') rename[id] = target;
-  }
-  return { ...choices, conflicts, rename, ...(hasFiles && { conflict: 'replace' }) };
-}
 
 /** A restore that is about to write. */
 export interface Writing {
@@ -100,9 +85,11 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
   const { since, hasEnded, marks, users, completed } = record;
   const marked = new Set(marks.map(({ id }) => id));
   const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
+  const unseen = unseenPlaces([record]);
   return {
     since,
-    halfRestored: [...marked],
+    halfRestored: [...marked].filter((id) => !unseen.has(id)),
+    ...(unseen.size > 0 && { unseen: [...unseen] }),
     ...defined({ progress: record.progress }),
     stopped: users.map(({ name }) => name),
     mayBeRunning: !hasEnded,
@@ -113,7 +100,7 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
 
 /** Gives one command for each way out. */
 export function waysOutAdvice(cluster: string, all: readonly UnfinishedRestore[]): Advice {
-  if (all.every(({ halfRestored }) => halfRestored.length === 0)) {
+  if (!needsWayOut(all)) {
     const way = all.some(({ mayBeRunning }) => mayBeRunning) ? 'keep' : undefined;
     return advise`No data is half restored. To start the programs, run ${resumeCommand(cluster, way)}.`;
   }

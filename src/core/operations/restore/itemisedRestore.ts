@@ -27,7 +27,7 @@ import { assertRestorable, assertSameClusterId, outdatedPlanError } from '../pla
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
 import { replaceData, type ReplaceRequest } from '../replace/replaceData';
-import { finishChoices } from '../replace/waysOut';
+import { finishChoices } from '../replace/finishChoices';
 import { askRestoredDatabases, type ProgramWatch } from './askDatabases';
 import { openHead } from './planRestore';
 import { readsForRestore } from './proofs';

@@ -110,8 +110,8 @@ export function objectRestore(
       const cluster = new Cluster(client, context.signal, 'dryRun');
       const run = await DataRun.open(connections, context);
       const listed: ListedFolders = { folders: new Map(), listings: { ...listings } };
-      dataPlan =
-        stored && data && (await planData(stored, steps, { cluster, run, choices, data, listed }));
+      const planning = { cluster, run, choices, listed, records: connections.records };
+      dataPlan = stored && data && (await planData(stored, steps, { ...planning, data }));
       if (dataPlan && data) await prepareWriters(dataPlan.fills, { run, data });
       if (dataPlan) linkWorkloads(dataPlan, steps);
       const written = await guardStarts(

@@ -8,7 +8,7 @@ import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { everyNthStep, pickScenarios } from '../../../support/crash/points';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { itemsAt, urlsIn } from '../restore/support/workloads';
+import { inPhase, itemsAt, urlsIn } from '../restore/support/workloads';
 import { startApiRelay } from '../support/apiRelay';
 import {
   addDisk,
@@ -188,4 +188,70 @@ describe('A restore of Kubernetes volumes that is killed', function () {
       await untilReady(cluster, name, 'deploy/web');
     });
   }
+
+  it('keeps the newer files of a retained volume when it is finished', async () => {
+    const name = 'killed-retained';
+    const namespace = `/api/v1/namespaces/${name}`;
+    const relay = await startApiRelay(cluster);
+    const site = await KubernetesSite.make(relay, {
+      ...ENCRYPTED,
+      ...onlyNamespaces(name),
+      incremental: true,
+    });
+    cleanups.push(
+      () => relay.close(),
+      () => site.remove(),
+      () => cluster.request('DELETE', namespace),
+    );
+    const disk = await addDisk(cluster, name);
+    await inFolder(disk, 'echo older > orders');
+    await cluster.create(
+      objectOf('Namespace', name),
+      claimOf(name, 'web', name),
+      userOf(name, 'web'),
+    );
+    await untilReady(cluster, name, 'deploy/web');
+    const { id } = (await site.backUp()).manifest;
+    await inFolder(disk, 'echo newer > orders; touch invoice');
+    const newer = await filesIn(disk);
+    await deleteAndWait(cluster, namespace);
+    await inPhase(cluster, `/api/v1/persistentvolumes/${basename(disk)}`, 'Released');
+
+    const env = { PATH: process.env['PATH'] ?? '' };
+    const finish = ['repair', 'prod', '--finish', '--yes'];
+    const runs = [
+      { args: ['restore', id, '--only', `namespace:${name}`, '--yes'], killedAt: 'claims' },
+      // By then, the claim exists.
+      { args: finish, killedAt: '/exec' },
+    ];
+    for (const { args, killedAt } of runs) {
+      const { child, result } = site.cli.start(args, { env });
+      relay.before = ({ pathname, searchParams }, { req }) => {
+        const isWrite = req.method === 'POST' && !searchParams.has('dryRun');
+        if (!pathname.endsWith(killedAt) || !(isWrite || killedAt === '/exec')) return;
+        child.kill('SIGKILL');
+        throw new Error('killed');
+      };
+      const { code, out, err } = await result;
+      relay.before = undefined;
+      assert.equal(code, null, out + err);
+      const unfinished = await site.operations.unfinished(
+        { cluster: site.cluster },
+        site.context(),
+      );
+      assert.deepEqual(
+        unfinished.map(({ halfRestored, unseen }) => ({ halfRestored, unseen })),
+        [{ halfRestored: [], unseen: [`volume/${name}/web`] }],
+      );
+    }
+    const { code, out, err } = await site.cli.run(finish, env);
+    assert.equal(code, 0, out + err);
+    assert.match(out + err, /already has files/);
+    assert.equal(await filesIn(disk), newer);
+    await untilReady(cluster, name, 'deploy/web');
+    assert.deepEqual(
+      await site.operations.unfinished({ cluster: site.cluster }, site.context()),
+      [],
+    );
+  });
 });

@@ -1,7 +1,7 @@
 import type { PlannedChange } from '../../../../core/model/plan';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import { defined } from '../../../../core/util/defined';
-import { blockedPlaces } from '../../../../core/model/restoreRecord';
+import { blockedPlaces, unseenPlaces } from '../../../../core/model/restoreRecord';
 import { listAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { contentToWrite } from '../files/decideFile';
@@ -26,8 +26,19 @@ export function withMark(decision: Decision, definition: Definition, planning: P
   const { id } = definition;
   const { choices, source } = planning;
   const target = choices.rename?.[id] ?? decision.target;
-  const marked = blockedPlaces(planning.target.records ?? []);
+  const { records = [] } = planning.target;
+  const marked = blockedPlaces(records);
   if (marked.size === 0) return decision;
+  const isUnseen = unseenPlaces(records).has(placeIdOf(definition, target, planning));
+  const isKept = ['conflict', 'leave'].includes(decision.action);
+  if (isUnseen && (isKept || decision.code === BLOCKER_CODES.nameTaken)) {
+    return {
+      action: 'update',
+      differences: CONTENT,
+      reason: 'It is filled, unless its storage has files.',
+      ...defined({ target, bytes: source.contents.get(id)?.bytes }),
+    };
+  }
   // The mark may also be on the node that this one replaces.
   const isMarked =
     marked.has(placeIdOf(definition, target, planning)) || (!target && marked.has(id));

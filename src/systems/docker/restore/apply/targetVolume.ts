@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { coreErrors } from '../../../../core/errors';
+import { coreErrors, hasCode } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { PlaceAccess } from '../../../../core/ports';
 import { objectAt } from '../../../shared/jsonValues';
@@ -80,13 +80,23 @@ export class TargetVolume {
   async createForContent(): Promise<void> {
     if (!(await this.create())) return;
     // A share can be looked at only through a volume. That volume stays, so the next plan shows the files as a conflict.
-    if (externalStorageOf(this.definition) && (await this.look()) === 'hasData') {
-      if (this.change.action === 'create') this.markUntouched();
-      throw coreErrors.placeHasFiles({
-        message: `The volume ${this.name} was created, and its storage has files, which were kept. To replace them, restore again with "replace".`,
-      });
-    }
+    if (externalStorageOf(this.definition)) await this.beginWritingShare();
     this.isCreated = true;
+  }
+
+  private async beginWritingShare(): Promise<void> {
+    const { run, change } = this;
+    const found = await this.look();
+    await run
+      .beginWriting(change, () => Promise.resolve(found))
+      .catch((error: unknown) => {
+        if (found !== 'hasData' || !hasCode(error, 'core.placeHasFiles')) throw error;
+      });
+    if (found !== 'hasData') return;
+    if (change.action === 'create') this.markUntouched();
+    throw coreErrors.placeHasFiles({
+      message: `The volume ${this.name} was created, and its storage has files, which were kept. To replace them, restore again with "replace".`,
+    });
   }
 
   /** Deletes an incomplete volume, so that the next run starts over. */

@@ -21,6 +21,7 @@ import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { isHeldBack, NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
 import { keepsRunning } from '../../compose/projects/dependsOn';
 import { containerStateOf } from '../../inventory/heldState';
+import { externalStorageOf } from '../../objects/volumeStorage';
 import { isJob } from '../../objects/serviceMode';
 
 /** Describes for the core what these changes write, and what must not run meanwhile. */
@@ -92,10 +93,14 @@ export function writesPlace(
 
 function placeOf(local: LocalChange, planning: Planning): Place {
   const { change, definition } = local;
+  const hasOuterStorage =
+    externalStorageOf(definition) !== undefined &&
+    savedFolderOf(definition, planning.source) === undefined;
   return {
     id: placeIdOf(definition, change.target, planning),
     change: change.id,
     isReplaced: change.destructive === true,
+    isUnseen: hasOuterStorage && change.action === 'create',
     savedAs: savedIdOf(local, planning),
   };
 }

@@ -5,6 +5,7 @@ import { defined } from '../../../../core/util/defined';
 import { destructiveChanges, isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
 import { blockedPlaces } from '../../../../core/model/restoreRecord';
+import { MAX_NAMED_FILES } from '../../../../core/operations/replace/finishChoices';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { warning } from '../../../../core/model/planLines';
 import { BLOCKER_CODES, type Planning, acceptsBlocker, decideOverwrite } from '../../changes/model';
@@ -55,9 +56,10 @@ export function planFilesPlace(
   );
   const place: Place = {
     id,
-    paths: isAll
-      ? [...selection.paths.keys()].map((path) => path && `/${path}`)
-      : active.filter(isFile).map((change) => change.id.slice(definition.id.length)),
+    paths:
+      isAll && active.length > MAX_NAMED_FILES
+        ? [...selection.paths.keys()].map((path) => path && `/${path}`)
+        : active.filter(isFile).map((change) => change.id.slice(definition.id.length)),
     isReplaced: replacesFiles(active),
     savedAs: active.some(({ action }) => action === 'update') ? id : undefined,
   };

@@ -13,6 +13,7 @@ import type { DataRun } from '../../data/dataRun';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { ClaimUser } from '../../objects/pods';
 import type { ClaimName } from '../../data/site/claimUsers';
+import type { NamespaceRecords } from '../../data/site/records';
 import type { DatabaseRestore } from '../../../../databases/load/restoreDatabase';
 import { isAtOrBelow } from '../../../../core/util/posixPaths';
 import { FILER_FOLDER, FILER_PATTERN, leftOutTest } from '../../archive/leftOut';
@@ -41,6 +42,8 @@ export interface Fill extends ClaimName {
   excluded?: string[] | undefined;
   /** As `UnpackRequest.include`. */
   paths?: string[] | undefined;
+  /** As in `Place`. It stays so if an interrupted restore has bound the claim. */
+  isUnseen?: boolean;
   /** As in `HelperRequest`. */
   keepsFiles?: boolean;
   /** The databases whose files are among these. The content lacks them, so they are loaded afterwards. */
@@ -65,6 +68,7 @@ export interface DataPlanning {
   choices: RestoreChoices;
   data: DataReader;
   listed: ListedFolders;
+  records: NamespaceRecords;
 }
 
 export interface DataWriting {

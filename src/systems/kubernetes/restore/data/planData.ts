@@ -185,7 +185,7 @@ export function placesOf(
   const active = fills.filter(isActive);
   const workloads = steps.filter((step) => startedPlaces(step).length > 0);
   const places = active.map((fill): Place => {
-    const { paths, space, content, changes } = fill;
+    const { paths, space, content, changes, isUnseen } = fill;
     const id = volumeId(fill);
     const isReplaced = changes.some(replacesData);
     const applications = workloads
@@ -196,6 +196,7 @@ export function placesOf(
       paths,
       space,
       isReplaced,
+      isUnseen,
       applications,
       change: paths ? undefined : content.id,
       savedAs: isReplaced ? id : undefined,

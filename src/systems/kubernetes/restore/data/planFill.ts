@@ -1,10 +1,11 @@
 import { hasCode } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
+import { unseenPlaces } from '../../../../core/model/restoreRecord';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { isDataPath, pathInPlace } from '../../../../databases/files/dataFiles';
 import { isAtOrBelow } from '../../../../core/util/posixPaths';
-import { dumpId } from '../../archive/storedData';
+import { dumpId, volumeId } from '../../archive/storedData';
 import { Refusal, uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound, isExclusive } from '../../data/chosenClaims';
@@ -109,9 +110,13 @@ async function checkChange(
   }
   const bytes = await bytesOf(fill, change, planning);
   const isKept =
-    live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
+    live !== undefined &&
+    isBound(live) &&
+    conflictPolicyOf(planning.choices, change.id) !== 'replace';
   // Looking for files needs a helper pod, so it is done only if the claim's UID differs from the backup's.
-  if (!isKept || (isWhole && uidOf(live) !== uidOf(object) && (await isEmpty(fill, planning)))) {
+  const mayBeEmpty = isKept && isWhole && uidOf(live) !== uidOf(object);
+  fill.isUnseen = !isBound(live) || (mayBeEmpty && (await wasLeftUnseen(fill, planning)));
+  if (!isKept || fill.isUnseen || (mayBeEmpty && (await isEmpty(fill, planning)))) {
     change.bytes = bytes;
     return;
   }
@@ -122,6 +127,11 @@ async function checkChange(
     action: 'conflict',
     reason: `${state}. They are kept unless you replace them.`,
   });
+}
+
+async function wasLeftUnseen(fill: Fill, { records, cluster }: DataPlanning): Promise<boolean> {
+  const found = await records.find(cluster.signal, [fill.namespace]);
+  return unseenPlaces(found.records).has(volumeId(fill));
 }
 
 /** Also surveys an empty claim, which saves another helper. */

@@ -90,7 +90,7 @@ export async function guardStarts(
     refuse(
       step,
       'halfRestored',
-      `It would start on ${mark.id}, which is half restored. ${WAY_OUT}`,
+      `It would start on ${mark.id}, whose restore is unfinished. ${WAY_OUT}`,
     );
   }
   for (const step of steps) {
@@ -100,7 +100,7 @@ export async function guardStarts(
     refuse(
       step,
       'halfRestored',
-      `Pods could then start on ${id}, which is half restored. ${WAY_OUT}`,
+      `Pods could then start on ${id}, whose restore is unfinished. ${WAY_OUT}`,
     );
   }
   return { places, users, records };

@@ -8,7 +8,6 @@ import { textAt } from '../../../shared/jsonValues';
 import { uidOf } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
-import { isBound } from '../../data/chosenClaims';
 import { deleteJob } from '../../data/dataRun';
 import type { DataRun } from '../../data/dataRun';
 import type { Helper } from '../../data/helper/helperPool';
@@ -136,15 +135,13 @@ async function writeFiles(
     runningUsers: () => runningUsers(cluster, fill),
   };
   const write = await replacement.begin(volumeId(fill), access).catch((error: unknown) => {
-    if (!hasCode(error, 'core.placeHasFiles') || found !== 'hasData' || isBound(step.live))
-      throw error;
+    if (!hasCode(error, 'core.placeHasFiles') || found !== 'hasData' || !fill.isUnseen) throw error;
   });
   if (!write) {
     if (conflictPolicyOf(choices, fill.content.id) === 'replace')
       throw new UnplannedFilesError(
         'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
       );
-    replacement.skip(volumeId(fill));
     return undefined;
   }
   // The claim is already marked as unfinished, so no workload starts on the empty volume if this check fails.

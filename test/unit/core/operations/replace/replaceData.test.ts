@@ -191,6 +191,40 @@ describe('Replacing data', () => {
     }
   });
 
+  describe('with a place that the plan could not look at', () => {
+    const unseen: Place = { id: B, change: B, isReplaced: false, isUnseen: true };
+    const finding = (found: 'missing' | 'empty' | 'hasData') => ({
+      look: () => Promise.resolve(found),
+    });
+    const replacedByFinishing = async () => (await unfinished()).finish[0]?.choices.conflicts;
+
+    it('neither calls it half restored nor replaces it before it was seen', async () => {
+      const options = { access: finding('missing'), failsAt: B };
+      await assert.rejects(replace([whole(A), unseen], options), /Not started: volume\/b/);
+      const { halfRestored, stopped } = await unfinished();
+      assert.deepEqual([halfRestored, stopped], [[A], ['app']]);
+      assert.deepEqual(await replacedByFinishing(), { [A]: 'replace' });
+    });
+
+    it('replaces it when finishing, once it was found empty', async () => {
+      await assert.rejects(replace([whole(A), unseen], { access: finding('empty'), failsAt: B }));
+      assert.deepEqual((await unfinished()).halfRestored, [A, B]);
+      assert.deepEqual(await replacedByFinishing(), { [A]: 'replace', [B]: 'replace' });
+    });
+
+    it('releases its users when it turns out to have files', async () => {
+      await assert.rejects(replace([unseen], { access: finding('missing'), failsAt: B }));
+      await assertFails(replace([unseen], { access: finding('hasData') }), 'core.placeHasFiles');
+      assert.deepEqual([events.at(-1), records()], ['release app', []]);
+    });
+
+    it('still replaces it if an earlier restore has written to it', async () => {
+      await assert.rejects(replace([whole(B)], { failsAt: B }));
+      await assert.rejects(replace([unseen], { access: finding('hasData') }), /Half restored/);
+      assert.deepEqual(await replacedByFinishing(), { [B]: 'replace' });
+    });
+  });
+
   it('keeps the mark of a place that a program began to use while it was written', async () => {
     const runningUsers = () => Promise.resolve(events.includes(`write ${A}`) ? ['cron'] : []);
     await assertFails(replace([whole(A)], { access: { runningUsers } }), 'core.placeInUse');

@@ -1,0 +1,46 @@
+import type { RestoreChoices } from '../../model/model';
+import type { PlannedChange } from '../../model/plan';
+import { conflictPolicyOf, isActiveChange, REPLACE_BY_DEFAULT } from '../../model/restoreChoices';
+import type { WayOut } from '../../model/restoreRecord';
+import type { Place } from '../../ports';
+
+/* Finishing has the user's own choices. In addition, it replaces only what the restore itself may have written. */
+
+/** A record is a label or a ConfigMap, so it can't name every file. */
+export const MAX_NAMED_FILES = 500;
+
+const DATA_KINDS = ['volume', 'folder', 'mount'];
+
+/** Records what the plan has decided about data, because a later plan may find other files. Whole places follow with `replacing`. */
+export function finishChoices(
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+  places: readonly Place[],
+): RestoreChoices {
+  const conflicts = { ...choices.conflicts };
+  const rename = { ...choices.rename };
+  const whole = new Set(places.map(({ change }) => change));
+  for (const { id, target } of changes.filter((change) => whole.has(change.id)))
+    if (target !== undefined && conflictPolicyOf(choices, id) === 'rename') rename[id] = target;
+
+  const data = changes.filter(
+    ({ id, kind, chosen }) => chosen && DATA_KINDS.includes(kind) && !whole.has(id),
+  );
+  const files = whole.has(undefined) ? data.filter(isActiveChange) : [];
+  if (files.length > MAX_NAMED_FILES) {
+    for (const { id, action } of changes) if (action === 'conflict') conflicts[id] = 'skip';
+    return { ...choices, conflicts, rename, conflict: 'replace' };
+  }
+  for (const { id } of files) conflicts[id] = 'replace';
+  const equal = data.filter(({ action, id }) => action === 'leave' && !id.endsWith('/'));
+  for (const { id } of equal.length > MAX_NAMED_FILES ? [] : equal)
+    if (conflictPolicyOf(choices, id, REPLACE_BY_DEFAULT) === 'replace') conflicts[id] = 'skip';
+  return { ...choices, conflicts, rename };
+}
+
+/** Lets a way out replace the files of these places. */
+export function replacing(way: WayOut, places: readonly Place[]): WayOut {
+  const conflicts = { ...way.choices.conflicts };
+  for (const { change } of places) if (change !== undefined) conflicts[change] = 'replace';
+  return { ...way, choices: { ...way.choices, conflicts } };
+}
