@@ -30,6 +30,7 @@ import { BackupFolderIdentity, type KnownBackupFolders } from './backupFolderIde
 import { STALE_MS } from '../host/locks/heartbeat';
 import { withManifestLock, ownerFileState } from '../host/locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
+import { readRunTimes, writeRunTimes } from './runTimes';
 import { readPlatformRecord, writePlatformRecord } from './platformRecord';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readIndexFile, removeIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
@@ -297,6 +298,10 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
     writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
+    runTimes: {
+      read: async (cluster) => readRunTimes(clusterFolder(cluster)),
+      write: async (cluster, times) => writeRunTimes(clusterFolder(cluster), times),
+    },
     platformRecord: {
       read: async (cluster) => readPlatformRecord(clusterFolder(cluster)),
       write: async (cluster, backups) => writePlatformRecord(clusterFolder(cluster), backups),

@@ -23,9 +23,10 @@ export async function readLastScheduled(folder: string): Promise<LastScheduled |
   return record && { moment: Date.parse(record.moment), at: Date.parse(record.at) };
 }
 
-async function readRecordText(path: string): Promise<string> {
+/** Returns an empty text for anything but a file of up to that size. */
+export async function readRecordText(path: string, maxBytes = MAX_RECORD_BYTES): Promise<string> {
   const stat = await lstat(path);
-  if (!stat.isFile() || stat.size > MAX_RECORD_BYTES) return '';
+  if (!stat.isFile() || stat.size > maxBytes) return '';
   return (await readTextNoFollow(path, () => undefined)).text;
 }
 

@@ -265,7 +265,8 @@ export function createOperations(options: OperationsOptions) {
                   c,
                 ),
               );
-        if (discard && isInBackupFolder(backup)) await keepDataForTrash(backup, context);
+        if (discard && isInBackupFolder(backup))
+          await keepDataForTrash(backup, backupFolder, context);
         const id = done === 0 ? params.activityId : undefined;
         await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }

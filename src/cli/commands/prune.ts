@@ -101,7 +101,10 @@ async function pruneStorage(
   if (options.dryRun) return [planResult];
   const secrets = await secretsToFreeSpace(cluster, () => resolveDecryptionSecrets(cli, cluster));
   if (count === 0) {
-    if (secrets.decryption && 'backupFolder' in target)
+    // This deletes nothing, but records the time, so that a later run can confirm it.
+    if (plan.stopped?.code === 'clockJumped')
+      await operations.prune({ ...target, ...secrets, policy, plan }, cli.context);
+    else if (secrets.decryption && 'backupFolder' in target)
       await operations.freeSpace({ ...target, ...secrets }, cli.context);
     return [planResult];
   }

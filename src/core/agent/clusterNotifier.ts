@@ -9,6 +9,7 @@ import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
 import { truncatedListText } from '../../text/figures';
 import type { PolicyBackup } from '../backups/policyBackup';
+import type { RetentionStop } from '../retention/guards';
 import { isWanted } from './failedWork';
 import type { ClusterMemory } from './clusterMemory';
 import type { ClusterNotice, OpenProblems } from './openProblems';
@@ -264,8 +265,17 @@ export class ClusterNotifier {
     this.workFailed('prune', { kind: 'pruneFailed', text, error });
   }
 
+  /** Not the problem `prune`, which `status` shows: the machine may only have been off. */
+  clockJumped({ text, next }: RetentionStop): void {
+    this.problems.open('clock', {
+      kind: 'pruneFailed',
+      text: `Pruning the backups of "${this.name}" is paused. ${text}`,
+      error: { code: 'core.pruneStopped', message: text, next },
+    });
+  }
+
   pruned(): void {
-    this.problems.solve(['prune'], `Pruning the backups of "${this.name}" works again.`);
+    this.problems.solve(['prune', 'clock'], `Pruning the backups of "${this.name}" works again.`);
   }
 
   /** Backups that can't be verified are one problem, because they usually share a cause. */

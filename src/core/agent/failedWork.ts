@@ -18,7 +18,7 @@ export function isWanted(key: string, policy: PolicyConfig): boolean {
   const unwanted = [
     ...(schedules.length === 0 ? ['backup', 'missed', 'incomplete', 'hook'] : []),
     ...(after.length === 0 ? ['hook'] : []),
-    ...(hasRetentionLimits(policy) ? [] : ['prune']),
+    ...(hasRetentionLimits(policy) ? [] : ['prune', 'clock']),
     ...(heartbeat === undefined || schedules.length === 0 ? ['heartbeat'] : []),
     ...(drill === undefined ? ['rehearsal'] : []),
   ];

@@ -138,6 +138,7 @@ export class PruneScheduler {
       this.isRequested = false;
       this.failures = 0;
       this.pause.end();
+      if (stopped?.code === 'clockJumped') this.notices.clockJumped(stopped);
       // A prune that a guard has stopped does not show that deleting works.
       if (stopped === undefined) this.notices.pruned();
       return removed.length > 0;

@@ -196,6 +196,12 @@ export interface BackupFolder {
   readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
   /** Replaces that record atomically. The caller has the cluster's lock. */
   writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
+  /** Absent at a location for copies. */
+  readonly runTimes?: {
+    read(cluster: string): Promise<RunTimes | undefined>;
+    /** Replaces the record atomically. It needs no lock. */
+    write(cluster: string, times: RunTimes): Promise<void>;
+  };
   /** Which backups on a platform we have made or pinned. Absent at a location for copies. */
   readonly platformRecord?: {
     /** Oldest first. A missing record is empty. @throws if it is damaged, because it may have had pins */
@@ -243,6 +249,18 @@ export interface LastScheduled {
   moment: number;
   /** When that backup started, by the clock at that time. */
   at: number;
+}
+
+/** What the clocks showed at a cluster's backups and prunes, in milliseconds since 1970. See `trustedTime`. */
+export interface RunTimes {
+  /** The last time that is not in doubt. */
+  trusted: number;
+  /** A long pause between runs that has occurred repeatedly, and until when it is expected again. */
+  habit?: { pause: number; until: number } | undefined;
+  /** The first and last time of the runs that do not follow from `trusted`, and the backups that were made since. */
+  jump?: { first: number; last: number; backups: { id: string; at: number }[] } | undefined;
+  /** The backups that were made with a wrong clock, and between which times that really was. */
+  misdated: { id: string; after: number; before: number }[];
 }
 
 /** What a manifest would say about a backup on a platform. */

@@ -129,7 +129,11 @@ function toDecision(backup: Candidate, stopped: RetentionStop | undefined): Rete
       beginning === deleteReasons[at - 1]?.[0] ? rest : beginning + rest,
     )
     .join(', ');
-  if (stopped === undefined) return { id, keep: false, keptBy: [], why };
+  return stopped === undefined ? { id, keep: false, keptBy: [], why } : keptByGuard({ id, why });
+}
+
+/** @param why the reason to delete the backup */
+export function keptByGuard({ id, why }: Pick<RetentionDecision, 'id' | 'why'>): RetentionDecision {
   return {
     id,
     keep: true,

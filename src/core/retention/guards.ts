@@ -84,7 +84,13 @@ function hasFilesOfDump({ inventory }: PolicyBackup, newest: PolicyBackup): bool
 
 /** Why nothing is deleted for now, although the policy would delete something. */
 export interface RetentionStop {
-  code: 'noPolicy' | 'newestUnverified' | 'newestDamaged' | 'newestMissing' | 'newestSmaller';
+  code:
+    | 'noPolicy'
+    | 'newestUnverified'
+    | 'newestDamaged'
+    | 'newestMissing'
+    | 'newestSmaller'
+    | 'clockJumped';
   text: string;
   next: string;
 }

@@ -11,6 +11,7 @@ import {
 } from '../../core/errors';
 import type { IncrementalData } from '../../core/model/incrementalData';
 import { findNeededData, TRASH_DAYS } from '../../core/operations/prune/neededData';
+import { readTrustedTime } from '../../core/operations/prune/runTimes';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import { resticErrors } from '../errors';
@@ -63,6 +64,8 @@ export async function freeSpace(
     context.log.warn(`No space is freed in the repositories of "${cluster}" for now. ${needed}`);
     return;
   }
+  const now = context.clock.now().getTime();
+  const { trusted } = await readTrustedTime({ backupFolder, cluster }, { now });
   const nodes = new Set<string>();
   for (const name of await listRepositories(options.backups)) {
     try {
@@ -71,7 +74,7 @@ export async function freeSpace(
       if (record === undefined) continue;
       const retired = record.retired === true || nodes.has(record.node);
       nodes.add(record.node);
-      await freeRepository({ ...record, retired }, needed.get(name), options, context);
+      await freeRepository({ ...record, retired }, needed.get(name), trusted, options, context);
     } catch (error) {
       warnNotFreed(error, context);
       if (!hasCode(error, 'restic.failed')) continue;
@@ -99,20 +102,24 @@ export function warnNotFreed(error: unknown, { signal, log }: RunContext): void 
   log.warn(`The space of deleted backups is freed by a later backup or prune. ${why}`);
 }
 
-/** @param needed undefined if no backup names the repository */
+/**
+ * @param needed undefined if no backup names the repository
+ * @param trusted see `trustedTime`
+ */
 async function freeRepository(
   record: RepositoryRecord,
   needed: ReadonlySet<string> | undefined,
+  trusted: number,
   options: ReadingOptions,
   context: RunContext,
 ): Promise<void> {
-  const { signal, clock } = context;
+  const { signal } = context;
   const place = placeOf(options.backups, record);
   const where = locationText(place.address);
   if (!where.endsWith(record.name))
     throw resticErrors.failed({ message: `${where} is not the repository ${record.name}.` });
   const unused = await unusedData.read(place);
-  const oldest = clock.now().getTime() - TRASH_MS;
+  const oldest = trusted - TRASH_MS;
   const inTrash = Object.entries(unused.trashed ?? {}).filter(([, time]) => time > oldest);
   const trashed = Object.fromEntries(inTrash);
   const listed = await listSnapshots(place, signal);

@@ -6,6 +6,7 @@ import type { BackupFile } from '../../core/model/model';
 import { backupStorageOf } from '../../core/operations/backupStorage';
 import type { BackupStorage } from '../../core/operations/backupStorage';
 import {
+  beginPrune,
   isStoppedByGuard,
   planPrune,
   prune,
@@ -125,7 +126,9 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * @param p `known`: the code that blocked pruning before, which is not recorded again
      */
     async prune({ activityId, ...p }: PruneParams, context: RunContext): Promise<PruneResult> {
-      const currentPlan = await plan(p, context);
+      const currentPlan = await onSide(p, context, (side) =>
+        beginPrune({ ...side, policy: p.policy }, context),
+      );
       const deleteCount = currentPlan.items.filter(({ keep }) => !keep).length;
       const { stopped } = currentPlan;
       if (deleteCount === 0 && (!isStoppedByGuard(currentPlan) || stopped?.code === p.known)) {

@@ -4,6 +4,7 @@ import { isCancellation } from '../../core/errors';
 import { REPOSITORIES_FOLDER } from '../../core/model/incrementalData';
 import type { BackupFile } from '../../core/model/model';
 import { runWithLock, writeIfPossible } from '../../core/operations/optionalWrite';
+import { readTrustedTime } from '../../core/operations/prune/runTimes';
 import type { BackupFolder, DecryptionSecrets, RunContext } from '../../core/ports';
 import { succeeds } from '../../core/util/catchErrors';
 import type { ReadingOptions } from '../../restic/read/dataReader';
@@ -58,10 +59,18 @@ export async function claimData(
 /** Call it before a backup's file is moved to the trash. */
 export async function keepDataForTrash(
   { manifest, path }: BackupFile,
+  backupFolder: BackupFolder,
   { clock, log }: RunContext,
 ): Promise<void> {
   if (manifest.incremental === undefined) return;
   const { keepForTrash } = await import('../../restic/upkeep/freeSpace');
-  const keeping = keepForTrash(dirname(path), manifest.incremental, clock.now());
+  const now = clock.now().getTime();
+  const { trusted } = await readTrustedTime({ backupFolder, cluster: manifest.cluster }, { now });
+  // With a clock that is behind, the days would be over as soon as it is corrected.
+  const keeping = keepForTrash(
+    dirname(path),
+    manifest.incremental,
+    new Date(Math.max(now, trusted)),
+  );
   await writeIfPossible(keeping, `The data of ${manifest.file} is deleted permanently.`, log);
 }

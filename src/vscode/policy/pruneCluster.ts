@@ -90,6 +90,9 @@ async function pruneStorage(
   const deletable = itemsToDelete(plan);
   if (deletable.length === 0 || plan.stopped) {
     if (!isMain && !plan.stopped) return;
+    // This deletes nothing, but records the time, so that a later run can confirm it.
+    if (plan.stopped?.code === 'clockJumped')
+      await services.machines.of(entry).call('prune', { ...target, plan: rawPlan });
     const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
     void ui[plan.stopped ? 'warn' : 'info'](
       messageFrom(pruneSummary(plan, timeText)),

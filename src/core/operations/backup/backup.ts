@@ -29,6 +29,7 @@ import { VERSION } from '../../version';
 import { halfRestoredText } from '../../backups/halfRestored';
 import { hostedAction, hostedBackupsOf, listHosted } from '../backupStorage';
 import { recordNewBackup } from '../platformRecord';
+import { recordRun } from '../prune/runTimes';
 import { lockAfterScheduled } from '../afterScheduled';
 import { confirmNewCluster, guardClusterChange } from './clusterCheck';
 import type { ClusterCheckOptions } from './clusterCheck';
@@ -102,6 +103,20 @@ export async function backUp(
 
 /** Like `backUp`, for a caller that already has the cluster's lock. */
 export async function backUpLocked(
+  deps: ClusterDependencies,
+  options: BackupOptions,
+  context: RunContext,
+): Promise<MadeBackup> {
+  const made = await makeBackup(deps, options, context);
+  const backupId = made.hosted === undefined ? made.backup.manifest.id : made.hosted.id;
+  const interval = options.origin?.kind === 'schedule' ? options.origin.schedule : undefined;
+  const schedules = interval === undefined ? [] : [{ interval, count: 1 }];
+  const folder = { backupFolder: deps.backupFolder, cluster: deps.name };
+  await recordRun(folder, { backupId, schedules }, context);
+  return made;
+}
+
+async function makeBackup(
   deps: ClusterDependencies,
   options: BackupOptions,
   context: RunContext,

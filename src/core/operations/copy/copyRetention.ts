@@ -1,7 +1,8 @@
 import { backupsOf, isUsableFile } from '../../backups/backup';
 import type { FolderRetention } from '../../config/policy';
 import { toPolicyBackup } from '../../backups/policyBackup';
-import { decideRetention } from '../../retention/decide';
+import type { RunTimes } from '../../ports/backupFolder';
+import { decideWithRealDates, waitingForTime } from '../../retention/decideDeletions';
 import { lastRestored } from '../../retention/guards';
 import { addInterval, parseInterval } from '../../time/interval';
 import { defined } from '../../util/defined';
@@ -24,29 +25,33 @@ export interface KeptBackups {
  * whole last month. So the scheduled backups of that time are also kept as in the backup folder, up to `maxBackups`.
  *
  * @param backups newest first
+ * @param times from `trustedTime`
  */
 export function keptAtLocation(
   { policy, keep }: CopyRetention,
   backups: readonly LocatedBackup[],
-  now: Date,
+  times: RunTimes,
 ): KeptBackups {
   const inFolder = backups.filter(({ source }) => source !== undefined);
-  const kept = keptBy(keep ?? policy, backups, now);
+  const kept = keptBy(keep ?? policy, backups, times);
   // Others can add copies, so those without a backup in the folder displace none that has one.
-  for (const one of keptBy(keep ?? policy, inFolder, now).byPolicy) {
-    kept.all.add(one);
-    kept.byPolicy.add(one);
+  for (const located of keptBy(keep ?? policy, inFolder, times).byPolicy) {
+    kept.all.add(located);
+    kept.byPolicy.add(located);
   }
   const starts = (keep?.schedules ?? []).flatMap(({ interval }) => {
     const length = parseInterval(interval, 'backupFolder');
-    return length === undefined ? [] : addInterval(now, length, -1).getTime();
+    return length === undefined ? [] : addInterval(new Date(times.trusted), length, -1).getTime();
   });
   if (starts.length === 0) return kept;
-  for (const one of keptBy(policy, inFolder, now).byPolicy) {
-    const isRecent = one.backup.scheduled && one.backup.created > Math.max(...starts);
+  // The recent copies are kept by the policy of the backup folder, which may wait for the time too.
+  for (const located of times.jump ? inFolder : [])
+    if (located.copies.length > 0) kept.all.add(located);
+  for (const located of keptBy(policy, inFolder, times).byPolicy) {
+    const isRecent = located.backup.scheduled && located.backup.created > Math.max(...starts);
     if (!isRecent || kept.byPolicy.size >= (keep?.maxBackups ?? Infinity)) continue;
-    kept.all.add(one);
-    kept.byPolicy.add(one);
+    kept.all.add(located);
+    kept.byPolicy.add(located);
   }
   return kept;
 }
@@ -55,7 +60,7 @@ export function keptAtLocation(
 function keptBy(
   policy: FolderRetention | undefined,
   backups: readonly LocatedBackup[],
-  now: Date,
+  times: RunTimes,
 ): KeptBackups {
   const judged = backups.map(({ backup }) => ({
     ...(backupsOf(backup.files.filter(isUsableFile))[0] ?? backup),
@@ -64,8 +69,12 @@ function keptBy(
       restored: lastRestored(backup.files.map((file) => toPolicyBackup(file)))?.restored,
     }),
   }));
-  const { decisions } = decideRetention(policy, judged, now);
-  const all = backups.filter((_, at) => decisions[at]?.keep);
+  const now = times.jump?.last ?? times.trusted;
+  const { decisions } = decideWithRealDates(policy, judged, times, now);
+  const waiting = waitingForTime(policy, judged, times);
+  const all = backups.filter(
+    (_, at) => decisions[at]?.keep === true || waiting.has(judged[at]?.id ?? ''),
+  );
   const byPolicy = backups.filter((_, at) => decisions[at]?.keptBy.some((by) => by !== 'guard'));
   return { all: new Set(all), byPolicy: new Set(byPolicy) };
 }

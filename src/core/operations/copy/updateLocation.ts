@@ -2,6 +2,7 @@ import type { LockSetting } from '../../model/copyLock';
 import { copyName } from '../../copies/copyNames';
 import { hasCode } from '../../errors';
 import type { RunContext } from '../../ports';
+import { readTrustedTime } from '../prune/runTimes';
 import { copyConfiguration } from './copyConfiguration';
 import { readRepairedLocation, refreshData } from './copyData';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
@@ -42,8 +43,13 @@ export async function updateLocation(
   const forEach = <T>(items: Iterable<T>, work: (item: T) => Promise<unknown>) =>
     forEachItem(items, report, signal, work);
   const inFolder = backups.filter(({ source }) => source !== undefined);
-  const keptOf = (candidates: LocatedBackup[]) =>
-    keptAtLocation(retention, candidates, clock.now());
+  const run = { now: clock.now().getTime(), schedules: retention.policy?.schedules };
+  const times = await readTrustedTime(
+    location,
+    run,
+    backups.map(({ backup }) => backup),
+  );
+  const keptOf = (candidates: LocatedBackup[]) => keptAtLocation(retention, candidates, times);
   const defects = new Map<LocatedBackup, CopyDefect['cause']>();
   let lost: string[] = [];
   const remarks: (string | undefined)[] = [];

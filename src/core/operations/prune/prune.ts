@@ -16,11 +16,12 @@ import { newestRestorable } from '../../backups/restorable';
 import { takenAtOf, toPolicyBackup } from '../../backups/policyBackup';
 import type { PolicyBackup } from '../../backups/policyBackup';
 import type { RunContext, BackupFolder, BackupFolderLock, ClusterDependencies } from '../../ports';
-import { decideRetention } from '../../retention/decide';
+import { decideDeletions } from '../../retention/decideDeletions';
 import type { RetentionStop } from '../../retention/guards';
 import type { BackupStorage } from '../backupStorage';
 import { listHosted } from '../backupStorage';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
+import { readTrustedTime, recordRun } from './runTimes';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
 import { addedBytesOf } from '../../backups/sizes';
 import { baseOf } from '../../retention/storage';
@@ -79,6 +80,15 @@ interface PruneDependencies extends BackupStorage {
 /** Returns which backups the policy would delete now, and why. Changes nothing. */
 export async function planPrune(deps: PruneDependencies, context: RunContext): Promise<PrunePlan> {
   return (await evaluatePrune(deps, context, new Map())).plan;
+}
+
+/** Like `planPrune`, for a run that is no dry run. Its time is recorded, so that later runs can confirm it. */
+export async function beginPrune(deps: PruneDependencies, context: RunContext): Promise<PrunePlan> {
+  const plan = await planPrune(deps, context);
+  const backups = plan.items.map(({ id, created }) => ({ id, created: Date.parse(created) }));
+  if (backups.length > 0)
+    await recordRun(deps, { schedules: deps.policy.schedules }, context, backups);
+  return plan;
 }
 
 /** The backups that this prune has verified itself, by ID: true if intact. */
@@ -156,7 +166,9 @@ async function decideInBackupFolder(
   const candidates = backups.map((one) => {
     return verified.get(one.id) === false ? { ...one, check: 'damaged' as const } : one;
   });
-  const { decisions, stopped } = decideRetention(policy, candidates, now);
+  const run = { now: now.getTime(), schedules: policy.schedules };
+  const times = await readTrustedTime({ backupFolder, cluster }, run, backups);
+  const { decisions, stopped } = decideDeletions(policy, candidates, times);
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
   const base = baseOf(backups);
   const items = backups.map(({ id, files: [{ manifest }] }): PruneItem => {
@@ -196,11 +208,11 @@ async function decideOnPlatform(
   if (listing.hasUnknownPins)
     context.log.warn(`Nothing is pruned on the platform. ${listing.warnings.join(' ')}`);
   const refusal = listing.hasUnknownPins ? 'it may be pinned' : noPruningReason(deps.definition);
-  const { decisions, stopped } = decideRetention(
-    policy,
-    refusal ? [] : platformBackupsOf(listing),
-    now,
-  );
+  const candidates = refusal ? [] : platformBackupsOf(listing);
+  const folder = { backupFolder: deps.backupFolder, cluster: deps.name };
+  const run = { now: now.getTime(), schedules: policy.schedules };
+  const times = await readTrustedTime(folder, run, candidates);
+  const { decisions, stopped } = decideDeletions(policy, candidates, times);
   const items = backups.map(({ id, name, created = '', bytes = 0 }, at): PruneItem => {
     const { keep = true, keptBy = ['manual'], why = refusal ?? '' } = decisions[at] ?? {};
     return { id, keep, holds: keptBy, why, file: name, created, bytes };

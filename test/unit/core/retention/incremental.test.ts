@@ -48,7 +48,10 @@ describe('The retention of incremental backups', () => {
       }),
     );
     assert.equal(
-      keptAtLocation({ policy: { manualCount: 1 }, keep: undefined }, located, NOW).byPolicy.size,
+      keptAtLocation({ policy: { manualCount: 1 }, keep: undefined }, located, {
+        trusted: NOW.getTime(),
+        misdated: [],
+      }).byPolicy.size,
       2,
     );
   });
