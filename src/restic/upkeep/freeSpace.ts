@@ -11,7 +11,7 @@ import {
 } from '../../core/errors';
 import type { IncrementalData } from '../../core/model/incrementalData';
 import { findNeededData, TRASH_DAYS } from '../../core/operations/prune/neededData';
-import { readTrustedTime } from '../../core/operations/prune/runTimes';
+import { readTrustedTime, recordRun } from '../../core/operations/prune/runTimes';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import { resticErrors } from '../errors';
@@ -64,6 +64,7 @@ export async function freeSpace(
     context.log.warn(`No space is freed in the repositories of "${cluster}" for now. ${needed}`);
     return;
   }
+  await recordRun({ backupFolder, cluster }, {}, context);
   const now = context.clock.now().getTime();
   const { trusted } = await readTrustedTime({ backupFolder, cluster }, { now });
   const nodes = new Set<string>();

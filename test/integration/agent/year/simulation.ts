@@ -18,9 +18,10 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 /** The maximum wall-clock time until the agent is idle. */
 const IDLE_TIMEOUT_MS = 60_000;
-/** Files allowed next to the backups: locks of a dead process, and the record of the last scheduled backup. */
+/** Files allowed next to the backups: locks of a dead process, and the records of earlier runs. */
 const ALLOWED_EXTRA_FILES = [
   '.schedule.json',
+  '.schedule.json.times',
   '.lock',
   '.lock.json',
   '.verify.lock',
