@@ -18,6 +18,9 @@ import { LASTING } from '../protection/reasons';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
+/** The key of a problem that is only reported, and fails no run: the machine may just have been off. */
+export const CLOCK_JUMP = 'clock';
+
 const VERDICT_RANKS = { restorable: 0, atRisk: 1, unknown: 2, notRestorable: 3 };
 /** These are reported even if the verdict was no better before, because no run may fail for a long time. */
 const KEY_REASONS: readonly VerdictReason['code'][] = ['keysChanged', 'notOpened'];
@@ -265,9 +268,12 @@ export class ClusterNotifier {
     this.workFailed('prune', { kind: 'pruneFailed', text, error });
   }
 
-  /** Not the problem `prune`, which `status` shows: the machine may only have been off. */
+  get hasReportedClockJump(): boolean {
+    return this.problems.get(CLOCK_JUMP) !== undefined;
+  }
+
   clockJumped({ text, next }: RetentionStop): void {
-    this.problems.open('clock', {
+    this.problems.open(CLOCK_JUMP, {
       kind: 'pruneFailed',
       text: `Pruning the backups of "${this.name}" is paused. ${text}`,
       error: { code: 'core.pruneStopped', message: text, next },
@@ -275,7 +281,10 @@ export class ClusterNotifier {
   }
 
   pruned(): void {
-    this.problems.solve(['prune', 'clock'], `Pruning the backups of "${this.name}" works again.`);
+    this.problems.solve(
+      ['prune', CLOCK_JUMP],
+      `Pruning the backups of "${this.name}" works again.`,
+    );
   }
 
   /** Backups that can't be verified are one problem, because they usually share a cause. */

@@ -16,7 +16,7 @@ import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistor
 import { backupMetricsOf } from './clusterMetrics';
 import { KeyWatch } from './keyWatch';
 import { NextBackup } from './nextBackup';
-import { ClusterNotifier } from './clusterNotifier';
+import { CLOCK_JUMP, ClusterNotifier } from './clusterNotifier';
 import { ClusterMemory } from './clusterMemory';
 import type { Announcement } from './clusterMemory';
 import { CopyLossNotifier } from './copies/copyLossNotifier';
@@ -201,7 +201,9 @@ export class ClusterRunner {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
-      openProblems: this.openProblems.all.map(([, { kind, text, next }]) => ({ kind, text, next })),
+      openProblems: this.openProblems.all
+        .filter(([key]) => key !== CLOCK_JUMP)
+        .map(([, { kind, text, next }]) => ({ kind, text, next })),
       verdict: this.verdict.report,
       ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
         running,

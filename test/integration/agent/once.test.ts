@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -7,6 +7,21 @@ import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { backupListSchema } from './support/backupListSchema';
 import { startWebhookReceiver } from './support/webhookReceiver';
+
+/** Runs commands of this process with a clock that is ahead. */
+async function daysAhead<T>(days: number, run: () => Promise<T>): Promise<T> {
+  const RealDate = Date;
+  const now = () => RealDate.now() + days * 86_400_000;
+  globalThis.Date = new Proxy(RealDate, {
+    construct: (target, args): Date => Reflect.construct(target, args.length > 0 ? args : [now()]),
+    get: (target, name): unknown => (name === 'now' ? now : Reflect.get(target, name)),
+  });
+  try {
+    return await run();
+  } finally {
+    globalThis.Date = RealDate;
+  }
+}
 
 describe('The agent with --once', function () {
   this.timeout(400_000);
@@ -51,6 +66,46 @@ describe('The agent with --once', function () {
     assert.deepEqual(kinds, ['manual', 'schedule']);
     assert.equal((await once()).code, 0);
     assert.equal((await backups()).length, 2, 'a second run makes no second backup');
+  });
+
+  it('deletes no backup and no copy after the clock has jumped, says so once, and goes on when a later run confirms it', async () => {
+    const receiver = await startWebhookReceiver();
+    try {
+      const to = join(folder.path, 'nas');
+      await mkdir(to);
+      await configure({
+        schedules: [{ interval: '1d', count: 1 }],
+        keepManual: '2w',
+        copies: [{ to }],
+        notices: [{ webhook: `${receiver.origin}/told`, on: ['pruneFailed'] }],
+      });
+      const countsOfFiles = () =>
+        Promise.all(
+          [at.backupFolder, to].map(async (root) => {
+            const names = await readdir(join(root, 'prod'));
+            return names.filter((name) => name.endsWith('.snap')).length;
+          }),
+        );
+      const runAhead = async (days: number) => {
+        const { code, err } = await daysAhead(days, once);
+        assert.equal(code, 0, err);
+      };
+      await at.run(['backup', 'prod']);
+      await runAhead(0);
+      await runAhead(365);
+      await runAhead(365);
+      assert.deepEqual(await countsOfFiles(), [3, 3]);
+      const dryRun = await daysAhead(365, () => at.run(['prune', 'prod', '--dry-run', '--json']));
+      assert.match(dryRun.out, /"clockJumped"/);
+      assert.deepEqual(
+        receiver.received.map(({ body }) => body['event']),
+        ['pruneFailed'],
+      );
+      await runAhead(367);
+      assert.deepEqual(await countsOfFiles(), [1, 1]);
+    } finally {
+      await receiver.close();
+    }
   });
 
   it('exits with 1 if an after hook fails, and keeps the backup', async () => {

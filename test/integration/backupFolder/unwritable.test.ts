@@ -74,7 +74,7 @@ describe('A backup folder that is not writable, on the command line', function (
     await fill();
     const { code, err } = await at.run(['delete', id, '--yes']);
     assert.equal(code, 0, err);
-    assert.deepEqual(await readdir(join(at.backupFolder, 'prod')), []);
+    assert.deepEqual(await readdir(join(at.backupFolder, 'prod')), ['.schedule.json.times']);
   });
 
   it('records a restore in the manifest once it is writable', async () => {
