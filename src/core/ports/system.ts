@@ -158,7 +158,7 @@ export interface ManualRestore {
   /** The backup may be incremental. The shell has `open_repository NAME`, which sets the variables of restic. */
   hasRepositories?: boolean;
   /** What the newest backup contains. A printed sheet is outdated as soon as this changes the steps. */
-  backup?: Pick<Manifest, 'counts' | 'folders' | 'source'> | undefined;
+  backup?: Pick<Manifest, 'counts' | 'folders' | 'gaps' | 'source'> | undefined;
 }
 
 /** An empty system to rehearse a restore in. */

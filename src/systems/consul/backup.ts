@@ -2,6 +2,7 @@ import { defined } from '../../core/util/defined';
 import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { fixedPauses, retry } from '../../core/util/retry';
+import { unloadableGaps } from './snapshot/loadRules';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { dataAgeOf, type DataAge } from './dataAge';
@@ -64,7 +65,7 @@ export async function startBackup(
     const origin: Record<string, string> = {};
     // A rescue without a leader is never refused.
     const isCompared = previous?.source !== undefined && status.health !== 'noLeader';
-    return {
+    const source: BackupSource = {
       stream: withExplainedError(reply.body, explain),
       ...defined({ systemVersion: status.version }),
       needs: licenceNeeds('CONSUL', status.version),
@@ -76,6 +77,10 @@ export async function startBackup(
       // The core reads the other members once this has returned.
       validate(report) {
         notes.push(...snapshotRemarks(report).map(remarkText));
+        source.gaps = unloadableGaps(report.facts, status.version);
+        // Nothing else shows the gaps of a safety backup.
+        for (const { text } of request.purpose === 'safety' ? (source.gaps ?? []) : [])
+          context.log.warn(`The safety backup can't be restored completely. ${text}`);
         // With a leader, a lower index is that of a new cluster.
         if (status.health === 'noLeader' && (report.identity.index ?? 0) < storedIndex)
           incomplete.push('writes that an earlier backup contains');
@@ -83,6 +88,7 @@ export async function startBackup(
           Object.assign(origin, originOf(report));
       },
     };
+    return source;
   } catch (error) {
     reply.body.on('error', () => undefined).destroy();
     throw error;

@@ -17,6 +17,7 @@ import { addressProblem, addressText, DEFAULT_ADDRESS, parseAddress } from './ap
 import { consulFormatInfo } from './snapshot/format';
 import { markdownCode, shellWord } from '../../text/escape';
 import { endpointOf } from '../shared/http/address';
+import { UNLOADABLE } from './planCodes';
 import { consulCapabilities } from './capabilities';
 
 /** The questions of *Add Cluster* for Consul. */
@@ -204,8 +205,18 @@ function normalizeAddress(address: string): string {
 /** Returns the steps to restore a snapshot with the Consul CLI. */
 function manualRestoreSteps(
   entry: ConsulConnection,
-  { plain, env }: Pick<ManualRestore, 'plain' | 'env'>,
+  { plain, env, backup }: Pick<ManualRestore, 'plain' | 'env' | 'backup'>,
 ): ManualStep[] {
+  const unloadable = backup?.gaps?.find(({ cause }) => cause === UNLOADABLE);
+  if (unloadable !== undefined) {
+    return [
+      {
+        title: 'Do not restore it with "consul snapshot restore"',
+        commands: `consul snapshot inspect ${plain}`,
+        note: 'The newest backup has a record that crashes Consul. Restore its keys with Cluster Backup. When a later backup is restorable, save this sheet again.',
+      },
+    ];
+  }
   const address = parseAddress(
     configuredAddresses(entry)[0] ?? (env['CONSUL_HTTP_ADDR'] || DEFAULT_ADDRESS),
   );
@@ -250,7 +261,7 @@ function manualRestoreSteps(
           text: `${need}.`,
         })),
       ],
-      note: 'To restore into another cluster, change the address.',
+      note: `To restore into another cluster, change the address. Never restore a backup whose manifest contains ${markdownCode(UNLOADABLE)}: it crashes Consul.`,
     },
   ];
 }

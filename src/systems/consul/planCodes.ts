@@ -1,3 +1,6 @@
+/** Also the cause of the gap in the manifest of such a backup. */
+export const UNLOADABLE = 'consul.unloadable';
+
 export const consulPlanCodes = {
   lines: {
     agentSettings: 'The gossip key and the TLS certificates are not in the backup.',
@@ -30,6 +33,7 @@ export const consulPlanCodes = {
     tokensStay: 'The restored ACL tokens include the one in use.',
     unknownRecords: "The snapshot has records that Cluster Backup can't read.",
     unknownTypes: 'The cluster may not be able to read the backup.',
+    unloadable: 'Whether a record of the backup would crash the cluster.',
     version: 'How the versions of the backup and the cluster compare.',
   },
 };

@@ -158,7 +158,7 @@ function recoverySteps(
       id: 'save',
       title: 'Back up the remaining data',
       detail:
-        'A backup in the mode "stale" needs no leader. If it is incomplete or fails, continue with the next step.',
+        'A backup in the mode "stale" needs no leader. If it is incomplete or fails, continue with the next step. If it names a record that crashes Consul, these servers may not start again: use a version that loads the record, or restore the keys into new servers.',
       state: 'next',
       commands: [`cluster-backup backup ${shellWord(cluster)} --mode stale`],
     },

@@ -1,5 +1,5 @@
 import type { Description, ReadBackup, RecordStat, SnapshotReport } from '../../core/ports';
-import type { Sheet, Table } from '../../core/model/sheet';
+import type { Notice, Sheet, Table } from '../../core/model/sheet';
 import { notUnderstoodNotice } from '../../core/contents/errors';
 import { FACT } from '../../core/model/backupFacts';
 import { figure, listNotice, sizeTable } from '../shared/sheetParts';
@@ -7,6 +7,7 @@ import { identityFacts, recordTypesTable, serversTable, verdictNotice } from '..
 import type { RecordChecker } from './snapshot/checker';
 import { toInspectJson, toInspectPretty } from './snapshot/inspectOutput';
 import type { KeyRows } from './snapshot/keyStats';
+import { brokenRulesText, rulesBrokenFor } from './snapshot/loadRules';
 import { snapshotRemarks } from './snapshot/report';
 
 const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
@@ -58,6 +59,7 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
     ),
     notices: [
       notUnderstoodNotice(report.notUnderstood),
+      unloadableNotice(read),
       listNotice('warning', 'Notes on this snapshot', remarks),
     ],
     figures: [
@@ -78,6 +80,13 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
       serversTable(report),
     ],
   };
+}
+
+/** For snapshot files, and for backups of earlier releases, whose manifests do not say so. */
+function unloadableNotice({ report, manifest, error }: ReadBackup): Notice | undefined {
+  if (error !== undefined || manifest?.gaps !== undefined) return undefined;
+  const rules = rulesBrokenFor(report.facts, manifest?.system.version);
+  return rules.length === 0 ? undefined : { tone: 'warning', title: brokenRulesText(rules) };
 }
 
 /** Builds the tables for the page. A terminal shows them in Consul's own format instead. */

@@ -96,6 +96,56 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     assert.ok(!(await readdir(folder)).some((name) => name.startsWith('tmp.')));
   });
 
+  it('never send a snapshot that would crash Consul, and lead to a backup that can be restored', async () => {
+    const running = await startConsul({});
+    consul = running;
+    const valueOfKey = async () => (await running.request('GET', '/v1/kv/a?raw')).body.toString();
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
+    for (const [Node, CheckID] of [
+      ['Box-0', 'disk'],
+      ['box-0', 'load'],
+    ]) {
+      const registration = { Node, Address: '192.0.2.1', Check: { Node, CheckID, Name: CheckID } };
+      await requestOk(consul, 'PUT', '/v1/catalog/register', registration);
+    }
+    const place = new CliWorkspace(folder, { PATH: dirname(consul.program) });
+    await place.configure({ prod: { system: 'consul', address: consul.address } });
+    const made = await place.run(['backup', 'prod']);
+    const [, deregistration] = /deregister\s+(\{.*?\})/s.exec(made.out + made.err) ?? [];
+    assert.ok(deregistration, made.out + made.err);
+    assert.match((await place.run(['status', 'prod', '--json'])).out, /"atRisk"/);
+    assert.doesNotMatch((await place.run(['manage', 'sheet'])).out, /^consul snapshot restore/m);
+    const rehearsed = await place.run(['verify', 'prod', '--restore']);
+    assert.match(rehearsed.out + rehearsed.err, /would crash Consul/);
+
+    await requestOk(consul, 'DELETE', '/v1/kv/a');
+    const refused = await place.run(['restore', 'prod', '--yes']);
+    assert.equal(refused.code, 3, refused.err);
+    assert.match(refused.out + refused.err, /--only kv\//);
+    const backupFolder = join(place.backupFolder, 'prod');
+    const name = (await readdir(backupFolder)).find((file) => file.endsWith('.snap')) ?? '';
+    const blocks = await commandsOf('Restoring without Cluster Backup');
+    const byHand = replaceExamples(blocks.find((block) => block.includes('restore prod')) ?? '', {
+      'https://consul.example.com:8501': consul.address,
+      '…': '',
+    });
+    const path = [dirname(consul.program), process.env['PATH'] ?? ''].join(':');
+    const env = { PATH: path, backup: join(backupFolder, name), folder };
+    await run('sh', ['-e', '-c', `cd "$folder"; cp "$backup" prod.snap\n${byHand}`], { env });
+    assert.equal(await valueOfKey(), '');
+    const keys = await place.run(['restore', 'prod', '--only', 'kv/', '--yes']);
+    assert.equal(keys.code, 0, keys.err);
+    assert.equal(await valueOfKey(), 'kept');
+
+    await requestOk(consul, 'PUT', '/v1/catalog/deregister', Buffer.from(deregistration));
+    await place.run(['backup', 'prod']);
+    assert.match((await place.run(['status', 'prod', '--json'])).out, /"restorable"/);
+    await requestOk(consul, 'DELETE', '/v1/kv/a');
+    const restored = await place.run(['restore', 'prod', '--yes']);
+    assert.equal(restored.code, 0, restored.err);
+    assert.equal(await valueOfKey(), 'kept');
+  });
+
   it('recover a leader after two of three servers are permanently lost', async () => {
     consul = await startConsul({ servers: 3 });
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));

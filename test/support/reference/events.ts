@@ -16,7 +16,7 @@ const EVENTS: Record<EventKind, string> = {
   copyFailed: 'Backups could not be copied to a location',
   copyLost: 'Copies were missing or damaged',
   rehearsalFailed: 'A rehearsal has failed',
-  pruneFailed: 'Old backups could not be deleted',
+  pruneFailed: 'Old backups could not be deleted, or the clock has jumped',
   hookFailed: 'The heartbeat, or a hook after a backup, has failed',
   programGone: "The agent's program was deleted",
   recovered: 'A problem is solved. If `on` names problems, it is one of these',

@@ -12,6 +12,7 @@ import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
 import { BOOTSTRAP_ACLS } from '../errors';
 import { checkedNeedLines } from '../needs';
 import { testSnapshotAccess } from '../testAccess';
+import { loadItems } from './loadItems';
 import { versionItems, type Versions } from './versionItems';
 
 /** The service mesh CA of a running cluster. */
@@ -90,6 +91,7 @@ export function restorePlanItems(
         ),
     ),
     ...versionItems(content, { ...backup, target: status.version }),
+    ...loadItems(content, { ...backup, target: status.version }),
     ...datacenterItems(
       content,
       status,

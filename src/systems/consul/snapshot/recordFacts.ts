@@ -5,9 +5,17 @@ import {
   type RecordSink,
   type ValueKind,
 } from '../../shared/raft/recordSink';
-import { KVS, REGISTER, isEnterpriseType, recordTypeByName, recordTypeName } from './recordTypes';
+import {
+  KVS,
+  REGISTER,
+  SERVICE_VIRTUAL_IP,
+  isEnterpriseType,
+  recordTypeByName,
+  recordTypeName,
+} from './recordTypes';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
 import type { KeyStats } from './keyStats';
+import { RefusedChecks } from './refusedChecks';
 import { truncatedName, SmallRecords } from './smallRecords';
 
 /** The maximum number of names kept for comparisons. Further ones are only counted. */
@@ -30,6 +38,11 @@ const Field = {
   Checks: 9,
   Datacenter: 10,
   PeerName: 11,
+  ServiceId: 12,
+  CheckNode: 13,
+  CheckServiceId: 14,
+  VirtualIpService: 15,
+  VirtualIpName: 16,
 } as const;
 
 const KEY_FIELDS = fieldTable({ Key: Field.Key, Session: Field.Session });
@@ -44,10 +57,21 @@ const REGISTRATION_FIELDS = fieldTable(
     PeerName: Field.PeerName,
   },
   [
-    [Field.Service, fieldTable({ Service: Field.ServiceName })],
-    [Field.Check, fieldTable({ CheckID: Field.CheckId })],
+    [Field.Service, fieldTable({ Service: Field.ServiceName, ID: Field.ServiceId })],
+    [
+      Field.Check,
+      fieldTable({
+        CheckID: Field.CheckId,
+        Node: Field.CheckNode,
+        ServiceID: Field.CheckServiceId,
+      }),
+    ],
   ],
 );
+/** Since Consul 1.13, the name is one level deeper, beside the peer. */
+const VIRTUAL_IP_FIELDS = fieldTable({ Service: Field.VirtualIpService }, [
+  [Field.VirtualIpService, fieldTable({ Name: Field.VirtualIpName })],
+]);
 
 /**
  * Counts records by type, and collects the facts for the restore plan and the check after a restore. Collects no
@@ -57,6 +81,8 @@ export class RecordFacts implements RecordSink {
   private readonly counts = new Float64Array(256);
   private readonly sums = new Float64Array(256);
   private readonly small = new SmallRecords();
+  private readonly refused = new RefusedChecks();
+  private hasVirtualIpsWithoutPeer = false;
   private nodes = 0;
   private services = 0;
   private checks = 0;
@@ -84,13 +110,17 @@ export class RecordFacts implements RecordSink {
   private hasService = false;
   private serviceName = '';
   private recordChecks = 0;
+  private serviceId = '';
   private checkId = '';
+  private checkNode: string | undefined;
+  private checkServiceId = '';
   private peer = false;
 
   constructor(private readonly keys?: KeyStats) {}
 
   fieldsOf(type: number): FieldTable | undefined {
     if (type === KVS) return KEY_FIELDS;
+    if (type === SERVICE_VIRTUAL_IP) return VIRTUAL_IP_FIELDS;
     return type === REGISTER ? REGISTRATION_FIELDS : this.small.fieldsOf(type);
   }
 
@@ -115,6 +145,18 @@ export class RecordFacts implements RecordSink {
         return;
       case Field.CheckId:
         this.checkId = truncatedName(buffer, start, end);
+        return;
+      case Field.ServiceId:
+        this.serviceId = truncatedName(buffer, start, end);
+        return;
+      case Field.CheckNode:
+        this.checkNode = truncatedName(buffer, start, end);
+        return;
+      case Field.CheckServiceId:
+        this.checkServiceId = truncatedName(buffer, start, end);
+        return;
+      case Field.VirtualIpName:
+        this.hasVirtualIpsWithoutPeer = true;
         return;
       case Field.PeerName:
         this.peer = end > start;
@@ -180,6 +222,8 @@ export class RecordFacts implements RecordSink {
       ...(this.agentServices.size > 0 && { agentServices: [...this.agentServices] }),
       ...(locks.length > 0 && { endlessLocks: locks }),
       aclTokens: this.counts[17] as number,
+      ...(this.hasVirtualIpsWithoutPeer && { hasVirtualIpsWithoutPeer: true }),
+      ...this.refused.facts(),
       ...this.small.facts(),
     };
   }
@@ -201,6 +245,14 @@ export class RecordFacts implements RecordSink {
   /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
   private addRegistration(): void {
     if (this.node === undefined) throw missingFieldError('A Register record', 'Node');
+    this.refused.enterNode(this.node);
+    if (this.hasService) this.refused.addService(this.serviceId);
+    if (this.checkNode !== undefined)
+      this.refused.addCheck({
+        id: this.checkId,
+        node: this.checkNode,
+        serviceId: this.checkServiceId,
+      });
     if (this.peer) this.imported++;
     else {
       if (this.node !== this.nodeName) this.nodeServices = [];
@@ -209,9 +261,9 @@ export class RecordFacts implements RecordSink {
       else if (this.recordChecks > 0) this.addCheck();
       else this.addNode();
     }
-    this.node = undefined;
+    this.node = this.checkNode = undefined;
     this.hasService = this.peer = false;
-    this.nodeId = this.serviceName = this.checkId = '';
+    this.nodeId = this.serviceName = this.serviceId = this.checkId = this.checkServiceId = '';
     this.recordChecks = 0;
   }
 

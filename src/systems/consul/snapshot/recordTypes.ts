@@ -67,6 +67,7 @@ const FIRST_ENTERPRISE_TYPE = 64;
 
 export const KVS = 2;
 export const REGISTER = 0;
+export const SERVICE_VIRTUAL_IP = 32;
 
 const byId = new Map(TYPES.map((type) => [type.id, type]));
 const byName = new Map(TYPES.map((type) => [type.name, type]));
