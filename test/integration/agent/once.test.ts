@@ -73,11 +73,13 @@ describe('The agent with --once', function () {
     try {
       const to = join(folder.path, 'nas');
       await mkdir(to);
-      await configure({
+      const policy = {
         schedules: [{ interval: '1d', count: 1 }],
         keepManual: '2w',
-        copies: [{ to }],
         notices: [{ webhook: `${receiver.origin}/told`, on: ['pruneFailed'] }],
+      };
+      await at.configure({
+        prod: { system: 'consul', address: consul.address, copies: [to], policy },
       });
       const countsOfFiles = () =>
         Promise.all(
