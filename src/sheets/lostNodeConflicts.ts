@@ -16,27 +16,40 @@ const nodeOf = (id: string) => /^[^/]+\/([^/]+)\//.exec(id)?.[1] ?? '';
 
 /**
  * If a plan has data of a lost node while other nodes stay, returns the undecided conflicts of that data. Only these
- * may be offered for replacing, because the other nodes have newer data. Returns undefined for any other plan.
+ * may be offered for replacing, because the other nodes and the shares have newer data. Returns undefined for any other plan.
  */
 export function lostNodeConflicts(
   changes: readonly PlannedChange[] = [],
   { conflicts = {} }: RestoreChoices = {},
 ): LostNodeConflicts | undefined {
   const nodes = changes.filter(({ kind, change }) => kind === 'node' && change === undefined);
-  if (!nodes.some(({ target, action }) => !target && action !== 'cannot')) return undefined;
-  const replacements = new Map(nodes.map((node) => [node.name, node.target ?? node.targetNode]));
-  const lost = changes.filter(
-    ({ id, chosen, code }) =>
-      chosen && nodeOf(id) && (code === 'nodeMissing' || replacements.get(nodeOf(id))),
+  const moved = changes.filter(({ targetNode, owner }) => targetNode && owner !== 'share');
+  // A backup of selected objects has no nodes.
+  const othersStay =
+    nodes.length === 0
+      ? changes.some(({ targetNode }) => targetNode)
+      : nodes.some(({ target, action }) => !target && action !== 'cannot');
+  if (!othersStay) return undefined;
+  const replacements = new Map(
+    nodes.length === 0
+      ? moved.map(({ id, targetNode }) => [nodeOf(id), targetNode])
+      : nodes.map((node) => [node.name, node.target ?? node.targetNode]),
   );
-  if (lost.length === 0) return undefined;
+  const lost = changes.filter(
+    ({ id, chosen, code, targetNode }) =>
+      chosen &&
+      nodeOf(id) &&
+      (code === 'nodeMissing' || (targetNode ?? replacements.get(nodeOf(id)))),
+  );
+  const replacesNode = nodes.some(({ name, chosen }) => chosen && replacements.get(name));
+  if (lost.length === 0 && !replacesNode) return undefined;
   const saved = new Set(changes.map(({ id }) => id));
-  const open = lost.flatMap(({ id, action }) => {
+  const open = lost.flatMap(({ id, action, owner }) => {
     const node = replacements.get(nodeOf(id)) ?? '';
     const path = id.split('/').with(1, node).join('/');
     // What the replacement already had at the time of the backup is its own data.
-    const isOwn = path !== id && saved.has(path);
-    return action === 'conflict' && !conflicts[id] && !isOwn ? { id, node, path } : [];
+    const isLost = owner === undefined && (path === id || !saved.has(path));
+    return action === 'conflict' && !conflicts[id] && isLost ? { id, node, path } : [];
   });
   return {
     ids: open.map(({ id }) => id),

@@ -98,12 +98,20 @@ export function withIds(
   const except = choices.except?.flatMap((text) =>
     isResolvedByType(text, changes) ? text : idsAt(text),
   );
+  // A share is not among the data of the node that has read it.
+  const isShareOf = (text: string, id: string) =>
+    idOfPath(text) === id.split('/', 2).join('/') &&
+    changes.some((change) => change.id === id && change.owner === 'share');
   // The path that selects fewer objects decides.
   const conflicts =
     choices.conflicts &&
     Object.fromEntries(
       Object.entries(choices.conflicts)
-        .map(([text, policy]) => idsAt(text).map((id) => [id, policy] as const))
+        .map(([text, policy]) =>
+          idsAt(text)
+            .filter((id) => !isShareOf(text, id))
+            .map((id) => [id, policy] as const),
+        )
         .sort((a, b) => b.length - a.length)
         .flat(),
     );

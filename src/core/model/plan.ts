@@ -130,6 +130,11 @@ export interface PlannedChange {
   target?: string;
   /** Which of several nodes gets it, if not the node in `id`. A replacement may have the same name. */
   targetNode?: string;
+  /**
+   * Set if the existing data is not that of the node in `id`. `share`: it belongs to no node. `unknown`: it may be a
+   * share, or the own data of the node's replacement.
+   */
+  owner?: 'share' | 'unknown';
   /** The path of a table or a database on the server that gets it, if that is not `id`. */
   targetId?: string;
   /** The name of a table or a database, which may contain a slash. */
@@ -183,7 +188,7 @@ export interface PlannedChange {
   destructive?: boolean;
   /** The services that are stopped for this change. A restore then starts them again. */
   stops?: string[];
-  /** The same for containers that belong to no service. */
+  /** The same for containers that belong to no service. One on another node is `NODE/NAME`. */
   stopsContainers?: string[];
   /** The paths of the workloads whose running programs are replaced by new ones. */
   restarts?: string[];

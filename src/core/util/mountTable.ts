@@ -1,8 +1,14 @@
 export interface MountEntry {
   /** `MAJOR:MINOR`. */
   device: string;
+  /** The folder of the file system that is seen at `point`. */
+  root: string;
   point: string;
   type: string;
+  /** Such as `/dev/sda1` or `nas:/export`. */
+  source: string;
+  /** Those of the file system, separated by commas. */
+  options: string;
 }
 
 const unescape = (path: string) =>
@@ -20,9 +26,10 @@ export function parseFstab(text: string): string[] {
 export function parseMountTable(text: string): MountEntry[] {
   return text.split('\n').flatMap((line) => {
     const fields = line.split(' ');
-    const [, , device = '', , point] = fields;
+    const [, , device = '', root = '', point] = fields;
     if (point === undefined) return [];
-    const type = fields[fields.indexOf('-') + 1] ?? '';
-    return { device, point: unescape(point), type };
+    const [type = '', source = '', options = ''] = fields.slice(fields.indexOf('-') + 1);
+    const paths = { root: unescape(root), point: unescape(point), source: unescape(source) };
+    return { device, type, options, ...paths };
   });
 }

@@ -6,6 +6,7 @@ import { cliErrors } from '../../cliErrors';
 import { pathOf, selectsAny, withIds, withOtherSpellings } from '../../options/paths';
 import { firstUnknownPath, unknownItemError } from '../../options/restoreChoices';
 import { programCall } from '../../terminal/programCall';
+import { defined } from '../../../core/util/defined';
 
 /**
  * Plans a restore with paths as the user typed them. Only a plan shows what a path stands for, so it is made again if
@@ -22,8 +23,11 @@ export async function planWithPaths(
   let plan = await planWith(typed);
   if (firstUnknownPath(typed, plan) === undefined) return { plan, choices: typed };
   // The cluster type may have found a path under another of its names.
-  const { only }: RestoreChoices = plan.choices ?? {};
-  const respelled = withOtherSpellings({ ...typed, ...(only && { only }) }, plan.changes ?? []);
+  const { only, except, conflicts }: RestoreChoices = plan.choices ?? {};
+  const respelled = withOtherSpellings(
+    { ...typed, ...defined({ only, except, conflicts }) },
+    plan.changes ?? [],
+  );
   if (!isDeepStrictEqual(respelled, typed)) plan = await planWith(respelled);
   const choices = withIds(respelled, plan.changes ?? []);
   const unknown = firstUnknownPath(choices, plan);

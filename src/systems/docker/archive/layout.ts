@@ -250,6 +250,9 @@ const leftOutSchema = z.object({
   undecided: text.optional(),
 });
 
+/** Set for a share, whose `node` has only read it: the other nodes that have it under the same name. */
+const sharedWith = z.array(text).optional();
+
 const dumpSchema = z.object({
   /** `dump/<service>/<name>`. */
   id: text,
@@ -322,6 +325,7 @@ export const swarmManifestSchema = z.object({
       driver: text,
       folder: text,
       stack: text.optional(),
+      sharedWith,
       /** Services that mount it. */
       services: z.array(text),
       /** Services that earlier releases scaled to zero while the volume was read. */
@@ -344,6 +348,7 @@ export const swarmManifestSchema = z.object({
         name: text,
         folder: text,
         stack: text.optional(),
+        sharedWith,
       }),
     )
     .optional(),
@@ -397,6 +402,17 @@ export const swarmManifestSchema = z.object({
 export type SwarmManifest = z.infer<typeof swarmManifestSchema>;
 export type StoredDump = NonNullable<SwarmManifest['dumps']>[number];
 export type DatabaseDump = StoredDump & { database: StoredDatabase };
+
+/** Lists the shares, each with its IDs on the nodes that have not read it. */
+export function sharesOf({ volumes, folders = [] }: Pick<SwarmManifest, 'volumes' | 'folders'>) {
+  const among = (kind: DefinitionKind, entries: typeof folders) =>
+    entries.flatMap(({ id, node, name, sharedWith: others }) => {
+      if (others === undefined) return [];
+      const otherIds = others.map((other) => definitionId(kind, name, other));
+      return { id, kind, node, name, sharedWith: others, otherIds };
+    });
+  return [...among('volume', volumes), ...among('folder', folders)];
+}
 
 export function databaseDumpsOf({ dumps = [] }: Pick<SwarmManifest, 'dumps'>): DatabaseDump[] {
   return dumps.filter((one): one is DatabaseDump => one.database !== undefined);

@@ -13,6 +13,7 @@ import {
   type Definition,
   type LeftOut,
   type SwarmManifest,
+  sharesOf,
   streamsOf,
 } from '../archive/layout';
 import {
@@ -54,7 +55,7 @@ import { nodeIdsOf } from '../../../core/protection/renamedNodes';
 import { findNodes, isRecentDocker } from '../inventory/foundNodes';
 import type { FoundNodes } from '../../../core/model/inventory';
 import { isOnThisMachine } from '../data/folders/machine';
-import { together } from '../../../core/util/together';
+import { withSharesOnce } from './shares';
 
 /** Up to this total size, an incremental backup has its images in its file, which earlier versions can read. */
 const SMALL_IMAGES_BYTES = 10e6;
@@ -142,15 +143,13 @@ export async function planBackup(
     reached.all.map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
   );
   const from = { connections, reached, cluster };
-  const contents = await planContents(from, chosen, request, context);
-  const { folders } = contents;
-  const read = new Set(contents.groups.flatMap((group) => group.volumes));
+  const found = await planContents(from, chosen, request, context);
   const newer = newerManagerText(reached.manager?.info.ServerVersion, cluster.definitions);
   if (newer !== undefined) {
     notes.push(`Settings that only a newer Docker knows may be missing: ${newer}.`);
   }
-  const out: LeftOut[] = [contents];
-  notes.push(...contents.notes);
+  const out: LeftOut[] = [found];
+  notes.push(...found.notes);
   if (parts.includes('dumps') && chosen.only === undefined) {
     const unknown = unknownDumps(cluster.definitions, connections.connection.dumps);
     out.push(unknown);
@@ -166,11 +165,26 @@ export async function planBackup(
   };
   const files = planProjectFiles(cluster.files, chosen.definitions, { ...request, connections });
   // A safety backup reads the files after a stop, and a comparison runs no command.
-  const places = { contents: request.purpose ? [] : [...read], isPaused: mode === 'consistent' };
-  const [serviceParts, serviceUses] = await together([
-    planServiceParts({ ...scoped, fileValues: files.secrets, places }, context),
-    readServiceUses(reached, cluster, places.contents, signal),
-  ]);
+  const searched = request.purpose ? [] : found.groups.flatMap((group) => group.volumes);
+  const places = { contents: searched, isPaused: mode === 'consistent' };
+  const serviceParts = await planServiceParts(
+    { ...scoped, fileValues: files.secrets, places },
+    context,
+  );
+  const mayShare = searched.length > 0 && Math.max(engines.size, cluster.nodes.size) > 1;
+  const contents = mayShare
+    ? await withSharesOnce(
+        found,
+        serviceParts,
+        { engines, helpers: connections.helpersFor('backup', log) },
+        context,
+      )
+    : found;
+  const { folders } = contents;
+  const read = new Set(contents.groups.flatMap((group) => group.volumes));
+  const shareIds = new Set(sharesOf(contents.manifest).map(({ id }) => id));
+  const ofNodes = searched.filter((place) => read.has(place) && !shareIds.has(place.id));
+  const serviceUses = await readServiceUses(reached, cluster, ofNodes, signal);
   const mayPause = connections.connection.pause === true && !request.purpose;
   const { groups, rules, sizes } = mayPause
     ? await withShortPauses(contents, serviceParts, request.knownDatabases ?? [], from, context)

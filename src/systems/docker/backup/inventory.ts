@@ -14,6 +14,7 @@ import { listOmissions } from '../objects/omissions';
 import { stackAmounts } from './stackAmounts';
 import { isMountedFile } from '../objects/mountedFiles';
 import { readLocalMounts } from './localMounts';
+import { currentShareId } from './shares';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 
@@ -92,7 +93,9 @@ export async function inventoryOf(
       })),
     ],
     unseenUses: plan.serviceUses.unseenUses,
-    currentId: (id) => id.replace(/(?<=^folder\/[^/]+)\/.*/s, connections.folderNames.nameOf),
+    currentId: (id) =>
+      currentShareId(id, manifest, plan.engines) ??
+      id.replace(/(?<=^folder\/[^/]+)\/.*/s, connections.folderNames.nameOf),
     isExcluded(id) {
       const [kind, node = '', ...names] = id.split('/');
       if (kind === 'folder') return isExcludedPath(`/${names.join('/')}`, true);

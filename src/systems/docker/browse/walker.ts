@@ -29,6 +29,7 @@ import {
   RAFT_FOLDER,
   SUMMARY_MEMBER,
   serversWithContents,
+  sharesOf,
   type ContentSummary,
 } from '../archive/layout';
 import type { Definition, SwarmManifest, SwarmSummary } from '../archive/layout';
@@ -189,6 +190,7 @@ function coverageOf(
     ...left
       .filter(({ kind }) => kind === 'volume')
       .map(({ name, node }) => folderOf(definitionId('volume', name, node))),
+    ...sharesOf({ volumes }).flatMap(({ otherIds }) => otherIds.map(folderOf)),
   ];
   // A volume's own definition has three parts, and its files have more.
   const files = (prefix: string, isCovered: boolean) => ({ prefix, depth: 4, isCovered });

@@ -22,6 +22,7 @@ import { bindDeviceOf, projectFolderOf } from '../data/folders/write/pathsInUse'
 import { savedFolderOf } from './savedFolder';
 import { foldersMountedBy } from '../objects/folders/mounts';
 import { isWithin } from '../../../core/util/posixPaths';
+import { storageOf } from './shares';
 
 const CONTENT = ['content'];
 
@@ -48,7 +49,8 @@ export function decideFolder(definition: Definition, planning: Planning): Decisi
       one.name === definition.name &&
       planning.nodeFor(one.node ?? '') === node,
   );
-  if (twin !== undefined && twin.id !== id && choices.except?.includes(twin.id) !== true) {
+  const isShare = storageOf(definition, source).kind === 'share';
+  if (twin !== undefined && twin.id !== id && !isShare && !choices.except?.includes(twin.id)) {
     const reason = `${twin.id} is restored to the same path. Leave one of them out.`;
     return cannotRestore(BLOCKER_CODES.nameTaken, reason);
   }
@@ -118,7 +120,7 @@ export function withBoundFolder(
   volume: Definition,
   planning: Planning,
 ): Decision {
-  const { choices } = planning;
+  const { choices, source } = planning;
   const { action, differences = [] } = decision;
   const facts = planning.facts.folders?.get(volume.id);
   const device = bindDeviceOf(volume);
@@ -128,7 +130,10 @@ export function withBoundFolder(
   if (decision.code === BLOCKER_CODES.volumeInUse) return decision;
   const place = placeText(device, planning.nodeFor(volume.node ?? '')?.name ?? '', facts);
   const isChosen = conflictPolicyOf(choices, volume.id) === 'replace';
-  const replaces = isChosen || acceptsBlocker(choices, BLOCKER_CODES.mountedElsewhere);
+  // Accepting storage outside Docker does not ask for the files of other nodes to be replaced.
+  const mayBeShared = (source.storage?.get(volume.id)?.kind ?? 'own') !== 'own';
+  const isAccepted = !mayBeShared && acceptsBlocker(choices, BLOCKER_CODES.mountedElsewhere);
+  const replaces = isChosen || isAccepted;
   const content = decideContent(facts, place, false, action === 'create' ? replaces : isChosen);
   const isOnlyContent = differences.every((path) => path === 'content');
   if (content.action === 'cannot') return content;
@@ -139,6 +144,10 @@ export function withBoundFolder(
   }
   if (content.action === 'conflict') {
     if (action !== 'create') return { ...decision, ...content, differences };
+    // The log of a database would be loaded into the files that stay.
+    if (mayBeShared && source.contents.get(volume.id)?.loads) return content;
+    if (mayBeShared)
+      return { action, reason: `The files in ${place} are kept, unless you choose "replace".` };
     const reason = `Its data is stored in ${place}, which has other files. They would be deleted.`;
     return cannotRestore(BLOCKER_CODES.mountedElsewhere, reason, { acceptable: true });
   }

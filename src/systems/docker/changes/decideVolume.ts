@@ -16,6 +16,7 @@ import {
   decideMissingNode,
   type Decision,
   type Planning,
+  type RestoreSource,
   type SourceContent,
   type TargetNode,
   type VolumeState,
@@ -49,7 +50,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const blocker = externalDataBlocker(definition, content, planning);
   if (blocker !== undefined) return { ...blocker, ...size };
   const explicit = choices.rename?.[definition.id];
-  const state = volumeStateOf(definition.name, node, planning);
+  const state = volumeStateOf(definition, definition.name, node, planning);
   const live = planning.findLive('volume', definition.name, node.name);
   if (live === undefined && explicit === undefined && user === undefined)
     return decideCreation(definition, content);
@@ -68,7 +69,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   if (policy === 'rename' || explicit !== undefined) {
     return decideRename(definition, planning, {
       same: (other) => {
-        const otherState = volumeStateOf(other.name, node, planning);
+        const otherState = volumeStateOf(definition, other.name, node, planning);
         // A copy from an earlier run is not made again just because it has been used since.
         const kept = otherState === 'restored' ? 'same' : otherState;
         return differences(other, kept).length === 0;
@@ -213,8 +214,20 @@ function volumeUsers(
   return target.volumeUsers.get(volumeIdOn(name, node)) ?? [];
 }
 
-function volumeStateOf(name: string, node: TargetNode, { facts }: Planning): VolumeState {
-  return facts.contents.get(volumeIdOn(name, node)) ?? 'unknown';
+function volumeStateOf(
+  { id }: Definition,
+  name: string,
+  node: TargetNode,
+  { facts, source }: Planning,
+): VolumeState {
+  return facts.contents.get(volumeStateId(id, volumeIdOn(name, node), source)) ?? 'unknown';
+}
+
+/** Returns a key of `TargetFacts.contents`. A replacement's own volume is compared with two contents of the backup. */
+export function volumeStateId(savedId: string, targetId: string, source: RestoreSource): string {
+  return savedId !== targetId && source.contents.has(targetId)
+    ? `${savedId} ${targetId}`
+    : targetId;
 }
 
 function volumeIdOn(name: string, node: TargetNode): string {

@@ -11,6 +11,7 @@ import type { NameMap } from '../objects/portable';
 import type { ImageLocation } from './images/imageLocation';
 import type { SparseFiles } from '../../../archives/tar/holes';
 import type { DatabaseDump } from '../archive/layout';
+import type { Storage } from '../objects/storage';
 
 /** The backup that is restored: its manifest and objects. */
 export interface RestoreSource {
@@ -23,6 +24,8 @@ export interface RestoreSource {
   dumps: ReadonlyMap<string, SourceContent>;
   /** Values of secrets that the backup has, by the secret's ID, in base64. */
   secrets: Readonly<Record<string, string>>;
+  /** What the target stores the volumes and folders on, by their IDs, if it was asked. See `storageOf`. */
+  storage?: ReadonlyMap<string, Storage>;
 }
 
 export interface SourceContent {

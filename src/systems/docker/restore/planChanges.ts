@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { defined } from '../../../core/util/defined';
 import type { BackupScope } from '../../../core/model/model';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
@@ -53,6 +55,8 @@ import { withProjectNeeds } from '../compose/projects/selection';
 import { targetNodeFor } from '../changes/targetNode';
 import { planDatabases, selectsDatabases } from './databases/planDatabases';
 import { addLoadedBytes, loadNotices } from '../changes/loads';
+import { withShareNodes, withSharePaths } from '../changes/shares';
+import { withTargetStorage } from './places/targetStorage';
 
 type Request = Parameters<ItemisedAdapter['planChanges']>[0];
 type OpenRequest = Request & { backup: SavedBackup };
@@ -70,16 +74,16 @@ export async function planChanges(
 ): Promise<ItemisedPlan> {
   const backup = await openSavedBackup(request, context);
   const source = buildRestoreSource(backup.head, request.content, request.choices);
-  const [saved, choices] = await withTargetPaths(swarm, source, request.choices, context);
+  const [saved, named] = await withTargetPaths(swarm, source, request.choices, context);
+  const choices = withSharePaths(named, saved);
   const plan = {
     ...(await planSelection(swarm, saved, { ...request, choices, backup }, context)),
     listings: backup.listings.kept,
   };
   await assertDataPresent(plan.changes, backup);
-  const { only } = choices;
-  return only && only !== request.choices.only
-    ? { ...plan, choices: { ...request.choices, only } }
-    : plan;
+  const { only, except, conflicts } = choices;
+  const respelled = { ...request.choices, ...defined({ only, except, conflicts }) };
+  return isDeepStrictEqual(respelled, request.choices) ? plan : { ...plan, choices: respelled };
 }
 
 async function planSelection(
@@ -103,9 +107,10 @@ async function planSelection(
   const helpers = swarm.helpersFor('plan', context.log);
   const choices = withProjectNeeds(request.choices, source);
   const ownPorts = await ownPortsOf(swarm, reached);
+  const reachable = withShareNodes({ source, target: live.target, choices });
   const { changes, input, cachedReads, data, spaceLines, withoutParent } = await buildPlan(
     swarm,
-    source,
+    await withTargetStorage({ source: reachable, choices }, live, helpers, context),
     live,
     { ...request, choices, ownPorts },
     helpers,

@@ -3,7 +3,7 @@ import type { PlannedChange } from '../../../core/model/plan';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { mapTogether } from '../../../core/util/together';
-import { streamsOf } from '../archive/layout';
+import { sharesOf, streamsOf } from '../archive/layout';
 import type { RestoreSource } from '../changes/model';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import type { RunHelpers } from '../helperContainers/runHelpers';
@@ -23,6 +23,7 @@ import { TargetFolders } from './folders/targetFolders';
 import { tryWriting } from './volumes/tryWriting';
 import { keepsVolume } from './apply/targetVolume';
 import { Lanes, type LaneStep } from './lanes';
+import { withShareNodes } from '../changes/shares';
 
 type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
 
@@ -84,14 +85,18 @@ async function readNeeded(
   context: RunContext,
 ) {
   const backup = await openSavedBackup(request, context);
-  const source = buildRestoreSource(backup.head, request.content, request.choices);
+  const { choices } = request;
+  let source = buildRestoreSource(backup.head, request.content, choices);
   const lanes = new Lanes(context);
   const restic = new NodeRestic(swarm, helpers, backup.inRepositories, lanes.context);
   let live: LiveTarget | undefined;
+  const readLive = async () =>
+    (live ??= await readTarget(await swarm.reach(context.signal, context.log), context));
+  if (sharesOf(source.manifest).length > 0)
+    source = withShareNodes({ source, target: (await readLive()).target, choices });
   const engineFor = async (node: string) => {
-    live ??= await readTarget(await swarm.reach(context.signal, context.log), context);
-    const input = { source, target: live.target, choices: request.choices };
-    return live.engines.get(targetNodeFor(node, input)?.name ?? '');
+    const { target, engines } = await readLive();
+    return engines.get(targetNodeFor(node, { source, target, choices })?.name ?? '');
   };
   let targets: TargetFolders | undefined;
   const replacedFolder = async ({ id, destructive }: PlannedChange) => {

@@ -55,6 +55,8 @@ import { PlaceRun } from './apply/placeRun';
 import { TargetVolume } from './apply/targetVolume';
 import { VolumeLanes } from './apply/volumeLanes';
 import { Lanes, type LaneStep } from './lanes';
+import { withShareNodes } from '../changes/shares';
+import { withPlannedShares } from './places/targetStorage';
 
 /** One run of a restore. */
 class RestoreRun extends RunState {
@@ -148,6 +150,11 @@ class RestoreRun extends RunState {
       await create();
     }
     this.live = await readTarget(reached, context);
+    this.source = withShareNodes({
+      source: withPlannedShares(this.source, request.changes),
+      target: this.live.target,
+      choices: request.choices,
+    });
     await this.images.pull();
     await this.databases.pullImages();
     await this.databases.checkMounts();
@@ -175,6 +182,7 @@ class RestoreRun extends RunState {
       if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
       await this.applyChange(change, async () => {
         await new TargetVolume(this, change, this.containers).create();
+        if (change.owner === 'share') return 'Created. The files on its share were not changed.';
         return isInMemoryVolume(this.definition(change.id))
           ? 'Created. It is in memory, so it is empty.'
           : 'Created without content: the backup has none.';

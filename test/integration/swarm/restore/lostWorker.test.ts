@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RunningEngine } from '../../../programs/docker/engine';
+import { runInNode } from '../../../programs/docker/labNode';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
 import { createService, inVolume } from '../support/adapterFixture';
@@ -17,16 +19,32 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
   });
   after(() => swarm.stop());
 
-  it('proposes a replacement, reports services without their data, and moves them to it', async () => {
+  it('proposes a replacement, reports services without their data, moves them to it, and keeps a share', async () => {
     const [manager, lost, spare] = swarm.engines;
     assert.ok(manager && lost && spare);
     const cli = new CliWorkspace(join(manager.folder, 'operator'));
+    // Each node mounts one folder, as it would mount an NFS export.
+    const [exported, share] = [join(manager.folder, 'exported'), join(manager.folder, 'share')];
+    for (const folder of [
+      share,
+      exported,
+      ...['uploads', 'media'].map((name) => join(exported, name)),
+    ])
+      await mkdir(folder);
+    for (const { node } of swarm.engines) await runInNode(node, 'mount', '--bind', exported, share);
+    const addToShare = async (file: string) => {
+      for (const name of ['uploads', 'media']) await writeFile(join(exported, name, file), file);
+    };
+    const shareFiles = async () =>
+      (await readdir(exported, { recursive: true })).filter((path) => path.includes('/')).sort();
+    await addToShare('old');
     const connect = (...workers: RunningEngine[]) =>
       cli.configure({
         prod: {
           system: 'swarm',
           host: manager.host,
           engines: workers.map(({ host }) => ({ host })),
+          folders: { include: [join(share, 'uploads')] },
         },
       });
     const setAvailability = ({ hostname }: RunningEngine, availability: string) =>
@@ -39,9 +57,21 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
       const mount = ['--mount', `type=volume,source=${name},target=/v`];
       await createService(manager, name, [...mount, '--stop-grace-period', '1s', ...options]);
     }
+    const bound = ['-o', 'type=none', '-o', 'o=bind', '-o', `device=${join(share, 'media')}`];
+    for (const engine of swarm.engines) await engine.docker('volume', 'create', ...bound, 'media');
+    await createService(manager, 'site', [
+      ...['--mount', `type=bind,source=${join(share, 'uploads')},target=/uploads`],
+      ...['--mount', 'type=volume,source=media,target=/media', '--stop-grace-period', '1s'],
+    ]);
     for (const engine of [manager, spare]) await setAvailability(engine, 'active');
     await connect(lost, spare);
-    const { id } = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup.manifest;
+    const { id, inventory } = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup
+      .manifest;
+    const savedShares = Object.keys(inventory?.stored ?? {}).filter((place) =>
+      /media|uploads/.test(place),
+    );
+    const uploads = `folder/${lost.hostname}${share}/uploads`;
+    assert.deepEqual(savedShares.sort(), [uploads, `volume/${lost.hostname}/media`]);
 
     await setAvailability(spare, 'pause');
     await lost.kill();
@@ -50,6 +80,13 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
       async () => (await manager.docker('ps', '-q', '--filter', 'volume=web')) || undefined,
       { timeoutMs: 120_000 },
     );
+    await waitFor(
+      'site to start on the manager',
+      async () => (await manager.docker('ps', '-q', '--filter', 'volume=media')) || undefined,
+      { timeoutMs: 120_000 },
+    );
+    await addToShare('new');
+    const newerFiles = await shareFiles();
     await setAvailability(spare, 'active');
     await connect(spare);
     const restore = async (...options: string[]) => {
@@ -66,6 +103,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     ]);
     assert.match(asked.text, new RegExp(`Creates.*volume/${spare.hostname}/db`));
     assert.match(asked.text, /Replaces.*service\/db, service\/web/);
+    assert.doesNotMatch(asked.text, /Replace what differs|Replaces.*(site|media|uploads)/);
 
     const kept = await restore('--answer', answer, '--conflict', 'skip', '--yes', '--verbose');
     assert.equal(kept.code, 4, kept.text);
@@ -78,11 +116,46 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     assert.doesNotMatch(kept.text, /db was started again/);
     assert.match(kept.text, new RegExp(`service/web: A task runs on ${manager.hostname}, but`));
 
-    const replaced = await restore('--answer', answer, '--conflict', 'replace', '--yes');
+    const ofLostNode = [
+      'service/db',
+      'service/web',
+      `volume/${lost.hostname}`,
+      `folder/${lost.hostname}`,
+    ];
+    const policies = ofLostNode.flatMap((path) => ['--conflict', `${path}=replace`]);
+    const replaced = await restore('--answer', answer, ...policies, '--yes');
     assert.equal(replaced.code, 0, replaced.text);
     for (const name of Object.keys(services)) {
       const task: string = await spare.docker('ps', '-q', '--filter', `volume=${name}`);
       assert.equal(await spare.docker('exec', task.trim(), 'cat', '/v/file'), `${name}\n`);
     }
+    assert.deepEqual(await shareFiles(), newerFiles);
+    const placement = '{{json .Spec.TaskTemplate.Placement}}';
+    assert.doesNotMatch(
+      await manager.docker('service', 'inspect', '-f', placement, 'site'),
+      /node\./,
+    );
+
+    // An empty share is filled. One with files is replaced only by name, which can be that of any of its nodes.
+    for (const file of ['old', 'new']) await rm(join(exported, 'uploads', file));
+    await spare.docker(
+      'run',
+      '-d',
+      '--stop-timeout=1',
+      '--name',
+      'reader',
+      '-v',
+      'media:/v',
+      'shell:1',
+      'sleep',
+      '1000',
+    );
+    const media = `volume/${manager.hostname}/media`;
+    const only = ['--only', media, '--only', `folder/${spare.hostname}${share}/uploads`];
+    const chosen = await restore(...only, '--conflict', `${media}=replace`, '--yes');
+    assert.equal(chosen.code, 0, chosen.text);
+    assert.match(chosen.text, /Stops (?=.*site)(?=.*reader)/);
+    assert.deepEqual(await shareFiles(), ['media/old', 'uploads/old']);
+    assert.equal((await spare.docker('exec', 'reader', 'ls', '/v')).trim(), 'old');
   });
 });

@@ -19,8 +19,7 @@ import {
 } from './changeKinds';
 import { isAwaitedBy, keepsRunning } from './dependsOn';
 import { laterComposeFiles } from './laterFiles';
-import { liveContainers } from './selection';
-import { localChanges, type LocalChange } from './stops';
+import { localChanges, type LocalChange, stoppedIds } from './stops';
 import { withFixedSubnets } from '../../changes/subnets';
 import { attachedTo, canStop, usersOf } from './users';
 import { subnetsOf } from '../../objects/networks';
@@ -34,9 +33,12 @@ export function projectNotices(changes: readonly PlannedChange[], planning: Plan
   const chosen = planning.source.definitions.filter(({ id }) =>
     changes.some((one) => one.id === id && one.chosen && one.kind === 'container'),
   );
-  const stopped = local.flatMap(({ change: { stopsContainers = [] }, node }) =>
-    liveContainers(planning, node).filter(({ name }) => stopsContainers.includes(name)),
-  );
+  const stopped = local.flatMap(({ change, node }) => {
+    const ids = stoppedIds(change, node);
+    return planning.target.definitions.filter(
+      ({ id, kind }) => kind === 'container' && ids.includes(id),
+    );
+  });
   const surplus = changes.filter((one) => one.code === NOT_IN_BACKUP && isActiveChange(one));
   const restarted = stopped.filter(({ id }) => !surplus.some((one) => one.id === id));
   const attached = attachedContainers(local, planning);

@@ -76,7 +76,7 @@ export function obstacleOf({ change, definition, node }: LocalChange, planning: 
     return other !== undefined && replacesContainer(other) ? name : [];
   });
   const kept = containers
-    .filter(({ value }) => containerVolumes(value).includes(definition.name))
+    .filter((user) => user.node === node && containerVolumes(user.value).includes(definition.name))
     .flatMap(({ name }) => (replaced.includes(name) ? [] : name));
   if (kept.length === 0) return undefined;
   return `Its settings differ, so it must be created again, and so must ${shortListText(kept)}. Restore these containers with "replace" too, or remove them.`;
@@ -107,7 +107,10 @@ export function stoppedIds(
 ): string[] {
   return [
     ...stops.map((name) => definitionId('service', name)),
-    ...stopsContainers.map((name) => definitionId('container', name, node)),
+    // A container of another node is named `NODE/NAME`.
+    ...stopsContainers.map((name) =>
+      definitionId('container', name, name.includes('/') ? undefined : node),
+    ),
   ];
 }
 
@@ -119,14 +122,17 @@ function withOwnStops(local: LocalChange, planning: Planning): PlannedChange {
     change.kind === 'container' ? affectedByContainer(local, planning) : running,
   );
   // The loop also visits what it adds.
-  for (const { name, stack } of affected) {
-    for (const one of attachedTo(name, node, planning)) affected.add(one);
+  for (const { name, stack, node: itsNode } of affected) {
+    for (const attached of attachedTo(name, itsNode, planning)) affected.add(attached);
     if (change.kind === 'container' || stack === undefined) continue;
-    for (const one of liveContainers(planning, node)) if (one.stack === stack) affected.add(one);
+    for (const member of liveContainers(planning, itsNode))
+      if (member.stack === stack) affected.add(member);
   }
   const stopsContainers = [...affected]
     .filter((one) => isContainerRunning(one.value) && canStop(one, planning))
-    .map(({ name }) => name)
+    .map((container) =>
+      container.node === node ? container.name : `${container.node ?? ''}/${container.name}`,
+    )
     .sort();
   const [subject, are] = services.length === 1 ? ['The service', 'is'] : ['The services', 'are'];
   const notes = [

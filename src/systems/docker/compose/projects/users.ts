@@ -19,10 +19,11 @@ import { isLocalFolder } from '../../inventory/volumes';
 import { mayRunOn } from '../../objects/nodeConstraints';
 import { liveContainers } from './selection';
 import { isContainerRunning } from '../../objects/containers/createRequest';
+import { shareUsersOf } from './shareUsers';
 
 /** What uses the volume, path or network that a change writes. */
 export interface Users {
-  /** Running or not. */
+  /** Running or not. Those of a share can be on other nodes. */
   containers: Definition[];
   services: string[];
   /** Those that a restore can't stop, as text for messages. */
@@ -35,7 +36,13 @@ export function usersOf(change: PlannedChange, definition: Definition, planning:
   const node = planning.nodeFor(definition.node ?? '')?.name;
   const name = change.target ?? definition.name;
   const uses = usageTest(change, definition, planning, node);
-  const containers = liveContainers(planning, node).filter(uses);
+  const ofShare = shareUsersOf(change, definition, planning);
+  const containers = [
+    ...new Set([
+      ...liveContainers(planning, node).filter(uses),
+      ...ofShare.filter(({ kind }) => kind === 'container'),
+    ]),
+  ];
   // The engine also lists containers that are no definitions, such as tasks.
   const listed =
     change.kind === 'volume' && change.action === 'update' && change.code === undefined
@@ -45,6 +52,7 @@ export function usersOf(change: PlannedChange, definition: Definition, planning:
     (one) =>
       one.kind === 'service' &&
       (listed.includes(`service ${one.name}`) ||
+        ofShare.includes(one) ||
         (uses(one) && canReach(one, change, definition, planning))),
   );
   const textOf = ({ kind, name }: Definition) => `${kind} ${name}`;
@@ -73,7 +81,7 @@ function canReach(
   if (node === undefined || planning.target.nodes.length === 1) return true;
   const volume =
     planning.findLive('volume', change.target ?? definition.name, node.name) ?? definition;
-  // Docker does not say whether the existing files of a folder are on a share.
+  // Not each share is recognized.
   const mayBeShared =
     change.kind === 'volume' ? !isLocalFolder(volume) : change.destructive === true;
   if (mayBeShared || planning.target.taskNodes?.get(service.name)?.includes(node.name)) return true;

@@ -21,6 +21,7 @@ export function folderCoverageOf(
   const lacking = [
     ...folders.filter(({ folder }) => incomplete.has(folder)),
     ...left.filter(({ kind }) => kind === 'folder'),
+    ...folders.flatMap(({ name, sharedWith = [] }) => sharedWith.map((node) => ({ node, name }))),
   ];
   const named = (only ?? [])
     .filter(({ kind }) => kind === 'folder')

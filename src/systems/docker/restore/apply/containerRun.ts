@@ -150,7 +150,9 @@ export class ContainerRun {
       return;
     }
     const cause = active.find(
-      (one) => one.stopsContainers?.includes(name) && results.isDone(one.id),
+      (done) =>
+        results.isDone(done.id) &&
+        done.stopsContainers?.some((stopped) => id.endsWith(`/${stopped}`)),
     );
     if (cause !== undefined)
       results.failed(cause.id, `It was restored, but ${name} did not start again: ${reason}`);

@@ -10,6 +10,7 @@ import { isUnnamedVolume } from '../../inventory/unnamedVolumes';
 import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../../changes/unnamed';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
 import { backupNodeNames, nodeRemovalText, targetNodeFor } from '../../changes/targetNode';
+import { volumeStateId } from '../../changes/decideVolume';
 
 /** Collects the result of each chosen change. */
 export class RestoreResults {
@@ -126,7 +127,8 @@ export function checkApplied(
     if (kind !== 'volume' || definition === undefined) continue;
     const node = targetNodeFor(definition.node ?? '', input)?.name ?? '';
     // The engine has accepted the whole content. Later writes by a service are not a failure of the restore.
-    contents.set(definitionId('volume', target ?? name, node), 'same');
+    const targetId = definitionId('volume', target ?? name, node);
+    contents.set(volumeStateId(id, targetId, input.source), 'same');
   }
   const replanned = compareObjects({ ...input, facts: { images: new Map(), contents } });
   for (const { id } of active) {

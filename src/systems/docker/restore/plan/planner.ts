@@ -31,6 +31,10 @@ import { blockedByUsers, withStops } from '../../compose/projects/stops';
 import { replacedTogether, withMark, blockedTogether } from '../../compose/projects/halfRestored';
 import { targetNodeFor } from '../../changes/targetNode';
 import { withLoads } from '../../changes/loads';
+import { ownerOf } from '../../changes/placeOwner';
+import { withShareOnce } from '../../changes/shares';
+import { placeOf } from '../../../../core/protection/movedServices';
+import { defined } from '../../../../core/util/defined';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
@@ -176,7 +180,7 @@ class Planner implements Planning {
     const duplicate = this.changes.find(
       (one) =>
         one.kind === kind &&
-        (isActiveChange(one) || (one.chosen && one.action === 'leave')) &&
+        (isActiveChange(one) || (one.chosen && one.action === 'leave' && one.owner !== 'share')) &&
         (one.target ?? one.name) === (change.target ?? change.name) &&
         (kind === 'node' || this.nodeFor(this.nodeOfVolume(one.id))?.name === targetNode),
     );
@@ -199,7 +203,7 @@ class Planner implements Planning {
     const name = nameInBackup(definition);
     const node = this.nodeFor(kind === 'node' ? name : (definition.node ?? ''));
     const isMoved =
-      definition.node !== undefined && node !== undefined && node.name !== definition.node;
+      definition.node !== undefined && node !== undefined && node.name !== placeOf(id).node;
     const base = {
       id,
       kind,
@@ -209,6 +213,7 @@ class Planner implements Planning {
         this.source.manifest.swarm === undefined && { groupNoun: 'project' }),
       ...(isMoved && this.target.nodes.length > 1 && { targetNode: node.name }),
       ...(!hasFixedName(definition) && { renamable: true }),
+      ...defined({ owner: ownerOf(definition, this) }),
     };
     const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];
     const decision =
@@ -219,7 +224,7 @@ class Planner implements Planning {
       ...base,
       chosen: isChosen(this.choices, base),
       ...(hasNewName(definition) && { target: definition.name }),
-      ...decision,
+      ...withShareOnce(decision, definition, this),
     });
     this.changes.push(change);
     this.decided.set(id, change);

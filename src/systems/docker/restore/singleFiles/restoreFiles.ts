@@ -52,6 +52,8 @@ import { buildRestoreSource } from '../../changes/source';
 import { readTarget, ownPortsOf } from '../../changes/target';
 import { targetNodeFor } from '../../changes/targetNode';
 import { windowsPath } from '../../desktop/folderNames';
+import { withShareNodes } from '../../changes/shares';
+import { withTargetStorage } from '../places/targetStorage';
 
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices'>;
 
@@ -269,13 +271,19 @@ function assertIsFolder({ status, path, folder }: TargetFolder): void {
 /** Gives access to the files of volumes and mounted folders, through one helper container for each. */
 async function openVolumes(
   swarm: DockerConnections,
-  source: RestoreSource,
+  saved: RestoreSource,
   { choices, kind }: Pick<Request, 'choices'> & { kind: 'plan' | 'restore' },
   context: RunContext,
 ) {
   const live = await readTarget(await swarm.reach(context.signal, context.log), context);
   const helpers = new RunHelpers(swarm.journals, kind, context.log);
   const { signal } = context;
+  const reachable = withShareNodes({ source: saved, target: live.target, choices });
+  // Only a plan decides who is stopped.
+  const source =
+    kind === 'plan'
+      ? await withTargetStorage({ source: reachable, choices }, live, helpers, context)
+      : reachable;
   const targets = new TargetFolders({ source, choices }, live, { swarm, helpers, signal });
   const restic = new NodeRestic(swarm, helpers, new Map(), context);
   const facts: TargetFacts = {

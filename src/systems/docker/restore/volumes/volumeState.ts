@@ -20,6 +20,7 @@ import type { ChangeTask } from '../../changes/changeTask';
 import { targetNodeFor } from '../../changes/targetNode';
 import { compareRoots, type Candidate, type Comparing } from '../contents/compareRoots';
 import { volumeRoot } from '../contents/root';
+import { volumeStateId } from '../../changes/decideVolume';
 
 const recordSchema = z.object({
   version: z.literal(2),
@@ -112,13 +113,14 @@ export async function compareVolumes(
     for (const volumeName of namesToCompare({ id, name, target }, choices)) {
       const targetId = definitionId('volume', volumeName, node.name);
       const existing = live.target.definitions.find((one) => one.id === targetId);
-      if (candidates.has(targetId) || !existing || content?.sha256 === undefined) continue;
+      const stateId = volumeStateId(id, targetId, source);
+      if (candidates.has(stateId) || !existing || content?.sha256 === undefined) continue;
       const identity = await readVolumeIdentity(engine.engine, volumeName, context.signal);
       const record = await records.read(engineId(engine), volumeName);
       const isRestored = record?.identity === identity && record.sha256 === content.sha256;
       // The helper stays, so it would keep a share mounted, and an unnamed volume from being deleted with its container.
       const isShared = isLocalFolder(existing) && !isUnnamedVolume(volumeName);
-      candidates.set(targetId, {
+      candidates.set(stateId, {
         id,
         content,
         root: volumeRoot(engine, volumeName),

@@ -6,7 +6,8 @@ import type { Planning, TargetNode } from '../../changes/model';
 import { serviceMounts } from '../../changes/unnamed';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { foldersMountedBy } from '../../objects/folders/mounts';
-import { externalStorageOf } from '../../objects/volumeStorage';
+import { declaredStorageOf } from '../../objects/storage';
+import { storageOf } from '../../changes/shares';
 
 /** A volume or folder of the backup, and its node on the target. */
 export interface NodePlace {
@@ -33,6 +34,7 @@ export function localMountsOf(service: Definition, planning: Planning): LocalMou
   const mountOf = (name: string, candidates: readonly Definition[]): LocalMount => {
     const places = candidates.flatMap((saved) => {
       if (!contents.has(saved.id) || !mountMatchesVolume(name, saved.name)) return [];
+      if (storageOf(saved, planning.source).kind === 'share') return [];
       const node = planning.nodeFor(saved.node ?? '');
       const isEmpty = contents.get(saved.id)?.fileBytes === 0;
       const isIdle = manifest.idleVolumes?.includes(saved.id) === true;
@@ -72,7 +74,7 @@ export function replicasOf({ value }: Definition): number {
 function isNodeVolume(definition: Definition): boolean {
   if (definition.kind !== 'volume') return false;
   const isBound = /\br?bind\b/.test(textAt(definition.value, 'Options', 'o') ?? '');
-  return isBound || externalStorageOf(definition) === undefined;
+  return isBound || declaredStorageOf(definition).kind === 'own';
 }
 
 /** Lists the services of the target that a restore keeps, each with a change that writes its data. */

@@ -52,7 +52,8 @@ export function placeService(service: Definition, planning: Planning): PlacedSer
   if (home !== undefined) {
     // The request converts the name in the backup to the ID on the target.
     placed = withConstraints(service, [...constraints, `node.id==${home.saved.node ?? ''}`]);
-    notes.push(`A new constraint keeps it on ${home.node.name}, where its data is.`);
+    const constraint = `node.id==${home.node.id ?? home.node.name}`;
+    notes.push(`A new constraint keeps it on ${home.node.name}, where its data is: ${constraint}.`);
   }
   if (notes.length > 0 && service.stack !== undefined)
     notes.push('Make the same change in the stack file.');

@@ -1,0 +1,60 @@
+import type { PlannedChange } from '../../../core/model/plan';
+import { valueAt } from '../../shared/jsonValues';
+import { definitionId, sharesOf, type Definition } from '../archive/layout';
+import { isLocalFolder, mountMatchesVolume } from '../inventory/volumes';
+import type { Planning, TargetNode } from './model';
+import { serviceVolumes } from './placeIds';
+import { storageOf } from './shares';
+import { isReplacedByNamesake } from './targetNode';
+
+/** See `PlannedChange.owner`. */
+export function ownerOf(place: Definition, planning: Planning): PlannedChange['owner'] {
+  const { source } = planning;
+  const { id, kind, node: savedNode = '' } = place;
+  if (kind !== 'volume' && kind !== 'folder') return undefined;
+  const storage = storageOf(place, source);
+  if (storage.kind === 'share') return 'share';
+  const isShare = (share: { id: string; otherIds: string[] }) =>
+    share.id === id || share.otherIds.includes(id);
+  if (sharesOf(source.manifest).some(isShare)) return 'unknown';
+  const node = planning.nodeFor(savedNode);
+  if (node === undefined) return undefined;
+  if (node.name === savedNode && !isReplacedByNamesake(savedNode, planning)) return undefined;
+  return storage.kind === 'own' && standsIn(place, node, planning) ? undefined : 'unknown';
+}
+
+/** Whether all that a replacement has in this place was written there because the saved data was missing. */
+function standsIn(place: Definition, node: TargetNode, planning: Planning): boolean {
+  const { source, target } = planning;
+  const savedNodes = source.definitions.filter(({ kind }) => kind === 'node');
+  const isNew = savedNodes.length > 0 && savedNodes.every(({ value }) => value['ID'] !== node.id);
+  // A backup does not show which folders a node has.
+  if (place.kind === 'folder') return isNew;
+  const live = planning.findLive('volume', place.name, node.name);
+  if (live === undefined) return true;
+  const mayMove = (service: Definition) =>
+    serviceVolumes(service).some(
+      (mounted) =>
+        mountMatchesVolume(mounted, place.name) &&
+        (isNew || mounted !== place.name || hasOneTask(service)),
+    );
+  const savedUsers = source.definitions
+    .filter((user) => (user.kind === 'container' ? user.node === place.node : mayMove(user)))
+    .map(({ kind, name }) => `${kind} ${name}`);
+  const users = target.volumeUsers.get(live.id) ?? [];
+  if (!users.every((user) => savedUsers.includes(user))) return false;
+  if (isNew) return true;
+  const wasThere =
+    source.definitions.some(({ id }) => id === live.id) ||
+    source.manifest.left.some(
+      (left) =>
+        definitionId('volume', left.name, left.node) === live.id ||
+        (left.kind === 'node' && left.name === node.name),
+    );
+  return isLocalFolder(live) && users.length > 0 && !wasThere;
+}
+
+/** Another task of the service may have had its own data on the replacement. */
+function hasOneTask({ value }: Definition): boolean {
+  return valueAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas') === 1;
+}
