@@ -14,6 +14,16 @@ interface LostNodeConflicts {
 
 const nodeOf = (id: string) => /^[^/]+\/([^/]+)\//.exec(id)?.[1] ?? '';
 
+/** Returns the replacements by the names of the lost nodes. A share can be written through any node. */
+function replacementsIn(changes: readonly PlannedChange[]): Map<string, string> {
+  const pairs = changes.flatMap(({ id, kind, name, target, targetNode, owner, isSameNode }) => {
+    const [lost, replacement] =
+      kind === 'node' ? [name, target ?? targetNode] : [nodeOf(id), targetNode];
+    return replacement && owner === undefined && !isSameNode ? [[lost, replacement] as const] : [];
+  });
+  return new Map(pairs);
+}
+
 /**
  * If a plan has data of a lost node while other nodes stay, returns the undecided conflicts of that data. Only these
  * may be offered for replacing, because the other nodes and the shares have newer data. Returns undefined for any other plan.
@@ -23,26 +33,18 @@ export function lostNodeConflicts(
   { conflicts = {} }: RestoreChoices = {},
 ): LostNodeConflicts | undefined {
   const nodes = changes.filter(({ kind, change }) => kind === 'node' && change === undefined);
-  const moved = changes.filter(({ targetNode, owner }) => targetNode && owner !== 'share');
+  const moved = changes.filter(({ targetNode, isSameNode }) => targetNode && !isSameNode);
+  const stays = ({ target, action, isSameNode }: PlannedChange) =>
+    isSameNode === true || (!target && action !== 'cannot');
   // A backup of selected objects has no nodes.
-  const othersStay =
-    nodes.length === 0
-      ? changes.some(({ targetNode }) => targetNode)
-      : nodes.some(({ target, action }) => !target && action !== 'cannot');
-  if (!othersStay) return undefined;
-  const replacements = new Map(
-    nodes.length === 0
-      ? moved.map(({ id, targetNode }) => [nodeOf(id), targetNode])
-      : nodes.map((node) => [node.name, node.target ?? node.targetNode]),
-  );
+  if (nodes.length === 0 ? moved.length === 0 : !nodes.some(stays)) return undefined;
+  const replacements = replacementsIn(changes);
   const lost = changes.filter(
-    ({ id, chosen, code, targetNode }) =>
-      chosen &&
-      nodeOf(id) &&
-      (code === 'nodeMissing' || (targetNode ?? replacements.get(nodeOf(id)))),
+    ({ id, chosen, code }) =>
+      chosen && nodeOf(id) && (code === 'nodeMissing' || replacements.has(nodeOf(id))),
   );
-  const replacesNode = nodes.some(({ name, chosen }) => chosen && replacements.get(name));
-  if (lost.length === 0 && !replacesNode) return undefined;
+  const replacesNode = nodes.some(({ name, chosen }) => chosen && replacements.has(name));
+  if (lost.length === 0 && !replacesNode && !moved.some(({ chosen }) => chosen)) return undefined;
   const saved = new Set(changes.map(({ id }) => id));
   const open = lost.flatMap(({ id, action, owner }) => {
     const node = replacements.get(nodeOf(id)) ?? '';

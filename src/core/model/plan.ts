@@ -130,6 +130,8 @@ export interface PlannedChange {
   target?: string;
   /** Which of several nodes gets it, if not the node in `id`. A replacement may have the same name. */
   targetNode?: string;
+  /** Its node was not replaced, but has a new name. */
+  isSameNode?: boolean;
   /**
    * Set if the existing data is not that of the node in `id`. `share`: it belongs to no node. `unknown`: it may be a
    * share, or the own data of the node's replacement.

@@ -5,7 +5,7 @@ import { isLocalFolder, mountMatchesVolume } from '../inventory/volumes';
 import type { Planning, TargetNode } from './model';
 import { serviceVolumes } from './placeIds';
 import { storageOf } from './shares';
-import { isReplacedByNamesake } from './targetNode';
+import { isRenamedNode, isReplacedByNamesake } from './targetNode';
 
 /** See `PlannedChange.owner`. */
 export function ownerOf(place: Definition, planning: Planning): PlannedChange['owner'] {
@@ -18,7 +18,7 @@ export function ownerOf(place: Definition, planning: Planning): PlannedChange['o
     share.id === id || share.otherIds.includes(id);
   if (sharesOf(source.manifest).some(isShare)) return 'unknown';
   const node = planning.nodeFor(savedNode);
-  if (node === undefined) return undefined;
+  if (node === undefined || isRenamedNode(savedNode, planning)) return undefined;
   if (node.name === savedNode && !isReplacedByNamesake(savedNode, planning)) return undefined;
   return storage.kind === 'own' && standsIn(place, node, planning) ? undefined : 'unknown';
 }

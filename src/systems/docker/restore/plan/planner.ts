@@ -29,7 +29,7 @@ import { hasNewName, nameInBackup, withUnnamedNote } from '../../changes/unnamed
 import { withProjectNeeds } from '../../compose/projects/selection';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
 import { replacedTogether, withMark, blockedTogether } from '../../compose/projects/halfRestored';
-import { targetNodeFor } from '../../changes/targetNode';
+import { isRenamedNode, targetNodeFor } from '../../changes/targetNode';
 import { withLoads } from '../../changes/loads';
 import { ownerOf } from '../../changes/placeOwner';
 import { withShareOnce } from '../../changes/shares';
@@ -201,7 +201,8 @@ class Planner implements Planning {
   private decide(definition: Definition, blocked: Decision | undefined): void {
     const { id, kind, stack } = definition;
     const name = nameInBackup(definition);
-    const node = this.nodeFor(kind === 'node' ? name : (definition.node ?? ''));
+    const savedNode = kind === 'node' ? name : (definition.node ?? '');
+    const node = this.nodeFor(savedNode);
     const isMoved =
       definition.node !== undefined && node !== undefined && node.name !== placeOf(id).node;
     const base = {
@@ -213,6 +214,7 @@ class Planner implements Planning {
         this.source.manifest.swarm === undefined && { groupNoun: 'project' }),
       ...(isMoved && this.target.nodes.length > 1 && { targetNode: node.name }),
       ...(!hasFixedName(definition) && { renamable: true }),
+      ...(isRenamedNode(savedNode, this) && { isSameNode: true }),
       ...defined({ owner: ownerOf(definition, this) }),
     };
     const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];

@@ -51,7 +51,9 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
   const content = kind === 'secret' ? input.value : textAt(definition.value, 'Spec', 'Data');
   const target = nameByContent(name, content ?? '');
   const existing = planning.findLive(kind, target);
-  const reason = `It can't be changed in place. The restored services use ${target}, and ${name} stays.`;
+  const stackNote =
+    definition.stack === undefined ? '' : ` Give it "name: ${target}" in the stack file.`;
+  const reason = `It can't be changed in place. The restored services use ${target}, and ${name} stays.${stackNote}`;
   if (existing !== undefined && same(existing)) return { action: 'leave', target, reason };
   if (planning.isNameTaken(kind, target)) {
     return cannotRestore(BLOCKER_CODES.nameTaken, `The name ${target} is taken.`);

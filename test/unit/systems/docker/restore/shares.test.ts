@@ -34,6 +34,8 @@ interface Scene {
   replicas?: number;
   state?: VolumeState;
   replacement?: string;
+  /** w3 is w1 under a new name. */
+  isRenamed?: boolean;
   /** The backup is of selected objects. */
   hasNoNodes?: boolean;
   more?: Definition[];
@@ -84,7 +86,10 @@ function planOf(scene: Scene) {
     ...(storage && { storage: new Map(stored.map(({ id }) => [id, storage])) }),
   };
   const existing = scene.isFolder ? [] : placesOn(live);
-  const cluster = targetWith({ nodes: ['m1', 'w2', 'w3'].map((name) => node(name)), services });
+  const cluster = targetWith({
+    nodes: [node('m1'), node('w2'), node('w3', {}, scene.isRenamed ? 'id-w1' : 'id-w3')],
+    services,
+  });
   const target = {
     ...cluster,
     definitions: [...cluster.definitions, ...existing, ...(scene.more ?? [])],
@@ -148,6 +153,11 @@ describe('the answer that is proposed for a lost worker', () => {
       assert.deepEqual(planOf(scene).proposed, expected);
     });
   }
+
+  it('does not take a renamed node for a lost one', () => {
+    const { change, proposed } = planOf({ replacement: '', isRenamed: true });
+    assert.deepEqual([change(W1)?.action, proposed], ['conflict', undefined]);
+  });
 
   it('keeps the files of a share when storage outside Docker is accepted', () => {
     const scene = { fields: BOUND, live: [], choices: { accept: ['mountedElsewhere'] } };
