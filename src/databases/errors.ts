@@ -1,4 +1,4 @@
-import { errorTable } from '../core/errors';
+import { errorTable, hasCode, messageOf } from '../core/errors';
 import { advise, terminalCommand } from '../core/advice';
 
 /** A database could not be read, loaded, rehearsed or opened. */
@@ -11,6 +11,11 @@ export const databaseErrors = errorTable('database', {
   failed: {
     category: 'refused',
     next: 'Fix the cause in the message, and try again.',
+  },
+  /** A load into a running server may have taken effect, as a whole or in part. */
+  outcomeUnknown: {
+    category: 'failed',
+    next: 'When the server works again, run the same restore again, or go back to its safety backup.',
   },
   /** In a rehearsal, a database did not start, is damaged, lacks rows, or has failed the configured query. */
   notRestorable: {
@@ -30,3 +35,11 @@ export const databaseErrors = errorTable('database', {
   /** A newer version of Cluster Backup has made the dump. */
   unknownType: { category: 'refused', next: 'Update Cluster Backup.' },
 });
+
+/** For a step that may have changed data. A script that ends with its server can't say how far it has come. */
+export function failAsUnknown(state: string): (cause: unknown) => never {
+  return (cause) => {
+    if (!hasCode(cause, 'database.failed')) throw cause;
+    throw databaseErrors.outcomeUnknown({ message: `${state}: ${messageOf(cause)}`, cause });
+  };
+}

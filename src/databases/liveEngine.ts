@@ -113,7 +113,11 @@ export interface LiveEngine {
    * unused as `create`, whatever its mode is.
    */
   examine(to: ServerConnection, request: LoadRequest): Promise<Finding[]>;
-  /** Looks for obstacles again under its locks. A failure, or an input that ends early, leaves the old state. */
+  /**
+   * Looks for obstacles again under its locks. An input that ends early leaves the old state.
+   *
+   * @throws `database.outcomeUnknown` if data may have changed. After any other `database.*`, it has not
+   */
   load(to: ServerConnection, request: LoadRequest): Promise<Loaded[]>;
   /** Proves that the extract of a whole database loads, and leaves nothing behind. */
   tryLoad?(to: ServerConnection, request: LoadRequest): Promise<void>;

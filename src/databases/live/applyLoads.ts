@@ -7,7 +7,7 @@ import { rowsText, shortName } from './decide';
 import { liveEngineOf } from './engines';
 import type { Batch } from './planLoads';
 
-/** Loads one batch after the other, and reports what each server has counted afterwards. */
+/** Loads one batch after the other, and reports what each server has counted afterwards. Only a refusal lets it go on. */
 export async function applyLoads(
   batches: readonly Batch[],
   endMarks: LiveRestore['endMarks'],
@@ -15,23 +15,30 @@ export async function applyLoads(
 ): Promise<ChangeResult[]> {
   const results: ChangeResult[] = [];
   for (const batch of batches) {
+    const { target, database, extract, ids } = batch;
+    if (results.some(({ isUnknown }) => isUnknown)) {
+      results.push(...ids.map((id): ChangeResult => ({ id, result: 'notReached' })));
+      continue;
+    }
     try {
-      results.push(...(await load(batch, context)));
-      const { target, database, extract } = batch;
+      const loaded = await load(batch, context);
       if (!extract.tables) await endMarks({ dump: target.id, place: target.place, database });
+      results.push(...loaded);
     } catch (error) {
-      // Without the server's own refusal, it may have committed.
-      const isRefused = hasCode(error, /^database\./);
-      const hasOwnNext = isRefused && isClusterBackupError(error) && !error.hasDefaultNext;
-      const outcome = {
-        message: hasOwnNext ? `${error.message} ${error.next}` : messageOf(error),
-        ...(!isRefused && { isUnknown: true as const }),
-      };
-      results.push(...batch.ids.map((id): ChangeResult => ({ id, result: 'failed', ...outcome })));
-      if (!isRefused) throw rewordError(error, () => ({ changes: results }));
+      results.push(...ids.map((id) => failureOf(id, error)));
+      if (!hasCode(error, /^database\./)) throw rewordError(error, () => ({ changes: results }));
     }
   }
   return results;
+}
+
+function failureOf(id: string, error: unknown): ChangeResult {
+  if (!isClusterBackupError(error) || !hasCode(error, /^database\./))
+    return { id, result: 'failed', message: messageOf(error), isUnknown: true };
+  const withNext = `${error.message} ${error.next}`;
+  if (error.code === 'database.outcomeUnknown')
+    return { id, result: 'failed', message: withNext, isUnknown: true };
+  return { id, result: 'failed', message: error.hasDefaultNext ? error.message : withNext };
 }
 
 async function load(batch: Batch, context: RunContext): Promise<ChangeResult[]> {

@@ -124,7 +124,7 @@ describe('A MongoDB that is killed during a restore', function () {
         [restore, original],
       ] as const) {
         await killDuring(failPoint, () =>
-          assert.rejects(mongoEngine.load(connect(), restore), /Only a part may be restored/),
+          assert.rejects(mongoEngine.load(connect(), restore), { code: 'database.outcomeUnknown' }),
         );
         assert.deepEqual(await run(counts), left);
         await mongoEngine.load(connect(), request);

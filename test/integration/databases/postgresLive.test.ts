@@ -4,7 +4,7 @@ import { postgresEngine as engine } from '../../../src/databases/engines/postgre
 import type { ServerConnection } from '../../../src/databases/serverConnection';
 import type { LoadRequest } from '../../../src/databases/liveEngine';
 import { DatabaseMachine } from './support/databaseMachine';
-import { cutAfter, extractOf, LivePostgres, requestOf } from './support/livePostgres';
+import { cutAfter, extractOf, LivePostgres, requestOf, withInput } from './support/livePostgres';
 
 const SHOP = String.raw`
   CREATE TYPE mood AS ENUM ('calm', 'angry');
@@ -293,6 +293,21 @@ describe('Loads into a running PostgreSQL', () => {
       await assert.rejects(engine.load(cutAfter(server.own, last), request));
       assert.deepEqual(await server.dump('shop'), before, last);
     }
+  });
+
+  it('knows the outcome only if the server has refused the load', async () => {
+    const request = requestOf(await saved('public.orders'), 'replace');
+    await sql('DELETE FROM orders');
+    const ending = withInput(server.own, (input) =>
+      input.replace('\\; COMMIT;', '$& SELECT pg_terminate_backend(pg_backend_pid());'),
+    );
+    const refusing = withInput(server.own, (input) =>
+      input.replace('\\; COMMIT;', '\\; SELECT 1 / 0;'),
+    );
+    await assert.rejects(engine.load(refusing, request), { code: 'database.failed' });
+    assert.equal(await sql('SELECT count(*) FROM orders'), '0');
+    await assert.rejects(engine.load(ending, request), { code: 'database.outcomeUnknown' });
+    assert.equal(await sql('SELECT count(*) FROM orders'), '2');
   });
 
   it('waits for a lock up to the limit, and lets others write meanwhile', async () => {

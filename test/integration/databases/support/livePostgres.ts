@@ -151,13 +151,30 @@ export function cutAfter(connection: ServerConnection, last: string): ServerConn
     async *run(script, variables, input) {
       if (isKilled) throw new Error('Killed.');
       const whole = await buffer(Readable.from(input?.chunks ?? []));
-      isKilled = variables?.['call'] === 'run_sql' && whole.includes(last);
+      isKilled = /^run_(sql|change)$/.test(String(variables?.['call'])) && whole.includes(last);
       const sent = isKilled ? whole.subarray(0, whole.indexOf(last) + last.length) : whole;
       yield* connection.run(
         script,
         variables,
         input && { ...input, chunks: Readable.from([sent]) },
       );
+    },
+  };
+}
+
+/** Changes the input of the session that writes. */
+export function withInput(
+  connection: ServerConnection,
+  change: (input: string) => string,
+): ServerConnection {
+  return {
+    type: connection.type,
+    async *run(script, variables, input) {
+      if (!input || variables?.['call'] !== 'run_change')
+        return yield* connection.run(script, variables, input);
+      const changed = Buffer.from(change(await text(Readable.from(input.chunks))));
+      const chunks = Readable.from([changed]);
+      yield* connection.run(script, variables, { ...input, chunks, bytes: changed.length });
     },
   };
 }

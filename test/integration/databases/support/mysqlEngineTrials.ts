@@ -229,7 +229,7 @@ export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
       intercepted((input) => Buffer.from(String(input).replace('\nCOMMIT', statement)));
     await assert.rejects(tables.load(loads, {}, instead('DO nothing')), /nothing/);
     await assert.rejects(tables.load(replacing('customers'), {}, instead('KILL CONNECTION_ID()')), {
-      code: 'database.failed',
+      code: 'database.outcomeUnknown',
     });
     assert.deepEqual(await state(), before);
     const withNewTrigger = intercepted(async (input) => {
@@ -315,7 +315,7 @@ export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
       timeoutMs: 60_000,
     });
     await Promise.all([
-      assert.rejects(load(pausing), { next: /run the same restore again/ }),
+      assert.rejects(load(pausing), { code: 'database.outcomeUnknown' }),
       waited.then(crashAndStart),
     ]);
   }

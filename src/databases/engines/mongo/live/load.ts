@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { hasCode, messageOf } from '../../../../core/errors';
 import { shellWord } from '../../../../text/escape';
-import { databaseErrors } from '../../../errors';
+import { databaseErrors, failAsUnknown } from '../../../errors';
 import type { LiveEngine, Load, Loaded, LoadRequest } from '../../../liveEngine';
 import type { DumpStream } from '../../../serverConnection';
 import type { Said } from '../../../scripts';
@@ -36,7 +36,12 @@ export const load: LiveEngine['load'] = async (to, request) => {
   const results: Loaded[] = [];
   for (const name of request.loads.map(targetOf)) {
     // Without a shell, only a dump can count.
-    const counted = counts.length > 0 ? counts : await new ArchiveScan().read(target.archive(name));
+    const counted =
+      counts.length > 0
+        ? counts
+        : await new ArchiveScan()
+            .read(target.archive(name))
+            .catch(failAsUnknown(`${name} was loaded, but can't be read`));
     results.push({
       rows: totalRows(counted.filter((count) => name === '' || count.name === name)),
     });
@@ -49,7 +54,7 @@ function adviseOnPart(cause: unknown): never {
   const said = messageOf(cause);
   if (!hasCode(cause, 'database.failed') || !said.startsWith('MongoDB reports')) throw cause;
   if (said.includes('Nothing was changed.')) throw cause;
-  throw databaseErrors.failed({
+  throw databaseErrors.outcomeUnknown({
     message: `${said.replace(/\.$/, '')}. Only a part may be restored.`,
     next: 'Check that the server runs. Then restore again, and replace what is half created. Or restore the safety backup with --go-back.',
     cause,

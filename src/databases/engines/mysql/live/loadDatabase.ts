@@ -4,12 +4,13 @@
  * get their own names all at once.
  */
 import { truncatedListText } from '../../../../text/figures';
+import { failAsUnknown } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { hasOwnRows, isTable, readCatalog } from './catalog';
 import { countRows, sumOf } from './examine';
 import type { Program } from './format';
-import { failAsUnfinished, unfinishedError } from './marks';
+import { unfinishedError } from './marks';
 import { createProgram } from './programs';
 import { enforce, RowChecks } from './rowChecks';
 import { insertRows } from './rows';
@@ -80,12 +81,14 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
   ];
   const state = `${database} may be half restored`;
   const said = await trySession(to, { steps, last, cleanUp, lockSeconds }).catch(
-    failAsUnfinished(state),
+    failAsUnknown(state),
   );
   const hasBegun = said.first(hasEnded(said) ? 'emptied' : 'marked');
   if (hasBegun && !hasSucceeded(said)) throw unfinishedError(state, said.first(ERROR));
   assertSucceeded(said);
-  const after = await readCatalog(to, database);
+  const after = await readCatalog(to, database).catch(
+    failAsUnknown(`${database} was loaded, but can't be read`),
+  );
   const missing = programs.filter(
     ({ kind, name }) =>
       !after.programs.some((other) => other.kind === kind && after.isSame(other.name, name)),

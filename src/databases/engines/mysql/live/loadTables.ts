@@ -4,13 +4,14 @@
  * disabled, so they are dropped and created again under that lock.
  */
 import { groupBy } from '../../../../core/util/groups';
+import { failAsUnknown } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { writableColumns } from './catalog';
 import { sumOf } from './examine';
 import type { Program } from './format';
 import { defineWhenFree, lockTables } from './locks';
-import { failAsUnfinished, markOf, markTable, unfinishedError, unmarkTable } from './marks';
+import { markOf, markTable, unfinishedError, unmarkTable } from './marks';
 import { triggersOf } from './obstacles';
 import { createProgram, readPrograms } from './programs';
 import { enforce, RowChecks } from './rowChecks';
@@ -40,6 +41,8 @@ import {
   sameValues,
 } from './stage';
 import type { Job, Work } from './work';
+
+const UNFINISHED = 'The load may be unfinished';
 
 export async function loadTables(to: ServerConnection, work: Work): Promise<Loaded[]> {
   const { database, catalog, jobs, lockSeconds } = work;
@@ -82,19 +85,21 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
     ...byTable.map(([table, own]) => markTable(table, own)),
     ...changed.flatMap((job) => rehearseTriggers(job, triggers)),
     ...(changed.length > 0 ? lockTables(work, changed, rowChecks, triggers) : []),
-    step(...verify),
+    step(...verify, `SELECT 'changing', 1`),
     ...changeRows(work, changed, triggers),
     ...(created.length > 0 ? renaming : []),
     ...unmark,
   ];
-  const state = `The load may be unfinished${triggers.length > 0 ? ', and triggers may be missing' : ''}`;
+  const state = triggers.length > 0 ? `${UNFINISHED}, and triggers may be missing` : UNFINISHED;
   const said = await trySession(to, { steps, last, cleanUp, lockSeconds }).catch(
-    failAsUnfinished(state),
+    failAsUnknown(state),
   );
   if (!hasEnded(said) && (said.first('marked') ?? said.first('dropping'))) {
     const isRepaired = await repairTriggers(to, work, triggers, unmark);
     if (!isRepaired) throw unfinishedError(state, said.first(ERROR));
   }
+  const mayHaveChanged = said.first(hasEnded(said) ? 'committed' : 'changing');
+  if (mayHaveChanged && !hasSucceeded(said)) throw unfinishedError(UNFINISHED, said.first(ERROR));
   assertSucceeded(said);
   const error = said.first(ERROR);
   const problem = error && `A trigger was not created again: ${error}`;
@@ -151,6 +156,7 @@ function changeRows(
       ...transactional.flatMap(writeRows),
       ...jobs.map(({ name, stage }) => `SELECT '${stage}', COUNT(*) FROM ${quoted(name)}`),
       'COMMIT',
+      `SELECT 'committed', 1`,
     ),
     always('ROLLBACK', 'SET autocommit = 1', PATIENCE),
     ...undoings.map(({ undo }) => when('@writing AND NOT @ok', ...undo)),

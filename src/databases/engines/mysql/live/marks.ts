@@ -3,7 +3,6 @@
  * with the definitions of its triggers. That of a database is an empty database, because all within it is dropped.
  */
 import { createHash } from 'node:crypto';
-import { hasCode, messageOf } from '../../../../core/errors';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import { parseProgram, type Program } from './format';
@@ -54,15 +53,5 @@ export async function readMarkedTriggers(
 }
 
 export function unfinishedError(state: string, cause = 'The session has ended early.'): Error {
-  return databaseErrors.failed({
-    message: `${state}: ${cause.replace(/\.?$/, '.')}`,
-    next: 'When the server works again, run the same restore again, or go back to its safety backup.',
-  });
-}
-
-/** A client that ends with its server's container can't say how far it has come. */
-export function failAsUnfinished(state: string): (error: unknown) => never {
-  return (error) => {
-    throw hasCode(error, /^database\.failed$/) ? unfinishedError(state, messageOf(error)) : error;
-  };
+  return databaseErrors.outcomeUnknown({ message: `${state}: ${cause.replace(/\.?$/, '.')}` });
 }

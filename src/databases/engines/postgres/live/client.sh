@@ -8,6 +8,12 @@ export PGDATABASE="$database" PGCLIENTENCODING=UTF8 PGAPPNAME=cluster-backup PGC
 
 # The details of an error would quote rows.
 run_sql() { $as psql -XAtqw -F '	' -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
+# Says whether the server has refused a statement. Any other failure has another exit code.
+run_change() {
+  run_sql && return
+  [ $? != 3 ] || say refused yes
+  return 1
+}
 # Prints null if the server lacks the database.
 ask_database() {
   query="SELECT count(*) FROM pg_database WHERE datname = :'name'"
@@ -35,7 +41,7 @@ dump_contents() {
 
 # Runs the statements in $1 with the limit $3 for locks, and repeats those in $2 in other sessions until they have ended.
 run_assisted() {
-  run_sql -c "SET lock_timeout = '$3'" -c "$1" &
+  printf '%s\n' "SET lock_timeout = '$3';" "$1;" | run_change &
   main=$!
   while is_running $main; do
     run_sql -c "$2" >/dev/null

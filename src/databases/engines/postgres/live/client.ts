@@ -4,7 +4,8 @@ import { hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import { shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
-import { databaseErrors } from '../../../errors';
+import { databaseErrors, failAsUnknown } from '../../../errors';
+import { Said } from '../../../scripts';
 import type { DumpStream, ServerConnection } from '../../../serverConnection';
 import access from './access.sql';
 import catalogViews from './catalogViews.sql';
@@ -53,6 +54,30 @@ export function refusalOf(error: unknown): string {
   return reason.replace(/ at character \d+$|\.$/, '');
 }
 
+/** Returns the JSON of the last line. psql also succeeds if its input ends before that. */
+export function answerIn<T>(output: string, schema: z.ZodType<T>): T {
+  const line = output.trimEnd().split('\n').at(-1) ?? '';
+  if (!/^([[{"]|null$)/.test(line))
+    throw databaseErrors.failed({ message: 'PostgreSQL did not get all of its input.' });
+  return schema.parse(JSON.parse(line));
+}
+
+/** Reads the output of `run_change`. Unless the server has refused the change, a failure leaves its outcome unknown. */
+export async function outcomeOf<T>(
+  output: AsyncIterable<Buffer>,
+  parse: (printed: string) => T,
+): Promise<T> {
+  const chunks: Buffer[] = [];
+  try {
+    for await (const chunk of output) chunks.push(chunk);
+    return parse(Buffer.concat(chunks).toString());
+  } catch (error) {
+    const said = new Said(Buffer.concat(chunks).toString());
+    if (said.first('refused') && !said.first('committed')) throw error;
+    return failAsUnknown('The load may have been committed')(error);
+  }
+}
+
 /** Runs the vendor's programs in one database. */
 export class Client {
   constructor(
@@ -93,13 +118,9 @@ export class Client {
     return this.call(call, [], joined([...start, ...parts]));
   }
 
-  /** Returns the JSON that the last statement prints. psql also succeeds if its input ends before that. */
+  /** Returns the JSON that the last statement prints. */
   async ask<T>(schema: z.ZodType<T>, parts: readonly Part[], call?: string): Promise<T> {
-    const output = (await text(this.run(parts, call))).trimEnd();
-    const line = output.slice(output.lastIndexOf('\n') + 1);
-    if (!/^([[{"]|null$)/.test(line))
-      throw databaseErrors.failed({ message: 'PostgreSQL did not get all of its input.' });
-    return schema.parse(JSON.parse(line));
+    return answerIn(await text(this.run(parts, call)), schema);
   }
 
   /** Like `ask`, but returns null if the server lacks the database. */

@@ -6,6 +6,7 @@ SELECT pg_temp.run(array_agg(granting)) FROM pg_temp.withheld;
 SELECT pg_temp.patiently(array_agg(format('ALTER TABLE %1$s ADD CONSTRAINT %2$I %3$s %4$s; COMMENT ON CONSTRAINT %2$I ON %1$s IS %5$L',
   child, name, definition, CASE WHEN relkind = 'r' OR :SERVER_VERSION_NUM >= 180000 THEN 'NOT VALID' END, comment)))
 FROM pg_temp.pending_keys JOIN pg_class ON oid = child_id \; COMMIT;
+\echo 'committed\tyes'
 
 SET lock_timeout = :'lock_timeout';
 SELECT format('SELECT pg_temp.attempt(%L, %L, %L)', format('ALTER TABLE %s VALIDATE CONSTRAINT %I', child, name),

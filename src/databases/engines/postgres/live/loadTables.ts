@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
 import type { Finding, Loaded, LoadRequest, Obstacle } from '../../../liveEngine';
 import begin from './begin.sql';
-import { type Client, given, identifier, literal, refusalOf } from './client';
+import { answerIn, type Client, given, identifier, literal, outcomeOf, refusalOf } from './client';
 import commit from './commit.sql';
 import compare from './compare.sql';
 import { definitionsOf } from './definitions';
@@ -134,7 +134,7 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
   const taken = survey.loads.find(({ isTaken }) => isTaken);
   if (taken) throw databaseErrors.failed({ message: `The table ${taken.target} already exists.` });
   const { start, dependents } = await prepareSession(client, request, survey);
-  return client.ask(z.array(loaded), [
+  const script = [
     ...start,
     write,
     "SELECT pg_temp.patiently(ARRAY['SELECT pg_temp.write_tables()']);",
@@ -144,5 +144,8 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
     dependents,
     '\\set ON_ERROR_STOP on \\set ON_ERROR_ROLLBACK off',
     commit,
-  ]);
+  ];
+  return outcomeOf(client.run(script, 'run_change'), (printed) =>
+    answerIn(printed, z.array(loaded)),
+  );
 }

@@ -13,7 +13,7 @@ import type { Finding, Loaded, LoadRequest, StorePiece } from '../../../liveEngi
 import { rowsOf } from '../../../scripts';
 import countRowsSql from '../countRows.sql';
 import { postgres } from '../postgres';
-import { Client, given, identifier, literal, refusalOf, variable } from './client';
+import { Client, given, identifier, literal, outcomeOf, refusalOf, variable } from './client';
 import configureDatabase from './configureDatabase.sql';
 import { contentsOf } from './contents';
 import contentsSql from './contents.sql';
@@ -177,10 +177,10 @@ async function fill(client: Client, request: LoadRequest, { saved, present, isCo
 }
 
 /** RENAME and DROP keep new sessions out while they wait for the present ones, which are ended only then. */
-async function runAlone(admin: Client, database: string, statements: readonly string[]) {
+function runAlone(admin: Client, database: string, statements: readonly string[]) {
   const endSessions = `SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a JOIN pg_locks ON objid = datid
     WHERE datname = ${literal(database)} AND classid = 'pg_database'::regclass AND mode = 'AccessExclusiveLock' AND granted`;
-  await text(admin.call('run_assisted', [statements.join('; '), endSessions, admin.lockTimeout]));
+  return admin.call('run_assisted', [statements.join(' \\; '), endSessions, admin.lockTimeout]);
 }
 
 async function drop(to: ServerConnection, admin: Client, database: string) {
@@ -189,7 +189,7 @@ async function drop(to: ServerConnection, admin: Client, database: string) {
   // A half dropped database allows no connection, but has no subscription either.
   const subscriptions = await admin.ask(names, [query]);
   if (subscriptions.length > 0) await text(new Client(to, database).run([dropSubscriptions]));
-  await runAlone(admin, database, [`DROP DATABASE IF EXISTS ${identifier(database)}`]);
+  await text(runAlone(admin, database, [`DROP DATABASE IF EXISTS ${identifier(database)}`]));
   // A dump commits after its large objects, so a failure can leave stand-ins.
   const dropStandIns = `SELECT 'DROP ROLE ' || oid::regrole FROM pg_roles WHERE oid NOT IN (SELECT refobjid FROM pg_shdepend)
     AND shobj_description(oid, 'pg_authid') = 'cluster-backup stand-in' \\gexec`;
@@ -258,11 +258,8 @@ export async function loadDatabase(to: ServerConnection, request: LoadRequest): 
       `${client.database} RENAME TO ${name}`,
       `${name} ${saved.properties}`,
     ];
-    await runAlone(
-      admin,
-      database,
-      swap.map((change) => `ALTER DATABASE ${change}`),
-    );
+    const statements = swap.map((change) => `ALTER DATABASE ${change}`);
+    await outcomeOf(runAlone(admin, database, statements), String);
     if (isKept)
       loaded.note = `The previous database is kept as ${old}: rename it to go back, or drop it later. Its safety backup has failed a trial. ${safetyProblem}`;
     try {
