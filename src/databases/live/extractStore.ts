@@ -31,6 +31,8 @@ const storedSchema = z.object({
   tables: z.array(z.string()).readonly().optional(),
   /** The errors that the load of the dump has ignored. */
   ignored: z.string(),
+  /** The unlogged tables whose rows the backup lacks. */
+  emptied: z.array(z.string()).optional(),
   /** Each selected table has as many rows as were counted in the dump. */
   hasAllRows: z.boolean().optional(),
   pieces: z.array(pieceSchema),
@@ -38,7 +40,7 @@ const storedSchema = z.object({
 type Piece = z.infer<typeof pieceSchema>;
 type Stored = z.infer<typeof storedSchema>;
 
-export type StoredExtract = Extract & Pick<Stored, 'dump' | 'ignored' | 'hasAllRows'>;
+export type StoredExtract = Extract & Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'hasAllRows'>;
 
 /**
  * Keeps extracts from a plan until its restore, which may run in another process. They are encrypted, and only the plan
@@ -81,7 +83,7 @@ export class ExtractStore {
 
   /** @param fill may return `hasAllRows` */
   async add(
-    about: Selection & Pick<Stored, 'dump' | 'ignored'>,
+    about: Selection & Pick<Stored, 'dump' | 'ignored' | 'emptied'>,
     fill: (store: StorePiece) => Promise<unknown>,
   ): Promise<StoredExtract> {
     const stored: Stored = { ...about, folder: randomUUID(), pieces: [] };

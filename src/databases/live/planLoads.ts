@@ -5,6 +5,7 @@ import type { PlanLine, PlannedChange } from '../../core/model/plan';
 import { warning } from '../../core/model/planLines';
 import { isActiveChange } from '../../core/model/restoreChoices';
 import type { ItemisedRequest, RunContext } from '../../core/ports';
+import { truncatedListText } from '../../text/figures';
 import { ignoredErrorsProblem, isLenient } from '../load/loadLine';
 import { chooseTarget } from './chooseTarget';
 import { changeOf, copyNameOf, linesOf, loadOf, wishesOf, type Decided, type Wish } from './decide';
@@ -133,6 +134,11 @@ async function addBatch(plan: Draft, batch: EmptyBatch, wishes: readonly Wish[])
     );
   const problem = ignoredErrorsProblem(batch.extract.ignored);
   if (problem) plan.items.push(warning('database.lenient', 'The dump has errors', problem));
+  const { emptied = [] } = batch.extract;
+  if (emptied.length > 0) {
+    const reason = `Only a dump has their rows, and this backup has none: ${truncatedListText(emptied)}.`;
+    plan.items.push(warning('database.afterRestore', 'Unlogged tables come back empty', reason));
+  }
   plan.batches.push({
     ...batch,
     ids: active.map(({ change }) => change.id),

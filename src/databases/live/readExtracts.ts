@@ -5,12 +5,12 @@ import { truncatedListText } from '../../text/figures';
 import { databaseErrors } from '../errors';
 import { LENIENT_HINT } from '../load/loadLine';
 import { noDatabaseError } from '../rehearse/openDatabase';
-import type { OpenDatabaseSite } from '../rehearse/site';
+import type { OpenDatabaseSite, SavedDatabase } from '../rehearse/site';
 import type { ServerConnection } from '../serverConnection';
 import { liveEngineOf } from './engines';
 import type { ExtractStore, StoredExtract } from './extractStore';
 import type { Selection, StorePiece } from '../liveEngine';
-import { withSavedServer } from './savedServer';
+import { selectedUnlogged, withSavedServer } from './savedServer';
 
 interface Reading {
   store: ExtractStore;
@@ -31,12 +31,13 @@ export async function readExtracts(
   const contents = source.report.databases?.[dump];
   // PostgreSQL loads all rows of a table or none, so its count shows whether an error was about them.
   const countsDecide = hasSchemas(dump) && selections.every(({ tables }) => tables);
-  const extractAll = async (server: ServerConnection, ignored: string) => {
+  const extractAll = async (saved: SavedDatabase, server: ServerConnection, ignored: string) => {
     const engine = await liveEngineOf(server.type);
     const extracts: StoredExtract[] = [];
     for (const selection of selections) {
       context.progress({ phase: `Reading ${selection.database} from the backup` });
-      const about = { ...selection, dump, ignored };
+      const emptied = contents ? [] : selectedUnlogged(saved, [selection]);
+      const about = { ...selection, dump, ignored, emptied };
       const listed = contents?.tables.filter(({ database }) => database === selection.database);
       const fill = async (put: StorePiece) => {
         const doubtful = (await engine.extract(server, selection, put))
@@ -70,7 +71,7 @@ export async function readExtracts(
       contents,
       selections,
       context,
-      extractAll,
+      (server, ignored) => extractAll(saved, server, ignored),
       isLenient || (countsDecide && 'verbatim'),
     );
   } catch (error) {

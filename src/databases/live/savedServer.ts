@@ -64,7 +64,10 @@ export async function withSavedServer<T>(
 }
 
 /** Such a table is empty when a server starts from its files. */
-function selectedUnlogged({ server }: SavedDatabase, selections: readonly Selection[]): string[] {
+export function selectedUnlogged(
+  { server }: SavedDatabase,
+  selections: readonly Selection[],
+): string[] {
   const listed = server.catalog?.tables ?? [];
   return selections.flatMap(({ database, tables }) => {
     const own = listed.filter((table) => table.database === database);

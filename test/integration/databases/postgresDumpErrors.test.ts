@@ -31,6 +31,15 @@ describe('A PostgreSQL with a database whose dump does not load', () => {
     assert.equal(await shop.sql('shop', 'TABLE carts'), '1');
   });
 
+  it('says that an unlogged table comes back empty from a backup without a dump', async () => {
+    await shop.at.configure({ databases: { 'shop/db': { filesOnly: true } } });
+    const filesOnly = await shop.at.backUp();
+    await shop.at.configure({});
+    const carts = ['--only', `${SHOP}/carts`, '--conflict', 'replace', '--dry-run'];
+    const { out, err } = await shop.at.tryRestore(filesOnly, ...carts);
+    assert.match(out + err, /Unlogged tables come back empty[^]*carts\s+of\s+shop/);
+  });
+
   it('names that database when it is replaced, and keeps it', async () => {
     const blog = ['--only', `dump/${SHOP_DB}/postgres/blog`];
     const text = await shop.at.restore(backup, ...blog, '--answer', 'intoDatabase=broken');
