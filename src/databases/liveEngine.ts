@@ -19,6 +19,9 @@ export interface Extract extends Selection {
 /** Stores one piece of an extract. */
 export type StorePiece = (piece: string, chunks: AsyncIterable<Buffer> | Buffer[]) => Promise<void>;
 
+/** Stores the pieces of an extract, and returns the tables that it has read. */
+export type ReadExtract = (store: StorePiece) => Promise<{ name: string; rows: number }[]>;
+
 /** What happens to one table of an extract, or to its whole database. */
 export interface Load {
   table?: string | undefined;
@@ -45,8 +48,19 @@ export interface LoadRequest {
   lockSeconds: number;
   /** A whole database may be loaded in spite of errors, which become its `problem`. */
   isLenient?: boolean;
-  /** Why `tryLoad` has failed for the safety backup. The replaced database is then kept under another name. */
-  safetyProblem?: string;
+  /**
+   * Makes the safety backup of `overwrittenBy`. A load calls it when its data is staged and the writers are held, and
+   * releases them only after the change. Absent if nothing is overwritten, or the user wants no safety backup.
+   */
+  save?: ((read: ReadExtract) => Promise<Extract>) | undefined;
+}
+
+/** Returns what exists of a request's tables, under the names on the target. */
+export function overwrittenBy({ database, loads }: LoadRequest): Selection | undefined {
+  const existing = loads.filter(({ mode }) => mode !== 'create');
+  if (existing.length === 0) return undefined;
+  const tables = existing.flatMap(({ table }) => table ?? []);
+  return tables.length > 0 ? { database, tables } : { database };
 }
 
 /** Why a load is not possible. */
@@ -98,7 +112,7 @@ export type { TableFormat };
 /** Moves tables and databases between running servers of one type. Its methods throw `database.*`. */
 export interface LiveEngine {
   /**
-   * Reads a selection from a temporary server, or for a safety backup from a real one, which it does not change.
+   * Reads a selection, and does not change the server.
    *
    * @returns the tables that it has read
    * @throws `database.notFound` if the server lacks a part of the selection
@@ -119,8 +133,6 @@ export interface LiveEngine {
    * @throws `database.outcomeUnknown` if data may have changed. After any other `database.*`, it has not
    */
   load(to: ServerConnection, request: LoadRequest): Promise<Loaded[]>;
-  /** Proves that the extract of a whole database loads, and leaves nothing behind. */
-  tryLoad?(to: ServerConnection, request: LoadRequest): Promise<void>;
   /** Prints one table of a temporary server, as a file for other programs. */
   print(
     from: ServerConnection,

@@ -6,11 +6,17 @@ import { databaseErrors } from './errors';
 import type { Shell } from './scripts';
 import { serverCommand, type ServerAccess } from './serverCommands';
 import logIn from './scripts/logIn.sh';
+import waitForSave from './scripts/waitForSave.sh';
 
 /** Bytes for a script, which has to count them. */
 export interface DumpStream {
   chunks: AsyncIterable<Buffer>;
   bytes: number;
+}
+
+export interface ScriptInput extends DumpStream {
+  /** The lines for `waitForSave.sh`, which follow the counted bytes. */
+  words?: AsyncIterable<Buffer> | undefined;
 }
 
 /**
@@ -30,7 +36,7 @@ export interface ServerConnection {
    *
    * @throws `database.failed` with the end of the script's errors
    */
-  run(script: string, variables?: ScriptVariables, input?: DumpStream): AsyncIterable<Buffer>;
+  run(script: string, variables?: ScriptVariables, input?: ScriptInput): AsyncIterable<Buffer>;
 }
 
 interface Site {
@@ -39,6 +45,13 @@ interface Site {
   commandOf(script: string, variables: ScriptVariables): string[];
   /** What the command reads before the script's input. */
   greeting?: string | undefined;
+}
+
+function callsOf(script: string, input: ScriptInput | undefined): string {
+  const body = `{\n${shellScript([script])}\n}`;
+  if (input === undefined) return `${body} </dev/null`;
+  const calls = `first_bytes ${input.bytes} | ${body}`;
+  return input.words ? `${shellScript([waitForSave])}\n{ ${calls}; } 8<&0` : calls;
 }
 
 export function connectionThrough(site: Site, signal: AbortSignal): ServerConnection {
@@ -51,13 +64,13 @@ export function connectionThrough(site: Site, signal: AbortSignal): ServerConnec
         if (site.greeting !== undefined) yield Buffer.from(site.greeting);
         try {
           yield* given?.chunks ?? [];
+          yield* given?.words ?? [];
         } catch (error) {
           sent.failure = asError(error);
           ended.abort();
         }
       }
-      const body = `{\n${shellScript([script])}\n}`;
-      const calls = given ? `first_bytes ${given.bytes} | ${body}` : `${body} </dev/null`;
+      const calls = callsOf(script, given);
       try {
         const running = await site.shell({
           command: site.commandOf(calls, variables),

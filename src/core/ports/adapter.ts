@@ -24,7 +24,7 @@ import type {
   SnapshotReport,
   TablesByServer,
 } from '../model/snapshot';
-import type { DataSite, PlannedData, Replacement } from './places';
+import type { DataSite, PlannedData, Replacement, Standstill } from './places';
 
 export interface RestoreCheck {
   /** E.g. `KVS`. */
@@ -187,6 +187,8 @@ export interface ItemisedAdapter extends Adapter {
   backup: NonNullable<Adapter['backup']>;
   /** `applyChanges` compares what it reads with the verification's report, so the file is not hashed again. */
   comparesContent?: true;
+  /** `applyChanges` holds the writers of what it replaces, and only then asks for the safety backup. */
+  holdsWriters?: true;
   /**
    * Lists the files that a plan will ask about, while the backup is verified. It may stop reading at any time.
    *
@@ -223,6 +225,8 @@ export interface ItemisedAdapter extends Adapter {
       stream: Readable;
       changes: readonly PlannedChange[];
       replacement?: Replacement | undefined;
+      /** For `holdsWriters`. Each call makes a safety backup, which replaces that of the previous call. */
+      save?: ((standstill: Standstill) => Promise<unknown>) | undefined;
       reportProgram?: ((answer: ProgramAnswer) => void) | undefined;
     },
     context: RunContext,

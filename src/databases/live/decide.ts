@@ -15,8 +15,7 @@ const TABLE_POLICIES: ConflictPolicy[] = ['skip', 'replace', 'add', 'rename'];
 const DATABASE_POLICIES: ConflictPolicy[] = ['replace', 'skip', 'rename'];
 const INSTEAD_OF_ADDING =
   'Replace it, or make a copy and take what you need from that with your own query.';
-/** No lock is held between the safety backup and the load. */
-const LATE_WRITES = 'Writes to it during the restore can be lost, even if you go back.';
+const HELD_WRITES = 'Writes to it wait or fail while it is saved and replaced.';
 
 const DATABASE_QUESTION = {
   answer: 'intoDatabase',
@@ -130,7 +129,7 @@ function decide(
   const reason = [`Replacing it ${replacementText(wish, rows)}.`, ...promises].join(' ');
   return policy === 'skip'
     ? { action: 'conflict', reason: `It exists, with ${rowsText(wish, rows.now)}. ${reason}` }
-    : { action: 'update', destructive: true, reason: `${reason} ${LATE_WRITES}` };
+    : { action: 'update', destructive: true, reason: `${reason} ${HELD_WRITES}` };
 }
 
 function replacementText(wish: Wish, { saved, now, missing, changed, newer }: RowChanges): string {

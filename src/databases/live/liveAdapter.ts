@@ -10,10 +10,10 @@ import { tablesFormatInfo } from '../safety/formatInfo';
 import { applyLoads } from './applyLoads';
 import { policiesOf } from './decide';
 import { ExtractStore } from './extractStore';
-import type { Selection } from '../liveEngine';
+import { overwrittenBy, type Selection } from '../liveEngine';
 import { planLoads, type Batch } from './planLoads';
 import { readExtracts } from './readExtracts';
-import { choicesForSaved, overwrittenBy, readSavedExtracts, saveOverwritten } from './safetyBackup';
+import { choicesForSaved, Overwritten, readSavedExtracts } from './safetyBackup';
 import { selectedParts } from './selection';
 import { fitsStoppedWay, stoppedLine, stoppedLineFor } from './stoppedWay';
 import type { FindTargets } from './targets';
@@ -49,13 +49,15 @@ export function liveAdapter(
     });
   }
   const store = new ExtractStore(where.state);
+  const safetyStore = new ExtractStore(where.state);
+  const overwritten = new Overwritten(safetyStore);
   let batches: Batch[] = [];
   let targetAnswers: Record<string, string> = {};
   return {
     status: (context) => adapter.status(context),
     inventory: (context) => adapter.inventory(context),
-    backup: (_, context) =>
-      saveOverwritten(batches, targetAnswers, new ExtractStore(where.state), context),
+    backup: (_, context) => overwritten.backup(targetAnswers, context),
+    holdsWriters: true,
     // The extracts were compared with the verification's report.
     comparesContent: true,
     async planChanges({ open, data, listings }, context) {
@@ -99,12 +101,13 @@ export function liveAdapter(
         ...defined({ clusterId, stoppedWay }),
       };
     },
-    applyChanges: ({ stream }, context) => {
+    applyChanges: ({ stream, save }, context) => {
       // The extracts have all that is loaded, and a stream that reads ahead would report its own progress.
       stream.destroy();
+      const loading = () => applyLoads(batches, { endMarks, overwritten, save }, context);
       return store
-        .whileInUse(() => applyLoads(batches, endMarks, context))
-        .finally(() => store.deleteAll());
+        .whileInUse(() => safetyStore.whileInUse(loading))
+        .finally(() => Promise.all([store.deleteAll(), safetyStore.deleteAll()]));
     },
     close: () => adapter.close(),
   };

@@ -1,7 +1,7 @@
 /* Saves what a load overwrites, and reads it again. No temporary server is needed for either. */
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { coreErrors, hasCode, messageOf } from '../../core/errors';
+import { coreErrors } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model/model';
 import { selectorOfId, selectorPath } from '../../core/model/restoreChoices';
 import { findPart } from '../../core/model/tablePaths';
@@ -12,72 +12,53 @@ import { databaseErrors } from '../errors';
 import { savedFactsOf } from '../safety/format';
 import { TablesCursor } from '../safety/reader';
 import { tablesBackup, type ExtractToSave } from '../safety/writer';
-import { liveEngineOf } from './engines';
 import type { ExtractStore, StoredExtract } from './extractStore';
-import type { Selection } from '../liveEngine';
+import { overwrittenBy, type Extract, type ReadExtract, type Selection } from '../liveEngine';
 import type { Batch } from './planLoads';
 
-/** Returns what exists of a batch's tables, under the names on the target. */
-export function overwrittenBy({ database, loads }: Batch): Selection | undefined {
-  const existing = loads.filter(({ mode }) => mode !== 'create');
-  if (existing.length === 0) return undefined;
-  const tables = existing.flatMap(({ table }) => table ?? []);
-  return tables.length > 0 ? { database, tables } : { database };
-}
+/** Collects what the batches of one restore overwrite. Each safety backup has all of it so far, so the last one suffices. */
+export class Overwritten {
+  readonly #reads = new Map<Batch, Promise<ExtractToSave>>();
 
-/** @param store an empty one. It is emptied again when the backup's stream closes */
-export async function saveOverwritten(
-  batches: readonly Batch[],
-  answers: Record<string, string>,
-  store: ExtractStore,
-  context: RunContext,
-): Promise<BackupSource> {
-  const created = context.clock.now().toISOString();
-  const extracts: ExtractToSave[] = [];
-  try {
-    for (const batch of batches) {
-      const selection = overwrittenBy(batch);
-      if (selection === undefined) continue;
-      context.progress({ phase: `Reading ${batch.database}` });
-      extracts.push(await store.whileInUse(() => extractFrom(batch, selection, store)));
-    }
-  } catch (error) {
-    await store.deleteAll();
-    throw error;
-  }
-  const source = tablesBackup({ created, answers, extracts });
-  const closed = new Promise((resolve) => source.stream.once('close', resolve));
-  void store.whileInUse(() => closed).then(() => store.deleteAll());
-  return source;
-}
+  /** @param store an empty one */
+  constructor(private readonly store: ExtractStore) {}
 
-/** Sets the batch's `safetyProblem`. */
-async function extractFrom(
-  batch: Batch,
-  selection: Selection,
-  store: ExtractStore,
-): Promise<ExtractToSave> {
-  const { id, place, database, connection } = batch.target;
-  const engine = await liveEngineOf(connection.type);
-  let tables: ExtractToSave['tables'] = [];
-  const extract = await store.add({ ...selection, dump: id, ignored: '' }, async (put) => {
-    tables = await engine.extract(connection, selection, put);
-  });
-  const goingBack = { ...batch, extract, isOtherServer: false, isLenient: false };
-  try {
-    if (!selection.tables) await engine.tryLoad?.(connection, goingBack);
-  } catch (error) {
-    if (!hasCode(error, /^database\./)) throw error;
-    batch.safetyProblem = messageOf(error);
+  /** @param makeBackup calls `backup`, which also reports a failed read */
+  async save(
+    batch: Batch,
+    read: ReadExtract,
+    makeBackup: () => Promise<unknown>,
+  ): Promise<Extract> {
+    const { id, place, database, connection } = batch.target;
+    const selection = overwrittenBy(batch) ?? { database: batch.database };
+    let tables: ExtractToSave['tables'] = [];
+    const storing = this.store.add({ ...selection, dump: id, ignored: '' }, async (put) => {
+      tables = await read(put);
+    });
+    const reading = storing.then((extract) => ({
+      server: { id, type: connection.type, place, database },
+      database: selection.database,
+      selected: selection.tables,
+      tables: tables.map(({ name, rows }) => ({ name, rows })),
+      pieces: extract.pieces.map((name) => ({ name, bytes: extract.read(name).bytes })),
+      read: (name: string) => extract.read(name).chunks,
+    }));
+    this.#reads.set(batch, reading);
+    await reading.catch(() => undefined);
+    await makeBackup();
+    return storing;
   }
-  return {
-    server: { id, type: connection.type, place, database },
-    database: selection.database,
-    selected: selection.tables,
-    tables: tables.map(({ name, rows }) => ({ name, rows })),
-    pieces: extract.pieces.map((name) => ({ name, bytes: extract.read(name).bytes })),
-    read: (name) => extract.read(name).chunks,
-  };
+
+  /** For a batch that has changed nothing. Going back must not rewind its tables. */
+  forget(batch: Batch): void {
+    this.#reads.delete(batch);
+  }
+
+  /** @param answers as in `LiveTargets` */
+  async backup(answers: Record<string, string>, { clock }: RunContext): Promise<BackupSource> {
+    const extracts = await Promise.all(this.#reads.values());
+    return tablesBackup({ created: clock.now().toISOString(), answers, extracts });
+  }
 }
 
 /**

@@ -143,6 +143,10 @@ describe('A MongoDB that is killed during a restore', function () {
     const printed = (out + err).replace(/\s+/g, ' ');
     assert.equal(code, 1);
     assert.match(printed, /Only a part may be restored\. Check that the server runs.*--go-back/);
+    // The server has died while the writers were held.
+    await run(
+      `await c('people').insertOne({ _id: 'after' }); await c('people').deleteOne({ _id: 'after' })`,
+    );
     const [, safety = ''] = /in safety backup (\w+)/.exec(printed) ?? assert.fail(printed);
     const back = await at.cli.run(['restore', safety, '--go-back', '--yes']);
     assert.equal(back.code, 0, back.err + back.out);

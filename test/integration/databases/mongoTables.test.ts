@@ -5,6 +5,7 @@ import type { ServerConnection } from '../../../src/databases/serverConnection';
 import type { Extract, Load, LoadRequest } from '../../../src/databases/liveEngine';
 import { DatabaseMachine } from './support/databaseMachine';
 import { liveMongo, PASSWORD, STATE } from './support/liveMongo';
+import { withSafety } from './support/memoryExtract';
 import { mongoWithLogin } from './support/mongo';
 import { DB, startServer } from './support/serverTrials';
 
@@ -86,6 +87,34 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.match(sessions.notes.join(), /expired/);
     assert.deepEqual(await mongoEngine.load(app, request), [{ rows: 3 }, { rows: 0 }, { rows: 2 }]);
     assert.deepEqual(await run(STATE), original);
+  });
+
+  it('refuses only the writers of what it replaces, and saves that with its own options', async () => {
+    const insert = (name: string) =>
+      `await c('${name}').insertOne({ mail: 'held' }).catch(({ code }) => code)`;
+    let safety: Extract | undefined;
+    const request = withSafety(requestOf('replace', 'people', 'sessions'), async (extract) => {
+      safety = extract;
+      const codes = `return [${insert('people')}, ${insert('sessions')}, await c('fs.files').updateMany({}, { $set: { filename: 'file' } }).then(() => 0)]`;
+      assert.deepEqual(await run(codes), [121, 121, 0]);
+    });
+    await mongoEngine.load(app, request);
+    await mongoEngine.load(app, {
+      ...requestOf('replace', 'people', 'sessions'),
+      extract: safety ?? assert.fail(),
+    });
+    assert.deepEqual(await run(STATE), original);
+  });
+
+  it('releases the writers, and changes nothing, if a document is deleted during the safety backup', async () => {
+    await run(`await c('people').insertMany([{ mail: 'gone' }, { mail: 'kept' }])`);
+    const request = withSafety(requestOf('replace', 'people'), () =>
+      run(`await c('people').deleteOne({ mail: 'gone' })`),
+    );
+    await assert.rejects(mongoEngine.load(app, request), { code: 'database.failed' });
+    const left = await run(`await c('people').insertOne({ mail: 'later' });
+      return [await c('people').countDocuments(), (await c('people').options()).validator]`);
+    assert.deepEqual(left, [5, { mail: { $exists: true } }]);
   });
 
   it('adds nothing if one document would break a unique index', async () => {

@@ -5,6 +5,7 @@ import type { ServerConnection } from '../../../src/databases/serverConnection';
 import type { LoadRequest } from '../../../src/databases/liveEngine';
 import { DatabaseMachine } from './support/databaseMachine';
 import { cutAfter, extractOf, LivePostgres, requestOf, withInput } from './support/livePostgres';
+import { withSafety } from './support/memoryExtract';
 
 const SHOP = String.raw`
   CREATE TYPE mood AS ENUM ('calm', 'angry');
@@ -50,8 +51,15 @@ describe('Loads into a running PostgreSQL', () => {
     return (await engine.examine(to, request)).flatMap(({ obstacles }) => obstacles);
   }
   async function restore(request: LoadRequest, to = server.own) {
-    assert.deepEqual(await obstaclesOf(request, to), []);
-    return engine.load(to, request);
+    const findings = await engine.examine(to, request);
+    assert.deepEqual(
+      findings.flatMap(({ obstacles }) => obstacles),
+      [],
+    );
+    const loads = request.loads.map((load, index) =>
+      findings[index]?.exists ? load : { ...load, mode: 'create' as const },
+    );
+    return engine.load(to, withSafety({ ...request, loads }));
   }
 
   before(async () => {
@@ -310,6 +318,27 @@ describe('Loads into a running PostgreSQL', () => {
     assert.equal(await sql('SELECT count(*) FROM orders'), '2');
   });
 
+  for (const tables of [['public.orders'], undefined]) {
+    it(`holds only the writers of ${tables ? 'a table' : 'a database'}, and releases them if the safety backup fails`, async () => {
+      const request = requestOf(await extractOf(server.own, 'shop', tables), 'replace');
+      await sql('DELETE FROM orders');
+      let writing: Promise<string> | undefined;
+      const failing = withSafety(request, async () => {
+        writing = sql('INSERT INTO orders DEFAULT VALUES');
+        await server.until("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'relation'");
+        await server.sql(
+          tables ? 'shop' : 'postgres',
+          'CREATE TABLE free (n int); INSERT INTO free VALUES (1); DROP TABLE free',
+        );
+        assert.equal(await sql('SELECT count(*) FROM orders'), '0');
+        throw new Error('The disk is full.');
+      });
+      await assert.rejects(engine.load(server.own, failing), /The disk is full/);
+      await writing;
+      assert.equal(await sql(`SELECT count(*), (${LEFTOVERS}) FROM orders`), '1|0');
+    });
+  }
+
   it('waits for a lock up to the limit, and lets others write meanwhile', async () => {
     const request = requestOf(await saved(CUSTOMERS), 'create');
     await sql('DROP TABLE customers CASCADE');
@@ -377,9 +406,8 @@ describe('Loads into a running PostgreSQL', () => {
       INSERT INTO posts VALUES ('é'); INSERT INTO bills VALUES (1)`);
     const before = await server.dump('shop');
     const request = requestOf(await extractOf(server.own, 'shop'), 'replace');
-    await engine.tryLoad?.(server.own, request);
-    assert.equal(await sql(LEFTOVERS), '0');
     assert.deepEqual(await restore(request), [{ rows: 7 }]);
+    assert.equal(await sql(LEFTOVERS), '0');
     assert.deepEqual(await server.dump('shop'), before);
     await sql('DELETE FROM orders');
     const [loaded] = await restore(requestOf(await extractOf(server.own, 'shop'), 'replace'));
@@ -389,10 +417,10 @@ describe('Loads into a running PostgreSQL', () => {
   it('keeps a database whose extract does not load, and can ignore the errors', async () => {
     await sql(`CREATE MATERIALIZED VIEW share AS SELECT 1 / count(*) FROM orders; TRUNCATE orders`);
     const request = requestOf(await extractOf(server.own, 'shop'), 'replace');
-    await assert.rejects(async () => engine.tryLoad?.(server.own, request), /division by zero/);
     await assert.rejects(engine.load(server.own, request), { next: /ignoreLoadErrors=yes/ });
-    const [loaded] = await restore({ ...request, isLenient: true, safetyProblem: 'It fails' });
+    const [loaded] = await restore({ ...request, isLenient: true });
     assert.match(loaded?.problem ?? '', /Errors were ignored.*division by zero/);
+    assert.match(loaded?.note ?? '', /failed a trial.*division by zero/);
     const [kept = 'none'] = /shop_before_\w+/.exec(loaded?.note ?? '') ?? [];
     assert.equal(await server.sql(kept, 'TABLE share'), '0');
   });

@@ -101,31 +101,37 @@ export async function prepareItemisedRestore(
   };
   const programs: ProgramAnswer[] = [];
   const reportProgram = (answer: ProgramAnswer) => void programs.push(answer);
-  const apply = async (safetyHint: string | undefined, replacement?: Replacement) => {
+  let made: SafetyBackup | undefined;
+  const apply = async (means: {
+    replacement?: Replacement;
+    save?: MakeSafetyBackup | undefined;
+  }) => {
     const { stream, close } = await openVerified();
     let results: ChangeResult[];
     try {
-      const applying = { ...request, stream, changes: now.changes, replacement, reportProgram };
+      const applying = { ...request, stream, changes: now.changes, ...means, reportProgram };
       results = await record(await adapter.applyChanges(applying, context));
     } catch (error) {
       const reported = toErrorInfo(error).changes;
       if (reported === undefined && !isCancellation(error)) throw error;
       const changes = await record(withNotReached(reported ?? [], now.changes));
-      throw interruptedError(error, changes, safetyHint);
+      throw interruptedError(error, changes, made?.previous);
     } finally {
       close();
     }
-    assertRestoreComplete(plan, results, safetyHint);
+    assertRestoreComplete(plan, results, made?.previous);
     return { checks: [], changes: results };
   };
   const restored = { ...active, allChanges: now.changes };
   const askDatabases = (watch?: ProgramWatch) =>
     askRestoredDatabases(deps, restored, countedRows?.tables ?? {}, context, watch);
   const write = async (save?: MakeSafetyBackup): Promise<[RestoreResult, DatabaseChange[]]> => {
-    if (adapter.site === undefined || now.data === undefined)
-      return [await apply((await save?.())?.previous), await askDatabases()];
+    if (adapter.holdsWriters) return [await apply({ save }), await askDatabases()];
+    if (adapter.site === undefined || now.data === undefined) {
+      await save?.();
+      return [await apply({}), await askDatabases()];
+    }
     const { places } = now.data;
-    let made: SafetyBackup | undefined;
     const replacing: ReplaceRequest<RestoreResult> = {
       ...now.data,
       cluster: deps.name,
@@ -139,8 +145,8 @@ export async function prepareItemisedRestore(
             choices: finishChoices(request.choices, now.changes, places),
           },
       objects: overwrittenObjects(now.changes, places),
-      save: save && (async (standstill) => (made = await save(standstill)).id),
-      write: (replacement) => apply(made?.previous, replacement),
+      save: save && (async (standstill) => (await save(standstill)).id),
+      write: (replacement) => apply({ replacement }),
       keepBackups: (ids) => keepNeededBackups(deps, ids, context),
     };
     const askPrograms = await adapter.site.watchStarts?.(now.data, context);
@@ -159,8 +165,9 @@ export async function prepareItemisedRestore(
     return [withProblems(result, problems), isOutdated ? await askDatabases() : asked];
   };
   const run: PreparedRestore['run'] = async (save) => {
-    const saveIfNeeded = now.needsNoSafetyBackup ? undefined : save;
-    const [written, asked] = await write(saveIfNeeded);
+    const saveAndKeep =
+      save && (async (standstill?: Standstill) => (made = await save(standstill)));
+    const [written, asked] = await write(now.needsNoSafetyBackup ? undefined : saveAndKeep);
     const result = withProblems(written, knownProblems(items));
     if (programs.length > 0) result.programs = programs;
     return asked.length === 0 ? result : withAnswers(result, asked);

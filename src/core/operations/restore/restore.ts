@@ -78,8 +78,15 @@ export async function restore(
         : encrypting;
     const prepared = await prepareRestore(source, cluster, options, locked);
     let made: SafetyBackup | undefined;
-    const save: MakeSafetyBackup = async (standstill) =>
-      (made = await makeSafetyBackupOrFail(cluster, { ...prepared.safety, standstill }, locked));
+    const save: MakeSafetyBackup = async (standstill) => {
+      const superseded = made;
+      made = await makeSafetyBackupOrFail(cluster, { ...prepared.safety, standstill }, locked);
+      if (superseded) {
+        const removing = cluster.backupFolder.remove(superseded.id);
+        await removing.catch((error: unknown) => locked.log.warn(toErrorInfo(error).message));
+      }
+      return made;
+    };
     try {
       const result = await prepared.run(plan.safetyBackup ? save : undefined);
       return { ...result, ...defined({ safetyBackup: made?.id }) };

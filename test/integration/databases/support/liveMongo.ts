@@ -1,8 +1,6 @@
-import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Readable } from 'node:stream';
-import { buffer, text } from 'node:stream/consumers';
+import { text } from 'node:stream/consumers';
 import { mongoEngine } from '../../../../src/databases/engines/mongo/live/mongoEngine';
 import {
   connectionThrough,
@@ -12,6 +10,7 @@ import type { Extract } from '../../../../src/databases/liveEngine';
 import { FUNCTIONS, type Shell } from '../../../../src/databases/scripts';
 import { shellScript } from '../../../../src/text/script';
 import type { DatabaseMachine } from './databaseMachine';
+import { memoryExtract } from './memoryExtract';
 import { DB } from './serverTrials';
 
 export const PASSWORD = `p a'ss"$`;
@@ -71,16 +70,9 @@ export function liveMongo(machineOf: () => DatabaseMachine) {
     );
   }
 
-  async function extract(tables: string[]): Promise<Extract> {
-    const pieces = new Map<string, Buffer>();
-    await mongoEngine.extract(connect(), { database: 'shop', tables }, async (piece, chunks) => {
-      pieces.set(piece, await buffer(Readable.from(chunks)));
-    });
-    const read = (piece: string) => {
-      const bytes = pieces.get(piece) ?? assert.fail(piece);
-      return { chunks: Readable.from([bytes]), bytes: bytes.length };
-    };
-    return { database: 'shop', tables, pieces: [...pieces.keys()], read };
+  function extract(tables?: string[]): Promise<Extract> {
+    const selection = { database: 'shop', tables };
+    return memoryExtract(selection, (store) => mongoEngine.extract(connect(), selection, store));
   }
 
   return { run, connect, extract };

@@ -17,6 +17,7 @@ import { shellScript, type ScriptVariables } from '../../../../src/text/script';
 import { PATH } from '../../../programs/databases/base';
 import { waitFor } from '../../../programs/wait';
 import type { DatabaseMachine } from './databaseMachine';
+import { memoryExtract } from './memoryExtract';
 
 const { signal } = new AbortController();
 const PSQL = ['psql', '-XAtq', '-v', 'ON_ERROR_STOP=1'];
@@ -116,20 +117,13 @@ export class LivePostgres {
   }
 }
 
-export async function extractOf(
+export function extractOf(
   from: ServerConnection,
   database: string,
   tables?: string[],
 ): Promise<Extract> {
-  const pieces = new Map<string, Buffer>();
-  await postgresEngine.extract(from, { database, tables }, async (piece, chunks) => {
-    pieces.set(piece, await buffer(Readable.from(chunks)));
-  });
-  const read = (piece: string) => {
-    const bytes = pieces.get(piece) ?? assert.fail(piece);
-    return { chunks: Readable.from([bytes]), bytes: bytes.length };
-  };
-  return { database, tables, pieces: [...pieces.keys()], read };
+  const selection = { database, tables };
+  return memoryExtract(selection, (store) => postgresEngine.extract(from, selection, store));
 }
 
 /** Loads all of an extract in the same way. */

@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { readCatalog } from '../../../../src/databases/engines/mysql/live/catalog';
 import { mysqlEngine } from '../../../../src/databases/engines/mysql/live/mysqlEngine';
 import type { ServerConnection } from '../../../../src/databases/serverConnection';
-import type { Extract, Load, LoadRequest } from '../../../../src/databases/liveEngine';
+import type { Load, LoadRequest } from '../../../../src/databases/liveEngine';
 import { waitFor } from '../../../programs/wait';
+import { memoryExtract, withSafety } from './memoryExtract';
 import { useMysqlSite } from './mysqlSite';
 
 const ODD = "it's `ö` $& ;\\x";
@@ -60,25 +62,29 @@ const adding = (table: string): Load[] => [{ table, mode: 'add' }];
 export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
   const { own, network, sql, dump, openSession, crashAndStart } = useMysqlSite(type);
 
+  /** A plan creates what is missing. */
+  async function asPlanned(request: LoadRequest): Promise<LoadRequest> {
+    const { collation, tables } = await readCatalog(own, request.database);
+    const exists = ({ table }: Load) =>
+      table ? tables.some(({ name }) => name === table) : collation;
+    const loads = request.loads.map((load): Load =>
+      exists(load) ? load : { ...load, mode: 'create' },
+    );
+    return { ...request, loads };
+  }
+
   async function save(tables?: string[], from = own) {
-    const pieces = new Map<string, Buffer>();
-    await mysqlEngine.extract(from, { database: 'shop', tables }, async (name, chunks) => {
-      pieces.set(name, await buffer(Readable.from(chunks)));
-    });
-    const read: Extract['read'] = (name) => {
-      const piece = pieces.get(name) ?? assert.fail(name);
-      return {
-        bytes: piece.length,
-        chunks: Readable.from([piece.subarray(0, 7), piece.subarray(7)]),
-      };
-    };
-    const extract = { database: 'shop', tables, pieces: [...pieces.keys()], read };
+    const selection = { database: 'shop', tables };
+    const extract = await memoryExtract(selection, (store) =>
+      mysqlEngine.extract(from, selection, store),
+    );
     const usual = { extract, database: 'shop', isOtherServer: false, lockSeconds: 60 };
     return {
       examine: async (loads: Load[], more: Partial<LoadRequest> = {}) =>
         (await mysqlEngine.examine(from, { ...usual, loads, ...more }))[0] ?? assert.fail(),
       load: async (loads: Load[], more: Partial<LoadRequest> = {}, to = from) => {
-        const loaded = await mysqlEngine.load(to, { ...usual, loads, ...more });
+        const request = await asPlanned({ ...usual, loads, ...more });
+        const loaded = await mysqlEngine.load(to, { ...withSafety(request), ...more });
         return loaded.map(({ rows, problem }) => problem ?? rows);
       },
     };
@@ -91,6 +97,7 @@ export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
       if (!input || !variables?.clean_up) return yield* own.run(script, variables, input);
       const changed = await change(await buffer(Readable.from(input.chunks)));
       yield* own.run(script, variables, {
+        ...input,
         bytes: changed.length,
         chunks: Readable.from([changed]),
       });
@@ -237,6 +244,33 @@ export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
       return input;
     });
     await assert.rejects(tables.load(loads, {}, withNewTrigger), /changed the definition/);
+  });
+
+  it('holds only the writers of what it replaces, and releases them if the safety backup fails', async () => {
+    await sql('CREATE TABLE free (n INT); CREATE DATABASE other; CREATE TABLE other.free (n INT)');
+    const waiting = `SELECT 1 FROM information_schema.processlist WHERE state LIKE '%metadata lock'`;
+    for (const tables of [['customers'], undefined]) {
+      const saved = await save(tables);
+      const mail = `held by ${tables ? 'table' : 'database'}`;
+      let writing: Promise<string> | undefined;
+      const failing = async () => {
+        writing = sql(`INSERT INTO customers (mail) VALUES ('${mail}')`);
+        await waitFor('the writer to wait', async () => (await sql(waiting)) || undefined, {
+          timeoutMs: 60_000,
+        });
+        await sql(`INSERT INTO ${tables ? 'shop' : 'other'}.free VALUES (1)`);
+        throw new Error('The disk is full.');
+      };
+      await sql(`UPDATE customers SET mail = CONCAT('later ', id) WHERE id = 1`);
+      const loads = tables ? replacing(...tables) : WHOLE;
+      await assert.rejects(saved.load(loads, { save: failing }), /The disk is full/);
+      await writing;
+      assert.equal(
+        await sql(`SELECT COUNT(*) FROM customers WHERE mail IN ('${mail}', 'later 1')`),
+        '2',
+      );
+      assert.doesNotMatch(await sql('SHOW DATABASES; SHOW TABLES'), /cluster_backup/);
+    }
   });
 
   it('plans and saves beside an open transaction, and gives up waiting for its lock', async () => {

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { databaseErrors } from '../../../../src/databases/errors';
 import { applyLoads } from '../../../../src/databases/live/applyLoads';
+import { ExtractStore } from '../../../../src/databases/live/extractStore';
+import { Overwritten } from '../../../../src/databases/live/safetyBackup';
 import type { Batch } from '../../../../src/databases/live/planLoads';
 import { coreContext } from '../../core/mocks';
 
@@ -36,7 +38,9 @@ describe('Loads into several databases', () => {
       batchOf('cut', 'connection 1 to 127.0.0.1:27017 closed'),
       batchOf('later'),
     ];
-    const results = await applyLoads(batches, () => Promise.resolve(), coreContext());
+    const overwritten = new Overwritten(new ExtractStore('unused'));
+    const endMarks = () => Promise.resolve();
+    const results = await applyLoads(batches, { endMarks, overwritten }, coreContext());
     assert.deepEqual(
       results.map(({ id, result, isUnknown }) => [id, result, isUnknown]),
       [

@@ -28,7 +28,9 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
   return findings;
 };
 
-function needsNoLoad({ rows: { missing, changed, newer } }: Finding, load?: Load): boolean {
+function needsNoLoad({ rows, isUnfinished }: Finding, load?: Load): boolean {
+  const { missing, changed, newer } = rows;
+  if (isUnfinished) return false;
   return missing === 0 && (load?.mode === 'add' || (changed === 0 && newer === 0));
 }
 
@@ -63,7 +65,8 @@ async function examineCollection(
     const text = `GridFS stores each file in both ${saved.name} and ${partner}.`;
     obstacles.push({ code: 'foreignKeys', text, tables: [partner] });
   }
-  const finding = { exists: present !== undefined, rows, obstacles, notes };
+  const unfinished = present?.isHeld && { isUnfinished: true };
+  const finding = { exists: present !== undefined, rows, obstacles, notes, ...unfinished };
   if (present === undefined || load.mode === 'create') return finding;
 
   if (survey.first('noShell')) obstacles.push({ code: 'lacks', text: NEEDS_SHELL });

@@ -5,6 +5,7 @@ import { databaseErrors } from '../../../errors';
 import type { Extract, LiveEngine } from '../../../liveEngine';
 import { mongoScanner } from '../mongoScanner';
 import { MongoDatabase } from './mongoDatabase';
+import { withoutHold, withoutHolds } from './withoutHolds';
 
 const CONTENTS = 'contents';
 
@@ -21,7 +22,10 @@ const archiveSchema = z.object({
   partner: z.string().optional(),
 });
 
-export type Collection = z.infer<typeof collectionSchema>;
+export type Collection = z.infer<typeof collectionSchema> & {
+  /** It has the validator of a hold. Its options are shown without that. */
+  isHeld?: true;
+};
 export type Archive = z.infer<typeof archiveSchema>;
 
 /** A dump lists a time series under the name of its buckets. */
@@ -52,8 +56,10 @@ export class ArchiveScan {
     const counts = new Map(tables.map(({ name, rows }) => [collectionOf(name), rows]));
     for (const [name, metadata] of definitions) {
       const rows = counts.get(name.replace(/[\t\r\n]/g, ' ')) ?? 0;
+      const own = withoutHold(metadata);
       this.collections.push({
-        ...definitionSchema.parse(JSON.parse(metadata || '{}')),
+        ...definitionSchema.parse(JSON.parse(own || '{}')),
+        ...(own !== metadata && { isHeld: true }),
         name,
         rows,
       });
@@ -72,7 +78,7 @@ export const extract: LiveEngine['extract'] = async (from, { database, tables },
   for (const table of tables ?? [undefined]) {
     const piece = `archive-${archives.length}`;
     const scan = new ArchiveScan();
-    await store(piece, scan.through(source.archive(table && collectionOf(table))));
+    await store(piece, scan.through(withoutHolds(source.archive(table && collectionOf(table)))));
     const [first, ...others] = scan.collections;
     if (first === undefined) {
       const missing =

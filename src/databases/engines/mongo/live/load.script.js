@@ -1,6 +1,6 @@
 // Puts the collections whose names begin with PREFIX in their places, as REQUEST says. It needs read.script.js.
-/* global admin, attempt, database, dropAbandoned, env, infoOf, must, print, quit, say, sayCounts, userCollections */
-/* exported commit, finish, sayDuplicates */
+/* global admin, attempt, database, dropAbandoned, env, hold, infoOf, must, print, quit, release, say, sayCounts, userCollections */
+/* exported commit, finish, holdWriters, sayDuplicates */
 
 var UNAUTHORIZED = 13;
 var TIME_IS_UP = 50;
@@ -116,6 +116,68 @@ function chosenCollections() {
   });
 }
 
+function replacedCollections() {
+  return chosenCollections().filter(function (info) {
+    return loadOf(info.name).mode === 'replace' && info.type !== 'view';
+  });
+}
+
+// A hold does not stop deletions, new collections, or writes to a time series. This changes with each of those.
+function summary() {
+  var counts = replacedCollections().map(function (info) {
+    var collection = database.getCollection(info.name);
+    var indexes = collection.getIndexes();
+    var expires = indexes.some(function (index) {
+      return 'expireAfterSeconds' in index;
+    });
+    var count = expires && info.type === 'collection' ? '' : collection.countDocuments({});
+    return encodeURIComponent(info.name) + '=' + count;
+  });
+  return counts.sort();
+}
+
+function heldCollections() {
+  return replacedCollections().filter(function (info) {
+    return info.type === 'collection' && info.name !== 'system.js';
+  });
+}
+
+function holdWriters() {
+  try {
+    heldCollections().forEach(function (info) {
+      var reply = hold(info, prefix, request.lockMs);
+      if (reply.code === TIME_IS_UP) throw new Error(LOCKED);
+      if (!reply.ok)
+        throw new Error(
+          'The writers of ' + info.name + " can't be held for the safety backup: " + reply.codeName
+        );
+    });
+    say('summary', summary().join());
+  } catch (error) {
+    dropStaged();
+    print(error.message + '. Nothing was changed.');
+    quit(1);
+  }
+}
+
+function assertAsSaved() {
+  if (!request.isSaved) return;
+  var saved = env('SUMMARY').split(',');
+  summary().forEach(function (entry) {
+    if (saved.includes(entry)) return;
+    var name = decodeURIComponent(entry.split('=')[0]);
+    throw new Error(
+      name + ' has changed during the safety backup. Stop the programs that write to it'
+    );
+  });
+  // A restart of the server ends a hold.
+  heldCollections().forEach(function (info) {
+    if (!attempt(database, { insert: info.name, documents: [{ _id: prefix }] }).n) return;
+    database.getCollection(info.name).deleteOne({ _id: prefix });
+    throw new Error('The writers of ' + info.name + ' were released too early');
+  });
+}
+
 function commit() {
   var changed = [];
   var hasBegun = false;
@@ -126,6 +188,7 @@ function commit() {
     if (staged.length !== request.collections) throw new Error('Not all collections have arrived');
     var present = chosenCollections();
     assertPossible(present);
+    assertAsSaved();
     hasBegun = true;
     staged.forEach(function (info) {
       var name = info.name.slice(prefix.length);
@@ -149,6 +212,9 @@ function commit() {
 }
 
 function dropStaged() {
+  release(function (holder) {
+    return holder === prefix;
+  });
   database.getCollectionInfos().forEach(function (info) {
     if (info.name.startsWith(prefix.slice(0, -1))) attemptInTime(database, { drop: info.name });
   });

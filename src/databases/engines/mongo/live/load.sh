@@ -1,9 +1,9 @@
 #!/bin/sh
 # Loads archives from the input into collections whose names begin with $prefix. These get their real names only if
-# the word "complete" follows. From then on, it needs nothing from its caller. It needs tools.sh and load.script.js.
+# the word "complete" follows. With $is_saved, it then waits for the safety backup. It needs tools.sh and load.script.js.
 # $archives has three words for each archive: its bytes, its new name or none for a database, and options.
 # $pours has the same for each collection that can't be renamed, and is copied to its place instead.
-: "${database:?}" "${staging:?}" "${load_id:?}" "${archives:?}" "${request:?}" "${pours=}" "${is_trial=}" "${needs_shell=}"
+: "${database:?}" "${staging:?}" "${load_id:?}" "${archives:?}" "${request:?}" "${pours=}" "${is_trial=}" "${needs_shell=}" "${is_saved=}"
 # This time is compared with the start of the server, so the caller's clock would not do.
 prefix=$staging$(date +%s)000_${load_id}_
 export PREFIX="$prefix" REQUEST="$request"
@@ -49,6 +49,14 @@ while [ $# -gt 0 ]; do
   shift 3
 done
 [ "$(cat)" = complete ] || give_up 'The data did not arrive completely. Nothing was changed.'
+
+if [ -n "$is_saved" ]; then
+  summary=$(evaluate 'holdWriters()') || exit
+  SUMMARY=$(printf '%s\n' "$summary" | sed -n 's/^summary	//p')
+  export SUMMARY
+  say held yes
+  wait_for_save true || give_up 'The safety backup was not made. Nothing was changed.'
+fi
 
 # The shell is slow to start, so one call does all that it can.
 if [ -n "$is_trial" ]; then evaluate 'try { sayDuplicates() } finally { dropStaged() }'; exit; fi

@@ -1,11 +1,14 @@
 import { randomUUID } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import { hasCode, messageOf } from '../../../../core/errors';
 import { shellWord } from '../../../../text/escape';
 import { databaseErrors, failAsUnknown } from '../../../errors';
+import { runHolding } from '../../../hold';
+import { overwrittenBy } from '../../../liveEngine';
 import type { LiveEngine, Load, Loaded, LoadRequest } from '../../../liveEngine';
 import type { DumpStream } from '../../../serverConnection';
-import type { Said } from '../../../scripts';
-import { archiveOf, ArchiveScan, collectionOf, type Collection } from './extract';
+import { Said } from '../../../scripts';
+import { archiveOf, ArchiveScan, collectionOf, extract, type Collection } from './extract';
 import program from './load.script.js';
 import script from './load.sh';
 import { countsIn, MongoDatabase, programOf, totalRows } from './mongoDatabase';
@@ -32,7 +35,10 @@ export function nameProblem(database: string, chosen: Load): string | undefined 
 
 export const load: LiveEngine['load'] = async (to, request) => {
   const target = new MongoDatabase(to, request.database);
-  const counts = countsIn(await runLoad(target, request).catch(adviseOnPart));
+  const { save } = request;
+  const selection = overwrittenBy(request);
+  const saveTarget = save && selection && (() => save((store) => extract(to, selection, store)));
+  const counts = countsIn(await runLoad(target, request, { saveTarget }).catch(adviseOnPart));
   const results: Loaded[] = [];
   for (const name of request.loads.map(targetOf)) {
     // Without a shell, only a dump can count.
@@ -67,14 +73,14 @@ export async function addsDuplicates(
   request: LoadRequest,
   chosen: Load
 ): Promise<boolean> {
-  const said = await runLoad(target, { ...request, loads: [chosen] }, 'yes');
+  const said = await runLoad(target, { ...request, loads: [chosen] }, { isTrial: true });
   return said.first('duplicates') === 'true';
 }
 
 async function runLoad(
   target: MongoDatabase,
-  { extract, loads, lockSeconds }: LoadRequest,
-  is_trial = ''
+  { extract: source, loads, lockSeconds }: LoadRequest,
+  { isTrial, saveTarget }: { isTrial?: true; saveTarget?: (() => Promise<unknown>) | undefined }
 ): Promise<Said> {
   const streams: DumpStream[] = [];
   const archives: string[] = [];
@@ -82,8 +88,8 @@ async function runLoad(
   for (const chosen of loads) {
     const message = nameProblem(target.name, chosen);
     if (message !== undefined) throw databaseErrors.failed({ message });
-    const { piece, collections } = await archiveOf(extract, chosen.table);
-    const stream = extract.read(piece);
+    const { piece, collections } = await archiveOf(source, chosen.table);
+    const stream = source.read(piece);
     const flags = flagsOf(chosen, collections);
     streams.push(stream);
     archives.push(String(stream.bytes), targetOf(chosen), flags);
@@ -106,16 +112,24 @@ async function runLoad(
     archives: archives.map(shellWord).join(' '),
     pours: pours.map(shellWord).join(' '),
     needs_shell: onlyCreatesTables ? '' : NEEDS_SHELL,
-    is_trial,
+    is_trial: isTrial && 'yes',
+    is_saved: saveTarget && 'yes',
     request: JSON.stringify({
       loads: loads.map((chosen) => ({ name: targetOf(chosen), mode: chosen.mode })),
       collections: written.length,
+      isSaved: saveTarget !== undefined,
       // 0 would mean no limit.
       lockMs: Math.max(1, Math.round(lockSeconds * 1000)),
     }),
   };
   const bytes = streams.reduce((sum, stream) => sum + stream.bytes, END.length);
-  return target.ask(script, variables, { chunks: chunks(), bytes });
+  const input = { chunks: chunks(), bytes };
+  if (!saveTarget) return target.ask(script, variables, input);
+  const output = runHolding(
+    (words) => target.run(script, variables, { ...input, words }),
+    saveTarget
+  );
+  return new Said(await text(output));
 }
 
 const canBeRenamed = ({ name, options }: Collection) =>

@@ -1,13 +1,13 @@
 import { text } from 'node:stream/consumers';
 import { withoutComments, type ScriptVariables } from '../../../../text/script';
-import type { DumpStream, ServerConnection } from '../../../serverConnection';
+import type { DumpStream, ScriptInput, ServerConnection } from '../../../serverConnection';
 import { Said } from '../../../scripts';
 import common from '../common.script.js';
 import read from './read.script.js';
 import tools from './tools.sh';
 
 /** The beginning of the names under which a load writes, until all has arrived. */
-const STAGING = 'cluster_backup_load_';
+export const STAGING = 'cluster_backup_load_';
 
 export const programOf = (...files: string[]): string =>
   withoutComments([common, read, ...files].join('\n'), '//');
@@ -22,7 +22,7 @@ export class MongoDatabase {
     readonly name: string
   ) {}
 
-  run(calls: string, more: ScriptVariables = {}, input?: DumpStream): AsyncIterable<Buffer> {
+  run(calls: string, more: ScriptVariables = {}, input?: ScriptInput): AsyncIterable<Buffer> {
     const variables = {
       database: this.name,
       staging: STAGING,

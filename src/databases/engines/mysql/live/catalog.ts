@@ -14,7 +14,7 @@ export type Catalog = Awaited<ReturnType<typeof readCatalog>>;
 export async function readCatalog(
   server: ServerConnection,
   database: string,
-  watched: readonly string[] = [],
+  watched: readonly string[] | 'all' = [],
 ) {
   const fingerprint = fingerprintOf(database, watched);
   const statements = withoutComments(queries, '--').replaceAll(':database', () =>
@@ -83,9 +83,9 @@ function programsOf(said: Said): Omit<Program, 'statement' | 'settings'>[] {
     }));
 }
 
-function fingerprintOf(database: string, tables: readonly string[]): string {
+function fingerprintOf(database: string, tables: readonly string[] | 'all'): string {
   if (tables.length === 0) return '0';
-  const isWatched = `IN (${tables.map(literal).join(', ')})`;
+  const isWatched = tables === 'all' ? 'IS NOT NULL' : `IN (${tables.map(literal).join(', ')})`;
   const sumOf = (fields: string, view: string, schema: string, condition: string) =>
     `(SELECT IFNULL(SUM(CRC32(CONCAT(${fields}))), 0) FROM information_schema.${view}
       WHERE ${schema} = ${literal(database)} AND ${condition})`;

@@ -1,6 +1,13 @@
+import { asError } from '../../../../core/util/catchErrors';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
-import type { LiveEngine, StorePiece } from '../../../liveEngine';
+import { NOT_HELD, type Lines } from '../../../hold';
+import {
+  overwrittenBy,
+  type LiveEngine,
+  type Selection,
+  type StorePiece,
+} from '../../../liveEngine';
 import {
   hasOwnRows,
   isTable,
@@ -12,14 +19,16 @@ import {
 import { CONTENTS, type Column, type Contents, type Rows, type Table } from './format';
 import { readPrograms, showCreate } from './programs';
 import { selectRows, valueLists } from './rows';
-import { resultLines } from './session';
+import { resultLines, withoutValues, type Hold } from './session';
 import { quoted } from './sql';
+import type { Work } from './work';
 
 const END_OF_ROWS = 'end';
 
 interface Query {
   columns: Column[];
-  source: string;
+  /** Undefined if the table only shows the rows of others. */
+  source: string | undefined;
   /** Its figures grow while it is read. */
   rows: Rows;
 }
@@ -37,8 +46,41 @@ export function findTable<T extends Table>(
   throw databaseErrors.notFound({ message: `There is no table ${wanted}.` });
 }
 
-export const extract: LiveEngine['extract'] = async (from, { database, tables: names }, store) => {
-  const catalog = await readCatalog(from, database);
+/** Reads all rows from one snapshot, which needs no lock. */
+export const extract: LiveEngine['extract'] = async (from, selection, store) => {
+  const catalog = await readCatalog(from, selection.database);
+  const { queries, read } = await prepareExtract(from, catalog, selection);
+  const lines = resultLines(from, ['START TRANSACTION WITH CONSISTENT SNAPSHOT', ...queries]);
+  try {
+    const tables = await read(lines, store);
+    await lines.next();
+    return tables;
+  } finally {
+    await lines.return(undefined);
+  }
+};
+
+/** Returns the pause for a load's safety backup, if it has one. The definitions are read now, so check `isUnchanged`. */
+export async function holdOf(to: ServerConnection, work: Work): Promise<Hold[]> {
+  const { save, catalog } = work;
+  const selection = overwrittenBy(work);
+  if (!save || !selection) return [];
+  // A failure to read is one of the safety backup.
+  const { queries, read } = await prepareExtract(to, catalog, selection).catch(
+    async (error: unknown) => {
+      await save(() => Promise.reject(asError(error)));
+      throw error;
+    },
+  );
+  return [{ queries, save: (lines) => save((store) => read(lines, store)) }];
+}
+
+/** Reads the definitions. Returns the queries for the rows, and the function that stores their lines with the rest. */
+async function prepareExtract(
+  from: ServerConnection,
+  catalog: Catalog,
+  { database, tables: names }: Selection,
+) {
   const { collation, foreignKeys, isSame } = catalog;
   if (collation === undefined)
     throw databaseErrors.notFound({ message: `There is no database ${database}.` });
@@ -55,28 +97,36 @@ export const extract: LiveEngine['extract'] = async (from, { database, tables: n
   );
   const queries: Query[] = [];
   const tables = selected.map((table, at) => {
-    const { current, history } = queriesOf(table, at, names === undefined);
+    const { current, history } = queriesOf(database, table, at, names === undefined);
     queries.push(current, ...(history ? [history] : []));
     const definition = shown[at]?.[0]?.slice(`CREATE TABLE ${quoted(table.name)} `.length) ?? '';
     return { ...table, definition, rows: current.rows, history: history?.rows };
   });
-  await storeRows(from, database, queries, store);
+  async function read(lines: Lines, store: StorePiece) {
+    await storeRows(lines, database, queries, store);
+    await store(CONTENTS, [Buffer.from(JSON.stringify(contents))]);
+    return tables
+      .filter((table) => names ?? isTable(table))
+      .map(({ name, rows }) => ({ name, rows: rows.count }));
+  }
   const contents: Contents = { version: 1, collation, tables, foreignKeys, programs };
-  await store(CONTENTS, [Buffer.from(JSON.stringify(contents))]);
-  return tables
-    .filter((table) => names ?? isTable(table))
-    .map(({ name, rows }) => ({ name, rows: rows.count }));
-};
+  const statements = queries.flatMap(({ columns, source }) => [
+    ...(source === undefined ? [] : [selectRows(columns, source)]),
+    `SELECT '${END_OF_ROWS}'`,
+  ]);
+  return { queries: statements, read };
+}
 
 /** A single table has its generated values too, because keys may use them. */
 function queriesOf(
+  database: string,
   table: Table,
   at: number,
   isOfDatabase: boolean,
 ): { current: Query; history?: Query } {
   const queryOf = (kind: string, columns: Column[], clause = ''): Query => ({
     columns,
-    source: `${quoted(table.name)} ${clause}`,
+    source: hasOwnRows(table) ? `${quoted(database, table.name)} ${clause}` : undefined,
     rows: {
       piece: `${kind}-${at}`,
       columns: columns.map(({ name }) => name),
@@ -92,7 +142,7 @@ function queriesOf(
     : table.columns.filter((column) => column !== start && column !== end);
   // No server can load a history that has the IDs of transactions instead of times.
   if (table.type !== 'SYSTEM VERSIONED' || !start.type.startsWith('timestamp'))
-    return { current: queryOf('rows', columns, hasOwnRows(table) ? '' : 'LIMIT 0') };
+    return { current: queryOf('rows', columns) };
   const ended = `FOR SYSTEM_TIME ALL WHERE ${quoted(end.name)} NOT IN ('2038-01-19 03:14:07.999999', '2106-02-07 06:28:15.999999')`;
   return {
     current: queryOf('rows', [...columns, start]),
@@ -100,26 +150,19 @@ function queriesOf(
   };
 }
 
-/** Reads all rows from one snapshot, which needs no lock. */
 async function storeRows(
-  from: ServerConnection,
+  lines: Lines,
   database: string,
   queries: readonly Query[],
   store: StorePiece,
 ): Promise<void> {
-  const lines = resultLines(from, [
-    `USE ${quoted(database)}`,
-    'START TRANSACTION WITH CONSISTENT SNAPSHOT',
-    ...queries.flatMap(({ columns, source }) => [
-      selectRows(columns, source),
-      `SELECT '${END_OF_ROWS}'`,
-    ]),
-  ]);
   async function* nextResult(rows: Rows) {
     for (;;) {
       const { value: line } = await lines.next();
       if (line === END_OF_ROWS) return;
-      if (line === undefined)
+      if (line?.startsWith('ERROR'))
+        throw databaseErrors.failed({ message: `The server reports: ${withoutValues(line)}` });
+      if (line === undefined || line === NOT_HELD)
         throw databaseErrors.failed({ message: `The rows of ${database} have ended early.` });
       rows.count++;
       yield line;
@@ -132,10 +175,5 @@ async function storeRows(
       yield Buffer.from(`${list}\n`, 'latin1');
     }
   }
-  try {
-    for (const query of queries) await store(query.rows.piece, pieceOf(query));
-    await lines.next();
-  } finally {
-    await lines.return(undefined);
-  }
+  for (const query of queries) await store(query.rows.piece, pieceOf(query));
 }

@@ -9,7 +9,9 @@ import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { hasOwnRows, isTable, readCatalog } from './catalog';
 import { countRows, sumOf } from './examine';
+import { holdOf } from './extract';
 import type { Program } from './format';
+import { lockToDrop } from './locks';
 import { unfinishedError } from './marks';
 import { createProgram } from './programs';
 import { enforce, RowChecks } from './rowChecks';
@@ -24,6 +26,7 @@ import {
   step,
   trySession,
   when,
+  type Hold,
   type Steps,
 } from './session';
 import { counterOf, literal, quoted, raiseCounter, STAGE } from './sql';
@@ -32,6 +35,7 @@ import {
   createFromTemporary,
   fillTemporary,
   requireAllRows,
+  requireUnchanged,
   withSequencesOf,
 } from './stage';
 import type { Job, Work } from './work';
@@ -75,7 +79,7 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
   const { mark, isHalfRestored } = work.catalog;
   const last = [
     step(`SELECT 'marked', 1`, `CREATE DATABASE IF NOT EXISTS ${mark}`, 'SET @emptied = 0'),
-    ...makeRoom(work),
+    ...makeRoom(work, await holdOf(to, work)),
     ...moveIn(work),
     when(`@ok OR NOT (@emptied OR @moving IS TRUE OR ${isHalfRestored})`, `DROP DATABASE ${mark}`),
   ];
@@ -127,16 +131,25 @@ function alterDefaults(
 }
 
 /** DROP DATABASE first locks all tables. If it fails after it has dropped some, the only way is forward. */
-function makeRoom({ database, catalog, contents, jobs }: Work): string[] {
+function makeRoom(work: Work, hold: readonly Hold[]): (string | Hold)[] {
+  const { database, catalog, contents, jobs } = work;
   const options = `${quoted(database)} COLLATE ${quoted(contents.collation)}`;
   if (catalog.collation === undefined) return [step(`CREATE DATABASE ${options}`)];
   const tables = `(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = ${literal(database)})`;
   const drop = `DROP DATABASE IF EXISTS ${quoted(database)}`;
   const counting = jobs.filter(({ saved }) => saved.counter !== '0');
+  // DROP DATABASE can't run under a lock, so the held tables are dropped before it.
+  const held =
+    hold.length > 0
+      ? catalog.tables.filter(hasOwnRows).map(({ name }) => quoted(database, name))
+      : [];
+  const dropHeld = held.length > 0 ? [`DROP TABLE ${held.join(', ')}`, 'UNLOCK TABLES'] : [];
   return [
     ...counting.map(({ name }) => step(...raiseCounter(STAGE, name, counterOf(database, name)))),
-    step(`SELECT ${tables} INTO @tables`, drop),
-    always(`SELECT @ok OR ${tables} < @tables INTO @ok`),
+    ...lockToDrop(work, held),
+    ...hold,
+    step(requireUnchanged(work), `SELECT ${tables} INTO @tables`, ...dropHeld, drop),
+    always('UNLOCK TABLES', `SELECT @ok OR ${tables} < @tables INTO @ok`),
     when('@ok', `SELECT 'emptied', 1`, 'SET @emptied = 1', PATIENCE, drop),
     step(`CREATE DATABASE IF NOT EXISTS ${options}`, `ALTER DATABASE ${options}`),
   ];

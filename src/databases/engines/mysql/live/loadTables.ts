@@ -9,6 +9,7 @@ import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { writableColumns } from './catalog';
 import { sumOf } from './examine';
+import { holdOf } from './extract';
 import type { Program } from './format';
 import { defineWhenFree, lockTables } from './locks';
 import { markOf, markTable, unfinishedError, unmarkTable } from './marks';
@@ -22,7 +23,6 @@ import {
   hasEnded,
   hasSucceeded,
   PATIENCE,
-  refuseUnless,
   step,
   trySession,
   when,
@@ -37,6 +37,7 @@ import {
   matchingKey,
   plainEngine,
   requireAllRows,
+  requireUnchanged,
   sameKey,
   sameValues,
 } from './stage';
@@ -68,13 +69,6 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
     ...defineWhenFree(work, created, 'DO 0'),
     ...created.flatMap((job) => build(work, job)),
   ];
-  const verify = [
-    refuseUnless(
-      catalog.isUnchanged,
-      'Another session has changed the definition of a table during the restore.',
-    ),
-    ...rowChecks.checks.flatMap(enforce),
-  ];
   const renames = created.map(({ stage, name }) => `${stage} TO ${quoted(name)}`);
   const rename = `RENAME TABLE ${renames.join(', ')}`;
   // Once rows have changed, it is too late to give up.
@@ -85,7 +79,9 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
     ...byTable.map(([table, own]) => markTable(table, own)),
     ...changed.flatMap((job) => rehearseTriggers(job, triggers)),
     ...(changed.length > 0 ? lockTables(work, changed, rowChecks, triggers) : []),
-    step(...verify, `SELECT 'changing', 1`),
+    step(requireUnchanged(work), ...rowChecks.checks.flatMap(enforce)),
+    ...(await holdOf(to, work)),
+    step(`SELECT 'changing', 1`),
     ...changeRows(work, changed, triggers),
     ...(created.length > 0 ? renaming : []),
     ...unmark,

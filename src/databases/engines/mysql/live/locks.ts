@@ -26,14 +26,21 @@ export function lockTables(
   const mentioned = catalog.tables.filter(({ name }) => words.has(name.toLowerCase()));
   const tied = tiedTables(work, [...jobs, ...mentioned]);
   const needsSeveral = tied.length > 1 || triggers.length > 0;
-  // With GTIDs, MySQL mistakes a lock on InnoDB and MyISAM for a write to both.
-  const setLogging = (value: string) =>
-    catalog.isSuperuser ? step(`SET sql_log_bin = ${value}`) : '';
-  return [
-    setLogging('OFF'),
-    ...(needsSeveral ? whenFree(work, tied, statement) : [step(statement)]),
-    setLogging('ON'),
-  ];
+  return unlogged(work, needsSeveral ? whenFree(work, tied, statement) : [step(statement)]);
+}
+
+/** Returns the steps that lock tables which are about to be dropped. Like DROP DATABASE, they wait for each. */
+export function lockToDrop(work: Work, tables: readonly string[]): string[] {
+  if (tables.length === 0) return [];
+  return unlogged(work, [
+    step(`LOCK TABLES ${tables.map((table) => `${table} WRITE`).join(', ')}`),
+  ]);
+}
+
+/** With GTIDs, MySQL mistakes a lock on InnoDB and MyISAM for a write to both. */
+function unlogged({ catalog }: Work, locking: string[]): string[] {
+  if (!catalog.isSuperuser) return locking;
+  return [step('SET sql_log_bin = OFF'), ...locking, step('SET sql_log_bin = ON')];
 }
 
 /** To create or rename a table, MySQL locks the other ends of its foreign keys. */

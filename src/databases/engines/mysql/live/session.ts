@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { withoutComments } from '../../../../text/script';
 import { databaseErrors } from '../../../errors';
+import { linesIn, NOT_HELD, runHolding, type Lines } from '../../../hold';
 import type { DumpStream, ServerConnection } from '../../../serverConnection';
 import { rowsOf, Said } from '../../../scripts';
 import client from './client.sh';
@@ -27,14 +28,23 @@ const DELIMITER = `//${randomBytes(6).toString('hex')}`;
 const IGNORED = 'ignored_steps';
 const SKIPPED = 'skipped_step';
 const READ_LOCK_SECONDS = 60;
+/** The client goes on after it has lost its connection. */
+const CLIENT_ERROR = /^ERROR 2\d{3}\b/;
 
 export type Steps = (string | DumpStream)[];
+
+/** A pause for the safety backup. The session's locks keep other sessions from reading, so it prints the rows itself. */
+export interface Hold {
+  queries: readonly string[];
+  /** Reads their lines. If it fails, the later steps skip themselves. */
+  save(lines: Lines): Promise<unknown>;
+}
 
 interface Session {
   /** They run as they arrive, so they must not change what the user has. */
   steps: Steps;
   /** They run only once all has arrived. */
-  last?: string[];
+  last?: (string | Hold)[];
   /** Statements that follow in any case. */
   cleanUp?: string[];
   lockSeconds?: number;
@@ -96,17 +106,40 @@ function joined(steps: Steps): DumpStream {
   return { chunks: chunks(), bytes: sizes.reduce((sum, size) => sum + size, 0) };
 }
 
+function holdSteps({ queries }: Hold): string {
+  const printing = step(
+    'SET net_write_timeout = @@wait_timeout, character_set_results = binary',
+    "SELECT 'held', 'yes'",
+    ...queries,
+  );
+  return printing + always("SELECT 'held', 'no'", SETTINGS);
+}
+
 /** Returns the rows that the session has printed, by their first field. Its errors are under `ERROR`. */
 export async function trySession(server: ServerConnection, session: Session): Promise<Said> {
   const { steps, last = [], cleanUp, lockSeconds = READ_LOCK_SECONDS } = session;
   const first = joined([opening(lockSeconds), ...steps]);
   const mark = `DO 0 ${DELIMITER}`;
-  const input = joined([first, `${mark}\n`, ...last, always(`SELECT '${END}', @ok`), mark]);
-  const output = server.run(
-    `${client}\nrun_session ${first.bytes} "$mark" "$clean_up"`,
-    { type: server.type, mark, clean_up: cleanUp && opening(lockSeconds) + step(...cleanUp) },
-    input,
+  const hold = last.find((part) => typeof part !== 'string');
+  const texts = [`${mark}\n`, ...last].map((part) =>
+    typeof part === 'string' ? part : holdSteps(part),
   );
+  const input = joined([first, ...texts, always(`SELECT '${END}', @ok`), mark]);
+  const variables = {
+    type: server.type,
+    mark,
+    clean_up: cleanUp && opening(lockSeconds) + step(...cleanUp),
+    held_bytes: hold && joined(texts.slice(0, last.indexOf(hold) + 2)).bytes,
+    give_up: always('SET @ok = 0'),
+  };
+  const script = `${client}\nrun_session ${first.bytes} "$mark" "$clean_up"`;
+  const output = hold
+    ? runHolding(
+        (words) => server.run(script, variables, { ...input, words }),
+        (lines) => hold.save(lines),
+        (line) => line === NOT_HELD || CLIENT_ERROR.test(line),
+      )
+    : server.run(script, variables, input);
   const printed = (await text(Readable.from(output))).replace(
     new RegExp(`^${IGNORED}$.*?^${IGNORED}$`, 'gms'),
     '',
@@ -118,7 +151,7 @@ export async function trySession(server: ServerConnection, session: Session): Pr
   return said;
 }
 
-function withoutValues(error: string): string {
+export function withoutValues(error: string): string {
   return error
     .replace(/ at line \d+/, '')
     .replace(/ (entry|value:|near) '.*?(?= for (key|column)|$)/, ' $1 …');
@@ -153,10 +186,7 @@ export async function runSession(server: ServerConnection, session: Session): Pr
 }
 
 /** Returns the lines of a large result, with a character for each byte. Values keep their character sets. */
-export async function* resultLines(
-  server: ServerConnection,
-  queries: readonly string[],
-): AsyncGenerator<string, undefined> {
+export function resultLines(server: ServerConnection, queries: readonly string[]): Lines {
   const statements = [
     SETTINGS,
     lockLimit(READ_LOCK_SECONDS),
@@ -164,11 +194,5 @@ export async function* resultLines(
     ...queries,
   ];
   const input = joined(statements.map((statement) => `${statement};\n`));
-  let rest = '';
-  for await (const chunk of server.run(`${client}\nrun_sql`, { type: server.type }, input)) {
-    const [first = '', ...others] = chunk.toString('latin1').split('\n');
-    const lines = [rest + first, ...others];
-    rest = lines.pop() ?? '';
-    yield* lines;
-  }
+  return linesIn(server.run(`${client}\nrun_sql`, { type: server.type }, input));
 }

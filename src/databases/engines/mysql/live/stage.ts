@@ -13,6 +13,11 @@ export function begin({ catalog, home }: Work): string {
   return step(`USE ${quoted(home)}`, ...(catalog.isSuperuser ? [privileged] : []));
 }
 
+export function requireUnchanged({ catalog }: Work): string {
+  const sentence = 'Another session has changed the definition of a table during the restore.';
+  return refuseUnless(catalog.isUnchanged, sentence);
+}
+
 /** The key by which saved rows are matched with the present ones. */
 export function matchingKey({ mode, present }: Job): Index | undefined {
   return mode === 'create' || !present ? undefined : keyOf(present);

@@ -47,7 +47,7 @@ export async function workOf(to: ServerConnection, request: LoadRequest): Promis
   const contents = await readContents(extract);
   const names = loads.flatMap(({ table, copyAs }) => copyAs ?? table ?? []);
   const isWhole = names.length === 0;
-  const catalog = await readCatalog(to, database, names);
+  const catalog = await readCatalog(to, database, isWhole && request.save ? 'all' : names);
   const home = catalog.collation === undefined ? 'mysql' : database;
   const ofTables = isWhole
     ? contents.tables.map(({ name }): Load => ({ table: name, mode: 'create' }))

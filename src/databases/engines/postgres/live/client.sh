@@ -14,6 +14,15 @@ run_change() {
   [ $? != 3 ] || say refused yes
   return 1
 }
+# Like run_change, but the input after the first $1 bytes runs only after the safety backup.
+change_when_saved() {
+  {
+    first_bytes "$1"
+    rest=$(cat)
+    wait_for_save keep_session && printf '%s\n' "$rest"
+  } | run_change
+}
+keep_session() { echo 'SELECT WHERE false;'; }
 # Prints null if the server lacks the database.
 ask_database() {
   query="SELECT count(*) FROM pg_database WHERE datname = :'name'"
@@ -48,6 +57,19 @@ run_assisted() {
     sleep 0.1 2>/dev/null || sleep 1
   done
   wait $main
+}
+
+# The input holds the writers. After the safety backup, it calls run_assisted in the database $1, which ends that session.
+assist_when_saved() {
+  other=$1; shift
+  { code=$({
+    {
+      cat
+      wait_for_save keep_session && (PGDATABASE=$other; run_assisted "$@") >&4
+      echo $? >&3
+    } | run_change >&4
+  } 3>&1); } 4>&1
+  [ "$code" = 0 ]
 }
 
 eval "$call $arguments"

@@ -5,8 +5,9 @@ import { asError } from '../../../../core/util/catchErrors';
 import { shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 import { databaseErrors, failAsUnknown } from '../../../errors';
+import { runHolding } from '../../../hold';
 import { Said } from '../../../scripts';
-import type { DumpStream, ServerConnection } from '../../../serverConnection';
+import type { DumpStream, ScriptInput, ServerConnection } from '../../../serverConnection';
 import access from './access.sql';
 import catalogViews from './catalogViews.sql';
 import script from './client.sh';
@@ -16,6 +17,9 @@ import session from './session.sql';
 
 /** A part of the input of psql. */
 export type Part = string | DumpStream;
+
+type Save = () => Promise<unknown>;
+const SAY_HELD = "SELECT 'held', 'yes';";
 
 export const identifier = (name: string) => `"${name.replaceAll('"', '""')}"`;
 export const literal = (value: string) => `E'${value.replace(/['\\]/g, '$&$&')}'`;
@@ -87,7 +91,7 @@ export class Client {
   ) {}
 
   /** Calls a function of `client.sh`. */
-  async *call(call: string, words: readonly string[] = [], input?: DumpStream) {
+  async *call(call: string, words: readonly string[] = [], input?: ScriptInput) {
     const variables = { call, arguments: words.map(shellWord).join(' '), database: this.database };
     try {
       yield* this.connection.run(script, variables, input);
@@ -105,8 +109,7 @@ export class Client {
     return `${Math.max(1, Math.round(this.lockSeconds * 1000))}ms`;
   }
 
-  /** Runs one session of psql. */
-  run(parts: readonly Part[], call = 'run_sql'): AsyncIterable<Buffer> {
+  #sessionOf(parts: readonly Part[]): DumpStream {
     const start = [
       session,
       variable('catalog_views', catalogViews),
@@ -115,7 +118,35 @@ export class Client {
       variable('lock_timeout', this.lockTimeout),
       "SET lock_timeout = :'lock_timeout';",
     ];
-    return this.call(call, [], joined([...start, ...parts]));
+    return joined([...start, ...parts]);
+  }
+
+  /** Runs one session of psql. */
+  run(parts: readonly Part[], call = 'run_sql'): AsyncIterable<Buffer> {
+    return this.call(call, [], this.#sessionOf(parts));
+  }
+
+  /** Runs one session that holds writers, waits for `save`, and then changes their data. */
+  changeWhenSaved(holding: readonly Part[], save: Save, changing: readonly Part[]) {
+    const first = this.#sessionOf([...holding, SAY_HELD]);
+    const input = joined([first, ...changing]);
+    const start = String(first.bytes);
+    return runHolding(
+      (words) => this.call('change_when_saved', [start], { ...input, words }),
+      save,
+    );
+  }
+
+  /** Runs one session that holds writers. After `save`, it calls `run_assisted` in another database. */
+  assistWhenSaved(
+    holding: readonly Part[],
+    save: Save,
+    other: Client,
+    assisted: readonly string[],
+  ) {
+    const input = this.#sessionOf([...holding, SAY_HELD]);
+    const values = [other.database, ...assisted];
+    return runHolding((words) => this.call('assist_when_saved', values, { ...input, words }), save);
   }
 
   /** Returns the JSON that the last statement prints. */

@@ -3,7 +3,7 @@ import type { LiveEngine, LoadRequest } from '../../../liveEngine';
 import { Client } from './client';
 import { examineTables, loadTables } from './loadTables';
 import { extractTables, printTable } from './savedTables';
-import { examineDatabase, extractDatabase, loadDatabase, tryDatabase } from './wholeDatabase';
+import { examineDatabase, extractDatabase, loadDatabase } from './wholeDatabase';
 
 const clientFor = (to: ServerConnection, { database, lockSeconds }: LoadRequest) =>
   new Client(to, database, lockSeconds);
@@ -21,6 +21,5 @@ export const postgresEngine: LiveEngine = {
     if (request.extract.tables) return loadTables(clientFor(to, request), request);
     return [await loadDatabase(to, request)];
   },
-  tryLoad: tryDatabase,
   print: (from, { database, name }, format) => printTable(new Client(from, database), name, format),
 };

@@ -1,7 +1,8 @@
 /** A plan and a restore run the same session: all rows go into temporary tables, and then one transaction begins. */
 import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
-import type { Finding, Loaded, LoadRequest, Obstacle } from '../../../liveEngine';
+import { overwrittenBy } from '../../../liveEngine';
+import type { Finding, Loaded, LoadRequest, Obstacle, ReadExtract } from '../../../liveEngine';
 import begin from './begin.sql';
 import { answerIn, type Client, given, identifier, literal, outcomeOf, refusalOf } from './client';
 import commit from './commit.sql';
@@ -10,6 +11,7 @@ import { definitionsOf } from './definitions';
 import examine from './examine.sql';
 import { assertNoObstacles, lacks } from './remarks';
 import roles from './roles.sql';
+import { extractTables } from './savedTables';
 import stage from './stage.sql';
 import { surveyTarget } from './survey';
 import write from './write.sql';
@@ -58,11 +60,10 @@ async function prepareSession(client: Client, request: LoadRequest, survey: Surv
     extract.read('rows'),
     ...loads.map((load) => `ANALYZE ${load.stage};`),
     begin,
-    definitions.required,
-    'SELECT pg_temp.prepare_targets();',
   ];
+  const creating = [definitions.required, 'SELECT pg_temp.prepare_targets();'];
   const defaults = dependents.flatMap(({ statement }) => statement ?? []);
-  return { start, dependents: [definitions.optional, ...defaults].join('\n') };
+  return { start, creating, dependents: [definitions.optional, ...defaults].join('\n') };
 }
 
 /** Adds the next step to the server's reason. */
@@ -100,8 +101,8 @@ export async function examineTables(client: Client, request: LoadRequest): Promi
   try {
     if (findings.some(({ obstacles }) => obstacles.length > 0))
       return await withPresentRows(client, survey, findings);
-    const { start } = await prepareSession(client, request, survey);
-    const compared = await client.ask(z.array(comparison), [...start, examine]);
+    const { start, creating } = await prepareSession(client, request, survey);
+    const compared = await client.ask(z.array(comparison), [...start, ...creating, examine]);
     return findings.map((finding, index) => ({
       ...finding,
       ...compared[index],
@@ -133,10 +134,15 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
   assertNoObstacles(survey.loads.flatMap(({ obstacles }) => obstacles));
   const taken = survey.loads.find(({ isTaken }) => isTaken);
   if (taken) throw databaseErrors.failed({ message: `The table ${taken.target} already exists.` });
-  const { start, dependents } = await prepareSession(client, request, survey);
-  const script = [
+  const { start, creating, dependents } = await prepareSession(client, request, survey);
+  const holding = [
     ...start,
     write,
+    "SELECT pg_temp.patiently(ARRAY['SELECT pg_temp.hold_writers()']);",
+  ];
+  // A new definition can take locks that would keep the safety backup from reading.
+  const changing = [
+    ...creating,
     "SELECT pg_temp.patiently(ARRAY['SELECT pg_temp.write_tables()']);",
     // A view that no longer fits its other tables must not keep this table missing. commit.sql reports it.
     "SET lock_timeout = '500ms';",
@@ -145,7 +151,11 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
     '\\set ON_ERROR_STOP on \\set ON_ERROR_ROLLBACK off',
     commit,
   ];
-  return outcomeOf(client.run(script, 'run_change'), (printed) =>
-    answerIn(printed, z.array(loaded)),
-  );
+  const { save } = request;
+  const read: ReadExtract = (store) =>
+    extractTables(client, overwrittenBy(request)?.tables ?? [], store);
+  const output = save
+    ? client.changeWhenSaved(holding, () => save(read), changing)
+    : client.run([...start, write, ...changing], 'run_change');
+  return outcomeOf(output, (printed) => answerIn(printed, z.array(loaded)));
 }

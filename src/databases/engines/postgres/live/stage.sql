@@ -36,14 +36,14 @@ CREATE FUNCTION pg_temp.suspend(switch_off text[], switch_on text[]) RETURNS voi
   SELECT pg_temp.run(switch_off);
 $$;
 
--- In its conditions, s is a saved row and t a present one.
+-- The loads whose targets exist. In its conditions, s is a saved row and t a present one.
 CREATE TEMP VIEW all_loads AS
 SELECT q.*, r.*, written, updatable,
   ARRAY(SELECT unnest(tree) UNION SELECT relid FROM pg_partition_ancestors(r.oid)) AS family,
   columns @> (saved -> 'columns') AND columns <@ (saved -> 'columns') AS has_same_columns,
   format('(%s) = (%s)', pg_temp.list(key, 's.'), pg_temp.list(key, 't.')) AS same_key,
   format('ROW(%s)::text <> ROW(%s)::text', pg_temp.list(written, 's.'), pg_temp.list(written, 't.')) AS differs
-FROM pg_temp.requested q JOIN pg_temp.relations r ON r.oid = target::regclass,
+FROM pg_temp.requested q JOIN pg_temp.relations r ON r.oid = to_regclass(target),
   LATERAL (SELECT array_agg(attname::text) AS written, array_agg(attname::text) FILTER (WHERE attidentity <> 'a') AS updatable
     FROM pg_attribute WHERE attrelid = r.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') a;
 CREATE TEMP VIEW loads AS SELECT * FROM pg_temp.all_loads WHERE NOT "isCovered";

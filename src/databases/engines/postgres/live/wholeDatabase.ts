@@ -5,11 +5,12 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { json, text } from 'node:stream/consumers';
 import * as z from 'zod';
-import { asError } from '../../../../core/util/catchErrors';
+import { hasCode, messageOf } from '../../../../core/errors';
+import { defined } from '../../../../core/util/defined';
 import { scannedDump } from '../../../dumpContents';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
-import type { Finding, Loaded, LoadRequest, StorePiece } from '../../../liveEngine';
+import type { Extract, Finding, Loaded, LoadRequest, StorePiece } from '../../../liveEngine';
 import { rowsOf } from '../../../scripts';
 import countRowsSql from '../countRows.sql';
 import { postgres } from '../postgres';
@@ -22,6 +23,7 @@ import describeServer from './describeServer.sql';
 import dropSubscriptions from './dropSubscriptions.sql';
 import { assertNoObstacles, lacks, listNotes, nameObstacles, roleNotes, STANDBY } from './remarks';
 import roles from './roles.sql';
+import { runAlone, runAloneWhenSaved } from './runAlone';
 import session from './session.sql';
 
 /** From here, the other databases are created, renamed and dropped. */
@@ -129,7 +131,7 @@ export async function examineDatabase(
   const lost = present?.tables.filter((name) => !saved.tables.includes(name)) ?? [];
   const fate = isCopy ? 'are left out' : 'come back disabled';
   const notes = [
-    ...(present ? ['Its open connections are closed once, so programs must connect again.'] : []),
+    ...(present ? ['Its open connections are closed, so programs must connect again.'] : []),
     ...remarks,
     ...listNotes('These tables are deleted, because the backup lacks them', lost),
     ...(request.isLenient ? ['Errors are ignored, so it may lack objects or rows.'] : []),
@@ -176,13 +178,6 @@ async function fill(client: Client, request: LoadRequest, { saved, present, isCo
   return problems;
 }
 
-/** RENAME and DROP keep new sessions out while they wait for the present ones, which are ended only then. */
-function runAlone(admin: Client, database: string, statements: readonly string[]) {
-  const endSessions = `SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a JOIN pg_locks ON objid = datid
-    WHERE datname = ${literal(database)} AND classid = 'pg_database'::regclass AND mode = 'AccessExclusiveLock' AND granted`;
-  return admin.call('run_assisted', [statements.join(' \\; '), endSessions, admin.lockTimeout]);
-}
-
 async function drop(to: ServerConnection, admin: Client, database: string) {
   const query = `SELECT to_jsonb(ARRAY(SELECT subname FROM pg_subscription, pg_database d
     WHERE subdbid = d.oid AND datname = ${literal(database)}));`;
@@ -204,8 +199,6 @@ async function loadAside<T>(
   finish: (client: Client, problems: string[]) => Promise<T>,
 ): Promise<T> {
   const { saved, server, admin } = survey;
-  assertNoObstacles(survey.obstacles);
-  for (const leftover of server.leftovers) await drop(to, admin, leftover);
   const fresh = `${survey.prefix}${randomBytes(4).toString('hex')}_new`;
   const needsProvider = server.version >= 15 && !saved.options.includes('LOCALE_PROVIDER');
   const options = `${saved.options} ${needsProvider ? 'LOCALE_PROVIDER libc' : ''}`;
@@ -230,47 +223,75 @@ async function loadAside<T>(
   }
 }
 
-export async function tryDatabase(to: ServerConnection, request: LoadRequest): Promise<void> {
-  const survey = await surveyServer(to, request);
-  await loadAside(to, request, survey, ({ database }) => drop(to, survey.admin, database));
+/** Returns why a safety backup does not load. It leaves nothing behind. */
+async function trialProblem(to: ServerConnection, request: LoadRequest, extract: Extract) {
+  const goingBack = { ...request, extract, isOtherServer: false, isLenient: false };
+  try {
+    const survey = await surveyServer(to, goingBack);
+    await loadAside(to, goingBack, survey, ({ database }) => drop(to, survey.admin, database));
+    return undefined;
+  } catch (error) {
+    if (!hasCode(error, /^database\./)) throw error;
+    return messageOf(error);
+  }
+}
+
+/** Drops the previous database, unless its safety backup fails a trial. */
+async function disposeOf(
+  old: string,
+  to: ServerConnection,
+  request: LoadRequest,
+  safety: Extract | undefined,
+): Promise<Pick<Loaded, 'note' | 'problem'>> {
+  const admin = new Client(to, MAINTENANCE, request.lockSeconds);
+  const failure = safety && (await trialProblem(to, request, safety));
+  const kept = `${request.database.replace(/\W/g, '_').slice(0, 40)}_before_${randomBytes(4).toString('hex')}`;
+  try {
+    if (failure === undefined) return await drop(to, admin, old).then(() => ({}));
+    await text(new Client(to, old).run([dropSubscriptions, DROP_SLOTS]));
+    await text(runAlone(admin, old, [`ALTER DATABASE ${old} RENAME TO "${kept}"`]));
+    return {
+      note: `The previous database is kept as ${kept}: rename it to go back, or drop it later. Its safety backup has failed a trial. ${failure}`,
+    };
+  } catch (error) {
+    const task = failure === undefined ? 'Drop' : 'Rename, and end the replication of,';
+    return { problem: `${task} the previous database, which is now ${old}. ${messageOf(error)}` };
+  }
 }
 
 export async function loadDatabase(to: ServerConnection, request: LoadRequest): Promise<Loaded> {
-  const { database, safetyProblem } = request;
+  const { database, lockSeconds, save } = request;
   const survey = await surveyServer(to, request);
-  const { saved, present, admin } = survey;
+  const { saved, server, present, admin } = survey;
   if (present && request.loads.some(({ mode }) => mode !== 'replace'))
     throw databaseErrors.failed({ message: `The database ${database} already exists.` });
+  assertNoObstacles(survey.obstacles);
+  for (const leftover of server.leftovers) await drop(to, admin, leftover);
 
   const name = identifier(database);
-  const unique = randomBytes(4).toString('hex');
-  const isKept = present !== null && safetyProblem !== undefined;
-  const old = isKept
-    ? `${database.replace(/\W/g, '_').slice(0, 40)}_before_${unique}`
-    : `${survey.prefix}${unique}_old`;
-  const moveAside = [`${name} RENAME TO "${old}"`, `"${old}" IS_TEMPLATE false`];
+  const old = `${survey.prefix}${randomBytes(4).toString('hex')}_old`;
+  const moveAside = [`${name} RENAME TO ${old}`, `${old} IS_TEMPLATE false`];
   return loadAside(to, request, survey, async (client, problems) => {
     // Without statistics, the first queries would be slow. That is no reason to fail.
     await text(client.run(['\\set ON_ERROR_STOP off', 'ANALYZE;']));
-    const loaded: Loaded = { rows: await countRows(client) };
+    const rows = await countRows(client);
     const swap = [
       ...(present ? moveAside : []),
       `${client.database} RENAME TO ${name}`,
       `${name} ${saved.properties}`,
-    ];
-    const statements = swap.map((change) => `ALTER DATABASE ${change}`);
-    await outcomeOf(runAlone(admin, database, statements), String);
-    if (isKept)
-      loaded.note = `The previous database is kept as ${old}: rename it to go back, or drop it later. Its safety backup has failed a trial. ${safetyProblem}`;
-    try {
-      if (isKept) await text(new Client(to, old).run([dropSubscriptions, DROP_SLOTS]));
-      else if (present) await drop(to, admin, old);
-    } catch (error) {
-      const task = isKept ? 'End the replication of' : 'Drop';
-      problems.push(
-        `${task} the previous database, which is now ${old}. ${asError(error).message}`,
-      );
-    }
-    return problems.length > 0 ? { ...loaded, problem: problems.join(' ') } : loaded;
+    ].map((change) => `ALTER DATABASE ${change}`);
+    const target = new Client(to, database, lockSeconds);
+    let safety: Extract | undefined;
+    const saveTarget = async () => {
+      safety = await save?.((store) => extractDatabase(target, store));
+    };
+    const swapping =
+      present && save
+        ? runAloneWhenSaved(admin, target, saveTarget, swap)
+        : runAlone(admin, database, swap);
+    await outcomeOf(swapping, String);
+    const { note, problem: leftover } = present ? await disposeOf(old, to, request, safety) : {};
+    const problem = [...problems, leftover ?? []].flat().join(' ') || undefined;
+    return { rows, ...defined({ note, problem }) };
   });
 }

@@ -123,6 +123,18 @@ BEGIN
   END LOOP;
 END $$;
 
+-- From here until the commit, nobody else changes the existing tables. Other sessions can still read them.
+CREATE FUNCTION pg_temp.hold_writers() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM pg_temp.run(array_agg(format('LOCK %s IN %s MODE', source,
+    CASE WHEN mode = 'replace' AND key IS NULL THEN 'EXCLUSIVE' ELSE 'SHARE ROW EXCLUSIVE' END))) FROM pg_temp.loads;
+  IF EXISTS (SELECT FROM pg_temp.table_obstacles()) THEN RETURN; END IF;
+  -- A transaction that locks a row and then waits for its table would keep us from writing that row.
+  PERFORM pg_temp.lock_referenced_rows();
+  PERFORM pg_temp.count_of('%s t WHERE NOT EXISTS (SELECT FROM %s s WHERE %s AND NOT (%s)) FOR NO KEY UPDATE OF t', source, stage, same_key, differs)
+  FROM pg_temp.loads WHERE mode = 'replace' AND key IS NOT NULL;
+END $$;
+
 CREATE TEMP TABLE counts (number int, count bigint);
 CREATE FUNCTION pg_temp.write_tables() RETURNS void LANGUAGE plpgsql AS $$
 DECLARE

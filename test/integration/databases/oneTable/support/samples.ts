@@ -12,6 +12,10 @@ interface Scripts {
   writer: string;
   /** Prints how many of the first `$1` writes are there. */
   countWrites: string;
+  /** Adds rows to the table itself while /tmp/adding exists, also after errors. It prints the mark of each confirmed row. */
+  adder: string;
+  /** Prints the marks that the table has. */
+  printMarks: string;
   /** Prints the rows of the table and of those that refer to it, the line `DEFINITIONS`, and all definitions. */
   print: string;
   drop: string;
@@ -46,6 +50,9 @@ const ROUNDCUBE = {
     INSERT INTO contactgroups (user_id, name) VALUES (1, '$n'); SELECT $n;"; do sleep 0.1; done`,
   countWrites:
     '"SELECT count(*) FROM users JOIN contactgroups ON name = username WHERE failed_login_counter <= $1"',
+  adder: (client: string) => `n=0; while [ -e /tmp/adding ]; do n=$((n + 1)); sleep 0.05
+    ${client} "INSERT INTO contacts (user_id, email) VALUES (1, 'mark-$$-$n')" 2>/dev/null && echo "mark-$$-$n"; done`,
+  printMarks: "SELECT email FROM contacts WHERE email LIKE 'mark-%'",
   print: `SELECT * FROM contacts ORDER BY 1; SELECT * FROM contactgroupmembers ORDER BY 2; SELECT '${DEFINITIONS}'`,
   damage: `UPDATE contacts SET email = ''; DELETE FROM contacts WHERE contact_id > 400;
     INSERT INTO contacts (user_id, email) VALUES (1, 'later@example.com')`,
@@ -67,6 +74,8 @@ export function postgresSample(): Sample {
     fill: `${client} -f /samples/postgres.initial.sql && ${sql(`${ROUNDCUBE.fill}; GRANT SELECT ON contacts TO clerk`)}`,
     writer: `${ROUNDCUBE.writes} | ${client}`,
     countWrites: `${client} -c ${ROUNDCUBE.countWrites}`,
+    adder: ROUNDCUBE.adder(`${client} -c`),
+    printMarks: sql(ROUNDCUBE.printMarks),
     print: `${sql(ROUNDCUBE.print)} && pg_dump -U postgres --schema-only shop | grep -v 'restrict '`,
     drop: sql('DROP TABLE contacts CASCADE'),
     damage: sql(ROUNDCUBE.damage),
@@ -97,6 +106,8 @@ export function mysqlSample(type: 'mysql' | 'mariadb'): Sample {
     fill: `${client} </samples/mysql.initial.sql && ${sql(ROUNDCUBE.fill)}`,
     writer: `${ROUNDCUBE.writes} | ${client}`,
     countWrites: `${client} -e ${ROUNDCUBE.countWrites}`,
+    adder: ROUNDCUBE.adder(`${client} -e`),
+    printMarks: sql(ROUNDCUBE.printMarks),
     print: `${sql(`${ROUNDCUBE.print}; SHOW DATABASES`)} && ${dump} | ${comparable}`,
     drop: sql('SET foreign_key_checks = 0; DROP TABLE contacts'),
     damage: sql(ROUNDCUBE.damage),
@@ -112,6 +123,11 @@ const ISO_CODES = {
     db.regions.insertMany(part('3166-2').slice(0, 300));
     db.createView('flags', 'countries', [{ $project: { flag: 1 } }]);
     db.createCollection('visits')`,
+  adder: `for (let n = 1; fs.existsSync('/tmp/adding'); n++) {
+      const mark = 'mark-' + process.pid + '-' + n;
+      try { db.countries.insertOne({ alpha_2: mark, name: mark }); print(mark); } catch {}
+      sleep(100);
+    }`,
   print: `print(EJSON.stringify(db.countries.find().sort({ _id: 1 }).toArray(), null, 1));
     print(db.flags.countDocuments(), db.regions.countDocuments());
     print('${DEFINITIONS}');
@@ -141,6 +157,8 @@ export function mongoSample(): Sample {
     fill: run(ISO_CODES.fill),
     writer: run('for (let n = 1; ; n++) { db.visits.insertOne({ n }); print(n); sleep(200); }'),
     countWrites: `LAST=$1 ${run('db.visits.countDocuments({ n: { $lte: Number(process.env.LAST) } })')}`,
+    adder: run(ISO_CODES.adder),
+    printMarks: run("db.countries.distinct('name').join()"),
     print: run(ISO_CODES.print),
     drop: run('db.countries.drop()'),
     damage: run(ISO_CODES.damage),

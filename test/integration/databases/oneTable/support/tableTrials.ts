@@ -29,6 +29,14 @@ async function startProject(at: DatabaseMachine, sample: Sample, project: string
   await at.exec(`${project}-db-1`, sample.addClerk);
 }
 
+const marksIn = (text: string): string[] => text.match(/mark-\d+-\d+/g) ?? [];
+
+function goBackIn(printed: string): string[] {
+  const [command] =
+    /restore\s+\S+\s+(--\S+\s+\S+\s+)*--go-back/.exec(printed) ?? assert.fail(printed);
+  return command.split(/\s+/);
+}
+
 const rowsIn = (state: string) => state.split(DEFINITIONS)[0];
 
 /** Adds the trials to the calling suite. They build on each other. */
@@ -40,6 +48,7 @@ export function tableTrials(sample: Sample): void {
   let at: DatabaseMachine;
   let proxy: KillingProxy;
   let writer: RunningProcess;
+  let isWriterNeeded = true;
   let backup: string;
   let source: string;
   let damaged: string;
@@ -52,6 +61,34 @@ export function tableTrials(sample: Sample): void {
   const readStarts = () =>
     docker('inspect', '--format', '{{.State.Status}} {{.State.StartedAt}}', DB, 'shop-app-1');
   const lastWrite = () => Number(/(\d+)\n\d*$/.exec(writer.output())?.[1] ?? 0);
+
+  function startScript(script: string): RunningProcess {
+    const { cli, host } = at.machine.engine;
+    return startProcess(cli, ['--host', host, 'exec', DB, 'sh', '-c', script]);
+  }
+
+  /** Each confirmed row must be in the server after the restore, or come back with the safety backup. */
+  async function restoreWhileAdding(selection: string[]): Promise<void> {
+    const readMarks = async () => marksIn(await at.exec(DB, sample.printMarks));
+    await at.exec(DB, 'touch /tmp/adding');
+    const adder = startScript(sample.adder);
+    const untilNextMark = () => {
+      const known = marksIn(adder.output()).length;
+      return waitFor('a row', () => marksIn(adder.output())[known], PATIENCE);
+    };
+    const first = await untilNextMark();
+    const printed = await at.restore(backup, ...selection);
+    await untilNextMark();
+    await at.exec(DB, 'rm /tmp/adding');
+    await waitFor('the last row', () => adder.ended() || undefined, PATIENCE);
+    const inServer = await readMarks();
+    assert.ok(!inServer.includes(first));
+    const { code, out, err } = await at.cli.run([...goBackIn(printed), '--yes']);
+    assert.equal(code, 0, err + out);
+    const found = [...inServer, ...(await readMarks())];
+    const lost = marksIn(adder.output()).filter((mark) => !found.includes(mark));
+    assert.deepEqual(lost, []);
+  }
 
   async function untilNextWrite(): Promise<void> {
     const known = lastWrite();
@@ -86,21 +123,13 @@ export function tableTrials(sample: Sample): void {
     proxy = new KillingProxy(engine.host, containerId);
     await proxy.listen(socket);
     await at.configure({ host: `unix://${socket}` });
-    writer = startProcess(engine.cli, [
-      '--host',
-      engine.host,
-      'exec',
-      DB,
-      'sh',
-      '-c',
-      sample.writer,
-    ]);
+    writer = startScript(sample.writer);
     await untilNextWrite();
     source = await state();
     starts = await readStarts();
     backup = await at.backUp();
   });
-  afterEach(untilNextWrite);
+  afterEach(() => (isWriterNeeded ? untilNextWrite() : undefined));
   after(async () => {
     await at.remove();
     await writer.stop();
@@ -122,9 +151,7 @@ export function tableTrials(sample: Sample): void {
     const printed = await at.restore(backup, ...replace);
     killPoints = killPointsOf(proxy.steps);
     assert.equal(await state(), source);
-    const [command] =
-      /restore\s+\S+\s+(--\S+\s+\S+\s+)*--go-back/.exec(printed) ?? assert.fail(printed);
-    goBack = command.split(/\s+/);
+    goBack = goBackIn(printed);
   });
 
   it('goes back with the printed command', async () => {
@@ -176,9 +203,19 @@ export function tableTrials(sample: Sample): void {
     await assert.rejects(asInProduction, /authentication failed|access denied/i);
   });
 
+  it('loses no confirmed write to the table that it replaces', () => restoreWhileAdding(replace));
+
   it('has cost no write to another table, and restarted no container', async () => {
     const confirmed = lastWrite();
     assert.equal(Number(await at.exec(DB, `set ${confirmed}; ${sample.countWrites}`)), confirmed);
     assert.equal(await readStarts(), starts);
+  });
+
+  it('loses no confirmed write to the database that it replaces', async () => {
+    // That writer ends at its first error.
+    isWriterNeeded = false;
+    const [, definitions] = (await state()).split(DEFINITIONS);
+    await restoreWhileAdding(['--only', database]);
+    assert.equal((await state()).split(DEFINITIONS)[1], definitions);
   });
 }

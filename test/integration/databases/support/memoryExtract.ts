@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { overwrittenBy } from '../../../../src/databases/liveEngine';
+import type {
+  Extract,
+  LoadRequest,
+  ReadExtract,
+  Selection,
+} from '../../../../src/databases/liveEngine';
+
+export async function memoryExtract(selection: Selection, readAll: ReadExtract): Promise<Extract> {
+  const pieces = new Map<string, Buffer>();
+  await readAll(async (piece, chunks) => {
+    pieces.set(piece, await buffer(Readable.from(chunks)));
+  });
+  const read = (piece: string) => {
+    const bytes = pieces.get(piece) ?? assert.fail(piece);
+    return {
+      chunks: Readable.from([bytes.subarray(0, 7), bytes.subarray(7)]),
+      bytes: bytes.length,
+    };
+  };
+  return { ...selection, pieces: [...pieces.keys()], read };
+}
+
+/** Gives a load a safety backup in memory. @param whileHeld runs after that is read */
+export function withSafety(
+  request: LoadRequest,
+  whileHeld: (safety: Extract) => unknown = () => undefined,
+): LoadRequest {
+  const selection = overwrittenBy(request);
+  if (selection === undefined) return request;
+  async function save(read: ReadExtract) {
+    const safety = await memoryExtract(selection ?? assert.fail(), read);
+    await whileHeld(safety);
+    return safety;
+  }
+  return { ...request, save };
+}
