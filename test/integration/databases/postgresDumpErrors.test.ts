@@ -40,6 +40,25 @@ describe('A PostgreSQL with a database whose dump does not load', () => {
     assert.match(out + err, /Unlogged tables come back empty[^]*carts\s+of\s+shop/);
   });
 
+  it('keeps one safety backup for the tables of two databases', async () => {
+    await shop.sql('shop', 'INSERT INTO notes DEFAULT VALUES');
+    await shop.sql('blog', "INSERT INTO posts VALUES ('calm')");
+    const counts = async () => [
+      await shop.sql('shop', 'SELECT count(*) FROM notes'),
+      await shop.sql('blog', 'SELECT count(*) FROM posts'),
+    ];
+    const only = ['--only', `${SHOP}/notes`, '--only', `dump/${SHOP_DB}/postgres/blog/posts`];
+    const printed = await shop.at.restore(backup, ...only, '--conflict', 'replace');
+    assert.deepEqual(await counts(), ['0', '0']);
+    const { out } = await shop.at.cli.run(['list', '--json']);
+    const safetyFiles = [...new Set(out.match(/[\w.-]+\.tables\.tar/g))];
+    assert.equal(safetyFiles.length, 1, out);
+    const [, safety = ''] =
+      /restore\s+(\w+)\s+(--\S+\s+\S+\s+)*--go-back/.exec(printed) ?? assert.fail(printed);
+    await shop.at.restore(safety, '--go-back');
+    assert.deepEqual(await counts(), ['1', '1']);
+  });
+
   it('names that database when it is replaced, and keeps it', async () => {
     const blog = ['--only', `dump/${SHOP_DB}/postgres/blog`];
     const text = await shop.at.restore(backup, ...blog, '--answer', 'intoDatabase=broken');

@@ -5,7 +5,13 @@ import { connect, createServer, type Socket } from 'node:net';
 interface Step {
   execId?: string;
   inputBytes: number;
+  /** It has held the writers, and its input has ended with `SAVED`. */
+  isLoad?: true;
 }
+
+const SAVED = 'saved\n';
+/** The number of these lines depends on the time that a safety backup takes, so they are not counted. */
+const HEARTBEATS = /^\n+(?=(saved\n)?$)/;
 
 export interface KillPoint {
   /** Counted from 0. */
@@ -16,8 +22,9 @@ export interface KillPoint {
 
 /** Lists where a run with these steps can be killed, in order. For the server, a step's end is the start of the next. */
 export function killPointsOf(steps: readonly Step[]): KillPoint[] {
-  const points = steps.flatMap(({ inputBytes }, step) => {
-    const inInput = inputBytes === 0 ? [] : [Math.ceil(inputBytes / 2), inputBytes];
+  const points = steps.flatMap(({ inputBytes, isLoad }, step) => {
+    const beforeSaved = isLoad ? [inputBytes - SAVED.length] : [];
+    const inInput = inputBytes === 0 ? [] : [Math.ceil(inputBytes / 2), ...beforeSaved, inputBytes];
     return ['before' as const, ...inInput].map((moment) => ({ step, moment }));
   });
   return [...points, { step: steps.length - 1, moment: 'after' }];
@@ -59,8 +66,12 @@ export class KillingProxy {
       this.#victim?.kill();
       client.destroy();
     };
-    client.on('data', (chunk: Buffer) => {
+    client.on('data', (received: Buffer) => {
+      const [heartbeats = ''] = HEARTBEATS.exec(received.toString('latin1')) ?? [];
+      const chunk = received.subarray(heartbeats.length);
+      if (heartbeats) engine.write(heartbeats);
       if (step && isAttached) {
+        if (chunk.equals(Buffer.from(SAVED))) step.isLoad = true;
         const moment = killMoment();
         const allowed = typeof moment === 'number' ? moment - step.inputBytes : Infinity;
         step.inputBytes += chunk.length;

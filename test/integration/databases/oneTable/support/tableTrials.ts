@@ -55,6 +55,7 @@ export function tableTrials(sample: Sample): void {
   let starts: string;
   let goBack: string[];
   let killPoints: KillPoint[];
+  let loadStep: number;
 
   const docker = (...args: string[]) => at.machine.engine.docker(...args);
   const state = (container = DB) => at.exec(container, sample.print);
@@ -150,6 +151,7 @@ export function tableTrials(sample: Sample): void {
     proxy.beginRun();
     const printed = await at.restore(backup, ...replace);
     killPoints = killPointsOf(proxy.steps);
+    loadStep = proxy.steps.findIndex(({ isLoad }) => isLoad);
     assert.equal(await state(), source);
     goBack = goBackIn(printed);
   });
@@ -163,10 +165,11 @@ export function tableTrials(sample: Sample): void {
 
   it('is the old or the new table after a kill, and the next restore works', async function () {
     if (testsAllCrashes()) this.timeout(0);
-    // The last input changes the table.
-    const inLastInput = killPoints.filter(({ moment }) => typeof moment === 'number').slice(-2);
-    assert.equal(inLastInput.length, 2);
-    const points = testsAllCrashes() ? killPoints : pickScenarios(inLastInput);
+    const inLoad = killPoints.filter(
+      ({ step, moment }) => step === loadStep && typeof moment === 'number',
+    );
+    assert.equal(inLoad.length, 3);
+    const points = testsAllCrashes() ? killPoints : pickScenarios(inLoad);
     for (const point of points) {
       await restoreUntil(point);
       const left = await state();
