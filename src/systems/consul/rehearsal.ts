@@ -6,8 +6,11 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { SnapshotReport, StartRehearsalSystem } from '../../core/ports';
+import { hasCode, messageOf } from '../../core/errors';
+import type { Log, SnapshotReport, StartRehearsalSystem } from '../../core/ports';
+import { endpointOf } from '../shared/http/address';
 import { HttpClient } from '../shared/http/client';
+import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolatedProgram';
 import { compareVersions } from '../shared/raft/versions';
 import {
   licenceVariable,
@@ -19,6 +22,7 @@ import { consulErrors } from './errors';
 import { startConsulContainer } from './rehearsalContainer';
 import { isEnterpriseVersion } from './snapshot/recordTypes';
 
+const SERVER = { title: 'Consul', programs: ['consul'], refuse: consulErrors.noScratch };
 const HOST = '127.0.0.1';
 /** The timeout of one readiness check. */
 const PROBE_TIMEOUT_MS = 5000;
@@ -26,8 +30,8 @@ const PROBE_TIMEOUT_MS = 5000;
 const VOLATILE_KINDS = ['node', 'service', 'check', 'session', 'coordinate'];
 
 /**
- * Starts a temporary server from `consul` on PATH, or else from its image. It listens only on the loopback address,
- * joins no cluster, and stores everything in its folder. ACLs are disabled, so no token of the backup is needed.
+ * Starts a temporary server from `consul` on PATH, or else from its image. It joins no cluster, and stores
+ * everything in its folder. ACLs are disabled, so no token of the backup is needed.
  */
 export const startRehearsalSystem: StartRehearsalSystem = async (options, context) => {
   const { env, report, version } = options;
@@ -37,7 +41,7 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
     waitOrExplainFailure(() => isServerReady(address, name, context.signal), ended, context.signal);
   const isEnterprise =
     report.facts['enterpriseTypes'] !== undefined || isEnterpriseVersion(version ?? '');
-  let server: Server = await startFromPath(settings, options);
+  let server: Server = await startFromPath(settings, options, context.log);
   try {
     let failure = await waitForStart(server);
     if (server.ended()?.isMissing === true) {
@@ -66,12 +70,15 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
   };
 };
 
+type Options = Parameters<StartRehearsalSystem>[0];
 type Server = RehearsalProgram & { address: string };
 
 async function startFromPath(
   settings: Readonly<Record<string, unknown>>,
-  { folder, env }: Parameters<StartRehearsalSystem>[0],
+  options: Options,
+  log: Log,
 ): Promise<Server> {
+  const { folder, env } = options;
   const { PATH = '', HOME = '', SystemRoot = '' } = env;
   // Pass a minimal environment, so that no variable redirects the server.
   const minimalEnv = { PATH, HOME, SystemRoot };
@@ -91,11 +98,33 @@ async function startFromPath(
   const file = join(folder, 'consul.json');
   const config = { ...settings, data_dir: data, client_addr: HOST, ports };
   await writeFile(file, JSON.stringify(config), { mode: 0o600 });
-  const program = startRehearsalProgram(folder, 'consul', ['agent', `-config-file=${file}`], {
-    ...minimalEnv,
-    ...(await licenceVariable('CONSUL', env)),
-  });
+  const args = ['agent', `-config-file=${file}`];
+  const licence = await licenceVariable('CONSUL', env);
+  const obstacle = await whyNotIsolated(options);
+  if (obstacle === undefined) {
+    const script = { script: 'exec consul "$@"', args, port: http, licence };
+    const address = `unix://${isolatedSocket(SERVER, folder)}`;
+    return { ...startIsolated(SERVER, folder, script, env), address };
+  }
+  log.debug(obstacle);
+  if (programVersion !== '')
+    log.info(
+      "The temporary Consul can't be isolated here, so only its settings keep it from the network.",
+    );
+  const program = startRehearsalProgram(folder, 'consul', args, { ...minimalEnv, ...licence });
   return { ...program, address: `http://${HOST}:${http}` };
+}
+
+/** Consul is also rehearsed without Linux or namespaces, and through a version manager's script. */
+async function whyNotIsolated({ folder, env }: Options): Promise<string | undefined> {
+  try {
+    isolatedSocket(SERVER, folder);
+    await checkIsolation(SERVER, env, 'consul version');
+    return undefined;
+  } catch (error) {
+    if (!hasCode(error, 'consul.noScratch')) throw error;
+    return messageOf(error);
+  }
 }
 
 /** Returns an empty text if the program does not run. Starting the server then shows why. */
@@ -133,8 +162,10 @@ export async function isServerReady(
   name: string,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const { address: origin, ...socket } = endpointOf(address);
   const http = new HttpClient({
-    origin: address,
+    origin,
+    ...socket,
     pathPrefix: '',
     headers: {},
     timeouts: { connect: PROBE_TIMEOUT_MS, headers: PROBE_TIMEOUT_MS, idle: PROBE_TIMEOUT_MS },

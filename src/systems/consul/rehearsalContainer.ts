@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import { shellScript } from '../../text/script';
@@ -21,10 +20,10 @@ import type { RehearsalProgram } from '../shared/rehearsalProgram';
 import { compareVersions, compareReleases } from '../shared/raft/versions';
 import { consulErrors } from './errors';
 import readLicence from './readLicence.sh';
+import { forwardPort } from './rehearsalPort';
 import type { Environment } from '../../core/util/environment';
 
 const HTTP_PORT = 8500;
-const PORT = `${HTTP_PORT}/tcp`;
 const DATA_DIR = '/tmp/consul';
 const NO_PROGRAM = 'A rehearsal needs a temporary Consul, but there is no "consul" on PATH';
 /** The timeout of requests that must finish even after a cancellation. */
@@ -42,12 +41,6 @@ interface Origin {
   isEnterprise: boolean;
 }
 
-const startedSchema = z.looseObject({
-  NetworkSettings: z.looseObject({
-    Ports: z.record(z.string(), z.array(z.looseObject({ HostPort: z.string() })).nullable()),
-  }),
-});
-
 /** An image name and its Consul version, e.g. `1.20`. */
 interface Image {
   name: string;
@@ -55,8 +48,8 @@ interface Image {
 }
 
 /**
- * Starts a server from an image of the local Docker engine, without pulling. Its port is published only on the loopback
- * address. The container is removed when this process ends, even by a crash.
+ * Starts a server from an image of the local Docker engine, without pulling. The container has no network, and is
+ * removed when this process ends, even by a crash.
  *
  * @throws `consul.noScratch`, `docker.*`
  */
@@ -75,7 +68,6 @@ export async function startConsulContainer(
     const config = {
       ...settings,
       data_dir: DATA_DIR,
-      client_addr: '0.0.0.0',
       ports: { http: HTTP_PORT },
     };
     const write = `printf %s "$1" >${DATA_DIR}.json && exec consul agent -config-file=${DATA_DIR}.json`;
@@ -92,10 +84,9 @@ export async function startConsulContainer(
           AttachStdout: true,
           AttachStderr: true,
           Labels: { [RUN_LABEL]: name },
-          ExposedPorts: { [PORT]: {} },
           HostConfig: {
             AutoRemove: true,
-            PortBindings: { [PORT]: [{ HostIp: '127.0.0.1', HostPort: '' }] },
+            NetworkMode: 'none',
             LogConfig: { Type: 'none', Config: {} },
           },
         }),
@@ -126,14 +117,12 @@ export async function startConsulContainer(
       const ended = await attachToContainer(engine, Id, licence);
       const purpose = 'start a Consul for a rehearsal';
       await callEngine(engine, (docker) => docker.getContainer(Id).start(), { purpose, signal });
-      const { NetworkSettings } = await callEngine(
-        engine,
-        (docker) => docker.getContainer(Id).inspect(),
-        { purpose, signal },
-        startedSchema,
-      );
-      const port = NetworkSettings.Ports[PORT]?.[0]?.HostPort ?? '';
-      return { address: `http://127.0.0.1:${port}`, ended, stop };
+      const port = await forwardPort(engine, Id, HTTP_PORT);
+      const stopAll = () => {
+        port.close();
+        return stop();
+      };
+      return { address: port.address, ended, stop: stopAll };
     } catch (error) {
       await stop();
       throw error;

@@ -57,7 +57,7 @@ export const startRehearsalSystem: StartRehearsalSystem<SelfRestoringSystem> = a
     {},
   );
   await writeFile(join(folder, 'nomad.json'), JSON.stringify(SETTINGS));
-  const program = startIsolated(folder, { script: START_SCRIPT, port: 4646, licence }, env);
+  const program = startIsolated(SERVER, folder, { script: START_SCRIPT, port: 4646, licence }, env);
   const stop = () => client.close().finally(program.stop);
   try {
     // Only a leader that has finished its start responds to a consistent read.

@@ -1,27 +1,32 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { succeeds } from '../../core/util/catchErrors';
+import { rm } from '../../host/fs/retryingFs';
 import { listText } from '../../text/figures';
 import { shellScript, withoutComments } from '../../text/script';
 import type { Environment } from './http/settings';
 import { lastOutputLine, startRehearsalProgram } from './rehearsalProgram';
 import type { LocalProgram } from './rehearsalProgram';
 import enterIsolation from './enterIsolation.sh';
+import hideMachine from './hideMachine.sh';
 import relay from './relay.script.js';
 
-const ISOLATION_PROGRAMS = ['unshare', 'mount', 'ip'];
+const ISOLATION_PROGRAMS = ['unshare', 'mount', 'pivot_root', 'ip'];
 const SOCKET = 'api.sock';
 /** Node cuts off a longer path, and would connect outside of the private folder. */
 const MAX_SOCKET_PATH_BYTES = 107;
 
-/** A server that runs without a network, because restored data can name real addresses. */
+/** A server that runs without this machine's network and files, because restored data can name real ones. */
 export interface IsolatedServer {
   /** The title of the cluster type. */
   title: string;
   /** What the user has to install. */
   programs: readonly string[];
+  /** What it also runs, if it is installed. */
+  optionalPrograms?: readonly string[];
   /** Makes the cluster type's error. Its own next step says where to get the programs. */
   refuse: (details: { message: string; next?: string }) => Error;
 }
@@ -31,17 +36,52 @@ function programEnvironment({ PATH }: Environment): { PATH: string } {
   return { PATH: [PATH, '/usr/sbin', '/sbin'].filter(Boolean).join(':') };
 }
 
-/** Arguments of `unshare` for a script that has only a loopback device. All its processes and mounts end with it. */
-function isolated(script: string): string[] {
+interface IsolatedScript {
+  /** Gets `args` as "$@". */
+  script: string;
+  args?: readonly string[];
+  /** Runs first, and still sees this machine's files. Its $0 is Node.js. */
+  prepare?: string;
+  /** `isolatedSocket` leads to it. */
+  port?: number;
+  /** From `licenceVariable`. */
+  licence?: Record<string, string>;
+}
+
+/** Arguments of `unshare` that run a script in the folder $HOME. All its processes and mounts end with it. */
+function unshareArguments(
+  { programs, optionalPrograms = [] }: IsolatedServer,
+  { script, args = [], prepare = '', port }: IsolatedScript,
+): string[] {
+  const outer = shellScript([enterIsolation], {
+    socket: SOCKET,
+    port,
+    relay_js: withoutComments(relay, '//'),
+  });
+  const inner = shellScript([hideMachine], {
+    programs: [...programs, ...optionalPrograms].join(' '),
+  });
+  const namespaces = ['--mount', '--pid', '--fork', '--kill-child'];
+  // The relay needs the files of Node.js, so the server gets a second set of namespaces.
   return [
     ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
-    ...['--net', '--mount', '--pid', '--fork', '--kill-child'],
-    ...['/bin/sh', '-ec', `ip link set lo up\n${script}`],
+    ...['--net', '--uts', '--ipc', ...namespaces],
+    ...['/bin/sh', '-ec', `${outer}\n${prepare}\nexec "$@"`, process.execPath],
+    ...['unshare', ...namespaces],
+    ...['/bin/sh', '-ec', `${inner}\n${script}`, 'sh', ...args],
   ];
 }
 
-/** Throws the server's error if this machine can't run it without a network. */
-export async function checkIsolation(server: IsolatedServer, env: Environment): Promise<void> {
+/**
+ * Throws the server's error if this machine can't isolate it.
+ *
+ * @param script must succeed in the isolation
+ */
+export async function checkIsolation(
+  server: IsolatedServer,
+  env: Environment,
+  script = '',
+): Promise<void> {
   const { title, programs, refuse } = server;
   if (process.platform !== 'linux') {
     throw refuse({
@@ -49,20 +89,29 @@ export async function checkIsolation(server: IsolatedServer, env: Environment): 
       next: `Rehearse on a Linux machine that has ${listText(programs)}.`,
     });
   }
-  const run = (program: string, args: string[]) =>
-    promisify(execFile)(program, args, { env: programEnvironment(env), timeout: 60_000 });
+  const run = (program: string, args: string[], HOME?: string) =>
+    promisify(execFile)(program, args, {
+      env: { ...programEnvironment(env), HOME },
+      timeout: 60_000,
+    });
   const missing = [];
   for (const name of [...programs, ...ISOLATION_PROGRAMS]) {
     if (!(await succeeds(run('/bin/sh', ['-c', 'command -v "$0"', name])))) missing.push(name);
   }
   if (missing.length > 0)
     throw refuse({ message: `A rehearsal needs ${listText(missing)} on the PATH.` });
-  await run('unshare', isolated('')).catch((error: unknown) => {
+  const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-isolation-'));
+  try {
+    await run('unshare', unshareArguments(server, { script }), folder);
+  } catch (error) {
+    const { stderr = '' } = error as { stderr?: string };
     throw refuse({
-      message: `A rehearsal must have no network, but no network namespace could be made: ${lastOutputLine(String(error))}.`,
+      message: `A rehearsal must have no network and none of this machine's files, but it could not be isolated: ${lastOutputLine(stderr) || 'unshare has failed'}.`,
       next: 'Rehearse as root outside of a container, or allow unprivileged user namespaces on this machine.',
     });
-  });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 /** The path of the unix socket that is the only way to the server of `startIsolated`. */
@@ -75,31 +124,22 @@ export function isolatedSocket(server: IsolatedServer, folder: string): string {
   });
 }
 
-interface IsolatedScript {
-  script: string;
-  args?: readonly string[];
-  port: number;
-  /** From `licenceVariable`. */
-  licence?: Record<string, string>;
-}
-
 /**
- * Runs a shell script without a network. It starts in `folder`, where the subfolder `memory` is a tmpfs, and gets
- * `args` as "$@". `isolatedSocket` leads to its `port`.
+ * Runs a shell script that has only a loopback device, this machine's programs, and `folder`. It starts in that folder,
+ * where the subfolder `memory` is a tmpfs.
  *
  * @param folder only this user may enter it
  */
 export function startIsolated(
+  server: IsolatedServer,
   folder: string,
-  { script, args = [], port, licence }: IsolatedScript,
+  script: IsolatedScript,
   env: Environment,
 ): LocalProgram {
-  mkdirSync(join(folder, 'memory'));
-  const variables = { socket: SOCKET, port, relay_js: withoutComments(relay, '//') };
-  const whole = `${shellScript([enterIsolation], variables)}\n${script}`;
-  return startRehearsalProgram(folder, 'unshare', [...isolated(whole), process.execPath, ...args], {
+  return startRehearsalProgram(folder, 'unshare', unshareArguments(server, script), {
     ...programEnvironment(env),
-    ...licence,
+    ...script.licence,
     HOME: folder,
+    TMPDIR: folder,
   });
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { copyFile, mkdir, mkdtemp, open, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { createServer } from 'node:http';
@@ -147,6 +148,23 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     assert.equal(code, 0, err);
   });
 
+  it('hides this machine from Consul, and says so where it cannot', async () => {
+    const { at, id } = await backedUp('isolated');
+    const bin = join(at.folder, 'bin');
+    const mark = join(at.folder, 'mark');
+    await mkdir(bin);
+    const marking = `#!/bin/sh\n[ "$1" != agent ] || touch ${mark}\nexec ${consul.program} "$@"\n`;
+    await writeFile(join(bin, 'consul'), marking, { mode: 0o755 });
+    const rehearse = async () => {
+      const PATH = `${bin}:${env['PATH'] ?? ''}`;
+      const { code, err } = await at.run(['rehearse', id, '--verbose'], { PATH });
+      return { code, isMarked: existsSync(mark), isSaid: err.includes("can't be isolated") };
+    };
+    assert.deepEqual(await rehearse(), { code: 0, isMarked: false, isSaid: false });
+    await writeFile(join(bin, 'unshare'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+    assert.deepEqual(await rehearse(), { code: 0, isMarked: true, isSaid: true });
+  });
+
   it('fails for a damaged backup, and records that in its manifest', async () => {
     const { at, id, path } = await backedUp('two');
     const file = await open(path, 'r+');
@@ -198,7 +216,9 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         giveUp: () => (killed.ended() ? killed.output() : undefined),
       });
       const container = (await engine.docker('ps', '--quiet')).trim();
-      assert.doesNotMatch(await engine.docker('inspect', container), /second-line/);
+      const inspected = await engine.docker('inspect', container);
+      assert.doesNotMatch(inspected, /second-line/);
+      assert.match(inspected, /"NetworkMode": "none"/);
       process.kill(pid, 'SIGKILL');
       const isGone = async () =>
         (await engine.docker('ps', '--all', '--quiet')) === '' || undefined;

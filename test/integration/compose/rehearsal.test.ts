@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:http';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { runInNode } from '../../programs/docker/labNode';
 import { run } from '../../programs/processes';
+import { waitFor } from '../../programs/wait';
 import { importResticImage, useQuickResticKeys } from '../../programs/storage/restic';
 import { startEngineRelay } from '../../support/swarm/engineRelay';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
@@ -202,5 +203,67 @@ describe('A rehearsal by a user who may only run docker', function () {
     await configure({ system: 'swarm' });
     const { said } = await rehearse(await backUp());
     assert.match(said, /^OK .*2 volumes.*Services, configs and secrets were not tried .* root/);
+  });
+});
+
+describe('A rehearsal of a swarm as root', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let reserved: RunningEngine;
+  let machine: ComposeMachine;
+  let cli: CliWorkspace;
+
+  const starts = () => readFileSync(machine.path('app/starts'), 'utf8');
+
+  async function assertStartsNothing(fields: object, title: RegExp): Promise<void> {
+    const folders = { include: [machine.path('app')] };
+    await cli.configure({ prod: { system: 'swarm', host: engine.host, folders, ...fields } });
+    const before = starts();
+    const { code, out, err } = await cli.run(['verify', 'prod', '--restore', '--verbose']);
+    assert.equal(starts(), before);
+    assert.equal(code, 0, out + err);
+    assert.match(out, /^OK .*\b3 services/);
+    assert.match(err, title);
+  }
+
+  before(async () => {
+    [engine, reserved] = await Promise.all([startEngine({ hostname: 'node1' }), startEngine()]);
+    // No registry has this image, so the backup contains it.
+    await engine.importBusybox('app:1');
+    machine = await ComposeMachine.make(engine);
+    await machine.initSwarm();
+    await machine.write({ 'app/starts': '' });
+    const mounts = [
+      `--mount=type=bind,source=${machine.path('app')},target=/app`,
+      `--mount=type=bind,source=${engine.socket},target=/docker.sock`,
+      '--mount=source=data,target=/data',
+    ];
+    for (const mode of ['replicated', 'global', 'global-job']) {
+      const rest = mode === 'global-job' ? 'true' : 'trap exit TERM; sleep 10000 & wait';
+      const options = ['--detach', '--no-resolve-image', `--name=${mode}`, `--mode=${mode}`];
+      const command = ['sh', '-c', `hostname | tee -a /data/starts >> /app/starts; ${rest}`];
+      await engine.docker('service', 'create', ...options, ...mounts, 'app:1', ...command);
+    }
+    const haveStarted = () => Promise.resolve(starts().split('\n').length > 3 || undefined);
+    await waitFor('the tasks', haveStarted, { timeoutMs: 120_000 });
+    const PATH = `${dirname(engine.program)}:${process.env['PATH'] ?? ''}`;
+    cli = new CliWorkspace(join(machine.site.folder, 'cli'), { PATH });
+    const folders = { include: [machine.path('app')] };
+    await cli.configure({ prod: { system: 'swarm', host: engine.host, folders } });
+    await cli.json(['backup', 'prod']);
+  });
+  after(async () => {
+    await Promise.all([engine.stop(), reserved.stop()]);
+    await machine.site.remove();
+  });
+
+  it('starts no service or job on its own engine, although it has their image', () =>
+    assertStartsNothing({}, /into a Docker engine of its own/));
+
+  it('starts none on a reserved engine that sees the same folders', async () => {
+    const policy = { rehearse: { every: '1M', host: reserved.host } };
+    await assertStartsNothing({ policy }, /into the Docker engine at/);
+    const starting = ['--filter=type=container', '--filter=event=start'];
+    assert.equal(await reserved.docker('events', '--since=10m', '--until=0s', ...starting), '');
   });
 });

@@ -26,10 +26,10 @@ import { resolveEngineTarget } from '../engine/target';
 import { RESTORED_LABEL } from '../archive/layout';
 import { swarmConnectionSchema } from '../config/schema';
 import { objectVersion } from '../swarm/restore/applyObjects';
+import { createRehearsalSwarm } from './rehearsalSwarm';
 import { planSingleNodeRounds } from './rounds';
 import type { Environment } from '../../../core/util/environment';
 
-const HOST = '127.0.0.1';
 /** The labels of a rehearsal's swarm: when its lease ends, and which networks it created. */
 const LEASE_LABEL = 'cluster-backup.rehearsal';
 const NETWORKS_LABEL = 'cluster-backup.rehearsal-networks';
@@ -47,9 +47,8 @@ const helperSchema = labelledSchema.extend({ Id: z.string(), State: z.string().o
 const clockSchema = z.looseObject({ SystemTime: z.string() });
 
 /**
- * Creates a single-node swarm on an engine that is dedicated to rehearsals. The node is drained, so that no restored
- * service runs and reaches what the real cluster uses. Everything is deleted at the end, or by the next rehearsal after
- * a crash.
+ * Creates a rehearsal's swarm on an engine that is dedicated to rehearsals. Everything is deleted at the end, or by the
+ * next rehearsal after a crash.
  *
  * @throws `swarm.notForDrills`, leaving nothing on the engine; `docker.*`
  */
@@ -77,6 +76,7 @@ export async function startOnConfiguredEngine(
     if (info.Swarm?.LocalNodeState !== 'inactive')
       await cleanUpInterruptedRehearsal(engine, info, log);
     const networks = await assertEngineUnused(engine, contents, signal);
+    const rounds = await planSingleNodeRounds(info.Name, contents);
     const clockOffsetMs = await readClockOffset(engine, signal);
     const until = () => new Date(Date.now() + clockOffsetMs + LEASE_MS).toISOString();
     await createRehearsalSwarm(engine, {
@@ -94,32 +94,13 @@ export async function startOnConfiguredEngine(
         await engine.close();
       }
     };
-    try {
-      const nodes = await callEngine(
-        engine,
-        (docker) => docker.listNodes(),
-        { purpose: 'see that its node takes no tasks', signal },
-        nodesSchema,
-      );
-      if (nodes.some(({ Spec }) => Spec.Availability !== 'drain')) {
-        throw unsuitableEngineError(
-          engine,
-          'it is too old to have a node without tasks',
-          'the swarm that was made to find that out is removed again',
-        );
-      }
-      const system = { name: 'rehearsal', system: 'swarm', connection, secrets: {} };
-      return {
-        connected: system,
-        env: sshEnv,
-        title: `the Docker engine at ${engine.where}`,
-        stop,
-        ...(await planSingleNodeRounds(info.Name, contents)),
-      };
-    } catch (error) {
-      await stop();
-      throw error;
-    }
+    return {
+      connected: { name: 'rehearsal', system: 'swarm', connection, secrets: {} },
+      env: sshEnv,
+      title: `the Docker engine at ${engine.where}`,
+      stop,
+      ...rounds,
+    };
   } catch (error) {
     await engine.close();
     throw error;
@@ -130,13 +111,9 @@ export function sshVariablesOf(env: Environment): Environment {
   return Object.fromEntries(SSH_VARIABLES.map((name) => [name, env[name]]));
 }
 
-function unsuitableEngineError(
-  { where }: DockerEngine,
-  reason: string,
-  outcome = 'nothing was changed there',
-) {
+function unsuitableEngineError({ where }: DockerEngine, reason: string) {
   return swarmErrors.notForDrills({
-    message: `No rehearsal was started on the Docker engine at ${where}, and ${outcome}: ${reason}.`,
+    message: `No rehearsal was started on the Docker engine at ${where}, and nothing was changed there: ${reason}.`,
   });
 }
 
@@ -244,27 +221,6 @@ async function readClockOffset(engine: DockerEngine, signal: AbortSignal): Promi
   const request = { purpose: 'ask for the time', signal };
   const { SystemTime } = await callEngine(engine, (docker) => docker.info(), request, clockSchema);
   return Date.parse(SystemTime) - Date.now();
-}
-
-async function createRehearsalSwarm(
-  engine: DockerEngine,
-  labels: Record<string, string>,
-): Promise<void> {
-  await callEngine(
-    engine,
-    (docker) =>
-      docker.swarmInit({
-        ListenAddr: `${HOST}:2377`,
-        AdvertiseAddr: HOST,
-        Availability: 'drain',
-        Spec: { Labels: labels },
-      }),
-    {
-      purpose: 'make a swarm for a rehearsal',
-      // Not cancellable, because it would then be unknown whether the swarm was created.
-      signal: AbortSignal.timeout(2 * UNCANCELLABLE_TIMEOUT_MS),
-    },
-  );
 }
 
 async function renewLease(engine: DockerEngine, until: string): Promise<void> {

@@ -1,26 +1,29 @@
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { succeeds } from '../../../core/util/catchErrors';
 import type { StartRehearsalSystem } from '../../../core/ports';
+import { shellScript } from '../../../text/script';
 import { swarmErrors } from '../errors';
-import { callEngine } from '../engine/callEngine';
 import { openEngine } from '../engine/client';
 import { resolveEngineTarget } from '../engine/target';
-import { waitOrExplainFailure, startRehearsalProgram } from '../../shared/rehearsalProgram';
+import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
+import type { IsolatedServer } from '../../shared/isolatedProgram';
+import { waitOrExplainFailure } from '../../shared/rehearsalProgram';
 import { swarmConnectionSchema } from '../config/schema';
 import { startOnConfiguredEngine } from './configuredEngine';
+import { createRehearsalSwarm } from './rehearsalSwarm';
 import { nodeNamesIn, planSingleNodeRounds } from './rounds';
+import startEngine from './startEngine.sh';
 
-const HOST = '127.0.0.1';
+const ENGINE: IsolatedServer = {
+  title: 'Docker',
+  programs: ['dockerd', 'containerd', 'hostname'],
+  optionalPrograms: ['runc'],
+  refuse: ({
+    message,
+    next = 'Add their folders to the PATH, or name an unused engine in "policy.rehearse.host".',
+  }) => swarmErrors.noScratch({ message, next }),
+};
 
-/** Runs in its own network, mount and process namespaces, so it can reach nothing and ends with its first process. */
-const START_SCRIPT = `hostname "$0" && ip link set lo up && exec dockerd "$@"`;
-
-/**
- * Starts a single-node swarm for a rehearsal, using the `dockerd` on PATH in its own namespaces. It has no network and
- * can't pull images, so definitions and volumes are restored but no container starts. If the configuration names a
- * rehearsal engine, that is used instead.
- */
+/** Creates a rehearsal's swarm on an isolated `dockerd`. If the configuration names an engine, that is used instead. */
 export const startRehearsalSystem: StartRehearsalSystem = async (options, context) => {
   const { folder, env, contents, on } = options;
   const { signal } = context;
@@ -30,68 +33,22 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
       message: 'A full rehearsal starts its own Docker engine, which needs Linux and root.',
     });
   }
+  await checkIsolation(ENGINE, env);
   const [node = 'rehearsal'] = nodeNamesIn(contents);
-  const data = join(folder, 'data');
-  const exec = join(folder, 'exec');
-  for (const each of [data, exec]) await mkdir(each, { mode: 0o700 });
-  const socket = join(folder, 'engine.sock');
-  const program = startRehearsalProgram(
-    folder,
-    'unshare',
-    [
-      '--net',
-      '--uts',
-      '--mount',
-      '--pid',
-      '--fork',
-      '--kill-child',
-      '--mount-proc',
-      'sh',
-      '-c',
-      START_SCRIPT,
-      node,
-      '--host',
-      `unix://${socket}`,
-      '--data-root',
-      data,
-      '--exec-root',
-      exec,
-      '--pidfile',
-      join(folder, 'engine.pid'),
-      '--iptables=false',
-      '--bridge=none',
-      '--exec-opt',
-      'native.cgroupdriver=cgroupfs',
-    ],
-    { PATH: env['PATH'], HOME: folder },
-  );
-  const connection = { host: `unix://${socket}` };
+  const connection = { host: `unix://${isolatedSocket(ENGINE, folder)}` };
+  const target = await resolveEngineTarget(swarmConnectionSchema.parse(connection), {});
+  const engine = openEngine(target, {});
+  const script = { script: shellScript([startEngine]), args: [node, connection.host] };
+  const program = startIsolated(ENGINE, folder, script, env);
   try {
-    const engine = openEngine(
-      await resolveEngineTarget(swarmConnectionSchema.parse(connection), {}),
-      {},
-    );
     const responds = () => succeeds(engine.apiVersion(signal));
-    try {
-      const failure = await waitOrExplainFailure(responds, program.ended, signal);
-      if (program.ended()?.isMissing === true) {
-        const [, name = 'dockerd'] = /\b(unshare|hostname|ip):/.exec(failure ?? '') ?? [];
-        throw swarmErrors.noScratch({
-          message: `A full rehearsal starts its own Docker engine, but ${name} is not on the PATH.`,
-          next: `Add the folder of ${name} to the PATH, or name an unused engine in "policy.rehearse.host".`,
-        });
-      }
-      if (failure !== undefined) {
-        throw swarmErrors.noScratch({
-          message: `The Docker engine of the rehearsal did not start: ${failure}`,
-        });
-      }
-      const body = { ListenAddr: `${HOST}:2377`, AdvertiseAddr: HOST };
-      const purpose = 'make a swarm of one node';
-      await callEngine(engine, (docker) => docker.swarmInit(body), { purpose, signal });
-    } finally {
-      await engine.close();
+    const failure = await waitOrExplainFailure(responds, program.ended, signal);
+    if (failure !== undefined) {
+      throw swarmErrors.noScratch({
+        message: `The Docker engine of the rehearsal did not start: ${failure}`,
+      });
     }
+    await createRehearsalSwarm(engine);
     return {
       connected: { name: 'rehearsal', system: 'swarm', connection, secrets: {} },
       title: 'a Docker engine of its own on this machine',
@@ -101,5 +58,7 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
   } catch (error) {
     await program.stop();
     throw error;
+  } finally {
+    await engine.close();
   }
 };

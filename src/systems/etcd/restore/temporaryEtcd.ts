@@ -15,9 +15,16 @@ import { GrpcClient } from '../api/grpc';
 import { etcdErrors } from '../errors';
 import startMember from './startMember.sh';
 
-const SERVER = { title: 'etcd', programs: ['etcd'], refuse: etcdErrors.noRehearsalServer };
+const SERVER = {
+  title: 'etcd',
+  programs: ['etcd'],
+  optionalPrograms: ['etcdutl', 'etcdctl'],
+  refuse: etcdErrors.noRehearsalServer,
+};
 const TIMEOUT_MS = 600_000;
 
+/** The plain snapshot arrives through a socket, so that it is only ever in memory. */
+const RECEIVE_SNAPSHOT = `ELECTRON_RUN_AS_NODE=1 "$0" -e 'require("net").connect("in.sock").pipe(process.stdout)' > memory/snapshot.db`;
 const SCRIPT = shellScript([startMember]);
 
 export const checkRehearsal = (env: Environment): Promise<void> => checkIsolation(SERVER, env);
@@ -43,8 +50,14 @@ export async function startTemporaryEtcd(
   const input = createServer((socket) => pipeline(snapshot.stream, socket, () => undefined));
   await once(input.listen(join(folder, 'in.sock')), 'listening');
   const program = startIsolated(
+    SERVER,
     folder,
-    { script: SCRIPT, args: snapshot.hasHash ? [] : ['--skip-hash-check'], port: 2379 },
+    {
+      prepare: RECEIVE_SNAPSHOT,
+      script: SCRIPT,
+      args: snapshot.hasHash ? [] : ['--skip-hash-check'],
+      port: 2379,
+    },
     env,
   );
   const stop = () => {

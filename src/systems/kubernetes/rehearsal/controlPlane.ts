@@ -71,7 +71,12 @@ export async function startControlPlane(
     // Required without a default route. These addresses are reserved for examples.
     `--advertise-address=${serviceRanges[0]?.includes(':') ? '2001:db8::1' : '192.0.2.1'}`,
   ];
-  const program = startIsolated(folder, { script: START_SCRIPT, args: flags, port: 6443 }, env);
+  const program = startIsolated(
+    CONTROL_PLANE,
+    folder,
+    { script: START_SCRIPT, args: flags, port: 6443 },
+    env,
+  );
   const stop = () => client.close().finally(program.stop);
   try {
     const probe = () => isReady(client, signal);

@@ -28,7 +28,7 @@ const CONFIG = {
   api_addr: `http://127.0.0.1:${PORT}`,
   cluster_addr: `https://127.0.0.1:${PORT + 1}`,
   enable_unauthenticated_access: ['generate-root'],
-  storage: { raft: { path: '/data', node_id: 'rehearsal', performance_multiplier: '1' } },
+  storage: { raft: { path: 'data', node_id: 'rehearsal', performance_multiplier: '1' } },
   listener: {
     tcp: {
       address: `127.0.0.1:${PORT}`,
@@ -52,7 +52,7 @@ export interface ServerHost {
 const programOf = (system: string) => productOf(system).program;
 
 function isolatedServer(system: string): IsolatedServer {
-  const programs = [programOf(system), 'chroot'];
+  const programs = [programOf(system)];
   return { title: productOf(system).name, programs, refuse: vaultErrors.noTemporaryServer };
 }
 
@@ -83,6 +83,7 @@ export class TemporaryServer {
     await writeFile(join(this.folder, 'server.json'), JSON.stringify(CONFIG));
     const args = [programOf(this.host.system)];
     this.#program = startIsolated(
+      isolatedServer(this.host.system),
       this.folder,
       { script: SCRIPT, args, port: PORT, licence: await licenceVariable('VAULT', this.host.env) },
       this.host.env,

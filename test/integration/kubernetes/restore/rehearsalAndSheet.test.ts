@@ -111,6 +111,15 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
     return all.filter((_, at) => folders[at]?.startsWith(temp));
   }
 
+  async function bothServers(): Promise<string[] | undefined> {
+    const all = await processes();
+    const names = await Promise.all(
+      all.map((pid) => readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')),
+    );
+    const servers = all.filter((_, at) => /^(etcd|kube-apiserver)$/m.test(names[at] ?? ''));
+    return servers.length === 2 ? servers : undefined;
+  }
+
   const folders = async () => (await readdir(temp)).filter((name) => name.includes('rehearsal'));
   const leftovers = async () => [...(await processes()), ...(await folders())];
 
@@ -162,14 +171,15 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
               .find((path) => existsSync(join(path, 'api.sock'))),
           PATIENT,
         );
-        const running = await processes();
-        assert.equal(running.length, 3);
+        const running = await waitFor('both servers', bothServers, PATIENT);
+        assert.equal((await processes()).length, 4, 'the servers, their parent and the relay');
         for (const pid of running) {
           assert.notEqual(
             await readlink(`/proc/${pid}/ns/net`),
             await readlink('/proc/self/ns/net'),
           );
           assert.match(await readFile(`/proc/${pid}/mounts`, 'utf8'), /\/memory tmpfs/);
+          assert.deepEqual(await readdir(`/proc/${pid}/root/run`), []);
         }
         assert.equal((await stat(folder)).mode & 0o777, 0o700);
       } finally {
