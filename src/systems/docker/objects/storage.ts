@@ -9,7 +9,7 @@ import type { Definition } from '../archive/layout';
 export type Storage = { kind: 'own' | 'unknown' } | Share;
 
 /** Storage that belongs to no node. */
-export interface Share {
+interface Share {
   kind: 'share';
   /** The same on each node. It has no password. */
   key: string;
