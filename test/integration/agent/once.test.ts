@@ -8,20 +8,10 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { backupListSchema } from './support/backupListSchema';
 import { startWebhookReceiver } from './support/webhookReceiver';
 
-/** Runs commands of this process with a clock that is ahead. */
-async function daysAhead<T>(days: number, run: () => Promise<T>): Promise<T> {
-  const RealDate = Date;
-  const now = () => RealDate.now() + days * 86_400_000;
-  globalThis.Date = new Proxy(RealDate, {
-    construct: (target, args): Date => Reflect.construct(target, args.length > 0 ? args : [now()]),
-    get: (target, name): unknown => (name === 'now' ? now : Reflect.get(target, name)),
-  });
-  try {
-    return await run();
-  } finally {
-    globalThis.Date = RealDate;
-  }
-}
+const clockAhead = (days: number) => ({
+  NODE_OPTIONS: `--require ${JSON.stringify(require.resolve('./support/clockAhead'))}`,
+  DAYS_AHEAD: String(days),
+});
 
 describe('The agent with --once', function () {
   this.timeout(400_000);
@@ -89,7 +79,7 @@ describe('The agent with --once', function () {
           }),
         );
       const runAhead = async (days: number) => {
-        const { code, err } = await daysAhead(days, once);
+        const { code, err } = await once(clockAhead(days));
         assert.equal(code, 0, err);
       };
       await at.run(['backup', 'prod']);
@@ -97,7 +87,8 @@ describe('The agent with --once', function () {
       await runAhead(365);
       await runAhead(365);
       assert.deepEqual(await countsOfFiles(), [3, 3]);
-      const dryRun = await daysAhead(365, () => at.run(['prune', 'prod', '--dry-run', '--json']));
+      at.usesProcesses = true;
+      const dryRun = await at.run(['prune', 'prod', '--dry-run', '--json'], clockAhead(365));
       assert.match(dryRun.out, /"clockJumped"/);
       assert.deepEqual(
         receiver.received.map(({ body }) => body['event']),

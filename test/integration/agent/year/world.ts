@@ -3,7 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AgentCluster, AgentWork } from '../../../../src/core/agent/ports';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { prune } from '../../../../src/core/operations/prune/prune';
+import { itemsToDelete, planPrune, prune } from '../../../../src/core/operations/prune/prune';
+import { readTrustedTime } from '../../../../src/core/operations/prune/runTimes';
 import {
   scheduledBackup,
   scheduledVerification,
@@ -209,7 +210,7 @@ export class World {
         }),
       prune: (_, signal) =>
         work(async () => {
-          const left = this.model.prunes();
+          const left = await this.dueAfterClockChanges(this.model.prunes(), signal);
           const going = left.length;
           const { policy } = this;
           try {
@@ -261,6 +262,28 @@ export class World {
           this.model.cleanedUp();
         }),
     };
+  }
+
+  /**
+   * The model believes every clock. After a jump, a prune may keep more than the model does, and may delete other
+   * backups only if they were made with the wrong clock.
+   */
+  private async dueAfterClockChanges(
+    due: ModelBackup[],
+    signal: AbortSignal,
+  ): Promise<ModelBackup[]> {
+    const storage = { backupFolder: this.observer(), cluster: CLUSTER, policy: this.policy };
+    const run = { now: this.machine.now(), schedules: this.policy.schedules };
+    const { jump, misdated } = await readTrustedTime(storage, run);
+    if (jump === undefined && misdated.length === 0) return due;
+    const plan = await planPrune(storage, this.context(signal));
+    const isMisdated = (id: string) => misdated.some((backup) => backup.id === id);
+    if (jump === undefined && !plan.items.some(({ id }) => isMisdated(id))) return due;
+    return itemsToDelete(plan, undefined).map(({ id, created }) => {
+      const backup = this.model.find(Date.parse(created));
+      if (due.includes(backup) || isMisdated(id)) return backup;
+      throw new ModelViolation(`A change of the clock deletes the backup of ${created}.`);
+    });
   }
 
   clusterNow(): MockClusterState {
