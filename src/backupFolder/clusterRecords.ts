@@ -8,7 +8,8 @@ import type {
   MovedPlace,
   OtherClusterRecord,
 } from '../core/ports/backupFolder';
-import { fullNameOf } from '../core/model/machineNames';
+import { machineIdentitySchema } from '../core/model/machineIdentity';
+import { fullNameOf, isRenamedMachine } from '../core/model/machineNames';
 import { thisMachine } from '../host/environment/thisMachine';
 import { unlessMissing } from '../host/fs/errors';
 import { rm } from '../host/fs/retryingFs';
@@ -34,7 +35,11 @@ const takeoverSchema = z.object({
   renames: renamesSchema.optional(),
 });
 
-const continuedSchema = z.object({ by: z.string(), writers: z.array(z.string()) });
+const continuedSchema = z.object({
+  by: z.string(),
+  machine: machineIdentitySchema.optional(),
+  writers: z.array(z.string()),
+});
 
 const movedSchema = z.array(z.object({ from: z.string(), to: z.string(), at: z.iso.datetime() }));
 /** As many as a manifest's inventory has. */
@@ -73,12 +78,16 @@ export function writeTakeover(folder: string, takeover: ClusterTakeover): Promis
 /** A clone of the machine starts its own line. */
 export async function readContinued(folder: string): Promise<string[]> {
   const record = await tryReadJsonRecord(join(folder, CONTINUES_FILE), continuedSchema);
-  return record?.by === fullNameOf(thisMachine()) ? record.writers : [];
+  if (record === undefined) return [];
+  const machine = thisMachine();
+  const isOwn = record.by === fullNameOf(machine) || isRenamedMachine(record.machine, machine);
+  return isOwn ? record.writers : [];
 }
 
 export function writeContinued(folder: string, writers: readonly string[]): Promise<void> {
-  const by = fullNameOf(thisMachine());
-  return writeRecord(folder, CONTINUES_FILE, jsonRecordText({ by, writers }));
+  const machine = thisMachine();
+  const by = fullNameOf(machine);
+  return writeRecord(folder, CONTINUES_FILE, jsonRecordText({ by, machine, writers }));
 }
 
 /** Does nothing unless the cluster was added from a location. */

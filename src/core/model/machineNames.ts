@@ -24,3 +24,9 @@ export function areOtherMachines(a?: MachineIdentity, b?: MachineIdentity): bool
 export function areOtherHosts(a?: MachineIdentity, b?: MachineIdentity): boolean {
   return a !== undefined && b !== undefined && (a.id !== b.id || hostOf(a) !== hostOf(b));
 }
+
+/** Whether two identities are of one machine that got another host name or another machine ID, but not both. */
+export function isRenamedMachine(a?: MachineIdentity, b?: MachineIdentity): boolean {
+  if (a?.hardware === undefined || a.hardware !== b?.hardware) return false;
+  return (a.id === b.id) !== (hostOf(a) === hostOf(b));
+}

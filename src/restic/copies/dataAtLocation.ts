@@ -8,6 +8,7 @@ import { listCopiedRepositories, listCopyFiles } from '../../backupFolder/copies
 import { locationText } from '../../core/copies/copyAddress';
 import { weakerLock, type CopyLock } from '../../core/model/copyLock';
 import { copyFolders } from '../../core/copies/copyNames';
+import { formerIdentities } from '../../core/backups/ownMachine';
 import { areOtherMachines } from '../../core/model/machineNames';
 import type { Manifest } from '../../core/model/model';
 import type { CopiedData, DataCopy, OpenLocation } from '../../core/operations/copy/copyTypes';
@@ -106,6 +107,10 @@ export class DataAtLocation implements CopiedData {
     const { listing, repositories } = await listCopyFiles(store, request);
     this.listing = repositories;
     if (listing.unreadable.length > 0) return;
+    const made = [...files, ...listing.copies.map(({ backup }) => backup)].map(
+      ({ manifest }) => manifest,
+    );
+    const own = [lineage?.machine, ...formerIdentities(lineage?.machine, made)];
     for (const copied of repositories.all()) {
       const inFolder = files
         .map(({ manifest }) => manifest)
@@ -115,7 +120,9 @@ export class DataAtLocation implements CopiedData {
       // Another backup folder or cluster may be in the middle of a copy.
       if (inFolder.length === 0 && !(isInOwnFolder && hasOwnList)) continue;
       const copies = manifestsIn(copied, repositories, listing.copies);
-      const isShared = copies.some((copy) => areOtherMachines(copy.machine, lineage?.machine));
+      const isShared = copies.some((copy) =>
+        own.every((identity) => areOtherMachines(copy.machine, identity)),
+      );
       const users = { copies, isShared, inFolder: isInOwnFolder ? inFolder : [] };
       await this.withLive(copied, (live) =>
         removeUnneededFiles(copied, live, users, this.context).catch(unlessRefused),

@@ -10,6 +10,7 @@ import type { ClusterRename } from '../../ports/backupFolder';
 import { isIntactCopy, isVisibleCopy } from './copyFiles';
 import type { CopyRecord } from './copyRecords';
 import type { OpenLocation, UnreadableCopy } from './copyTypes';
+import { formerIdentities } from '../../backups/ownMachine';
 import { sortCopies } from '../../backups/ownLine';
 
 /** One backup, with its files in the backup folder and at one location. */
@@ -72,7 +73,8 @@ export async function readLocation(
     name,
     backup: asCopyAt(to, comparedWith(originals.get(backup.manifest.id), backup), inFolder),
   }));
-  const isOfOtherMachine = await otherMachineTest(location);
+  const files = listed.map(({ backup }) => backup);
+  const isOfOtherMachine = await otherMachineTest(location, [...inFolder, ...files]);
   const own = await ownCopies(location, listed, { inFolder, renames, isOfOtherMachine });
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
@@ -87,7 +89,6 @@ export async function readLocation(
     isInherited: isOfOtherMachine(backup.files[0]),
   }));
   const notOwn = listed.filter((copy) => !own.has(copy) && copy.name.startsWith(`${cluster}/`));
-  const files = listed.map(({ backup }) => backup);
   const inLine = new Set((await sortCopies(backupFolder, cluster, inFolder, files)).offered);
   const isReadDenied =
     listed.length === 0 &&
@@ -126,12 +127,18 @@ interface Ownership {
   isOfOtherMachine: (file: BackupFile) => boolean;
 }
 
-/** A clone of a machine has the same backup folder, and looks like a renamed host. So only a recovery takes copies over. */
-async function otherMachineTest({ backupFolder, cluster }: OpenLocation) {
+/** A clone of a machine has the same backup folder. So only a rename or a recovery takes copies over. */
+async function otherMachineTest(
+  { backupFolder, cluster }: OpenLocation,
+  files: readonly BackupFile[],
+) {
   const { machine, continues = [] } = (await backupFolder.lineage?.(cluster)) ?? {};
   const takenOver = (continues.length > 0 && (await backupFolder.takeover?.(cluster))?.at) || '';
+  const manifests = files.map(({ manifest }) => manifest);
+  const own = [machine, ...formerIdentities(machine, manifests)];
   return ({ manifest }: BackupFile) =>
-    areOtherHosts(manifest.machine, machine) && manifest.created > takenOver;
+    own.every((identity) => areOtherHosts(manifest.machine, identity)) &&
+    manifest.created > takenOver;
 }
 
 /** Returns this cluster's copies, without those of other backup folders or other clusters. */

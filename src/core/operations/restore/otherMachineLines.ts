@@ -1,5 +1,5 @@
 import { writerOf } from '../../backups/lines';
-import { areOtherMachines, nameAmong } from '../../model/machineNames';
+import { areOtherMachines, isRenamedMachine, nameAmong } from '../../model/machineNames';
 import type { PlannedChange, RestorePlanItem } from '../../model/plan';
 import { warning } from '../../model/planLines';
 import type { ClusterDependencies } from '../../ports';
@@ -27,6 +27,7 @@ export async function otherMachineLines(
   if (cluster !== name || machine === undefined || meetsData === false) return [];
   const own = await backupFolder.lineage?.(name);
   if (own === undefined || !areOtherMachines(machine, own.machine)) return [];
+  if (own.folderIds.includes(vault) && isRenamedMachine(machine, own.machine)) return [];
   if (own.continues.includes(writerOf({ vault, machine }) ?? '')) {
     // The user has chosen that machine, but may be recovering it on one that is in use.
     const takeover = await backupFolder.takeover?.(name);

@@ -88,6 +88,34 @@ describe('Machines that could be taken for each other', function () {
     await clone.json(['verify', copyOfClone, '--passphrase-env=KEY']);
   });
 
+  it('prunes the earlier copies of a renamed machine, but not those of the original of a clone', async () => {
+    const original = await configure(await machine(''));
+    /** Runs a command on a machine with this host name and network card. */
+    function runOn(at: CliWorkspace, host: string, card: number, ...args: string[]): string {
+      const script = `hostname ${host}
+        ip link add eth0 address 52:54:00:00:00:0${card} type veth peer name cable
+        ip address add 10.9.0.${card}/24 dev eth0; ip link set eth0 up; ip link set cable up
+        exec "$@"`;
+      const { status, stdout, stderr } = spawnSync(
+        'unshare',
+        ['--uts', '--net', 'sh', '-ec', script, 'sh', process.execPath, CLI, ...args],
+        { env: { ...at.environment(), PATH: process.env['PATH'] }, encoding: 'utf8' },
+      );
+      assert.equal(status, 0, stderr);
+      return stdout.trim();
+    }
+    const inImage = runOn(original, 'web1', 1, 'backup', 'docker', '--quiet');
+    const clone = await machine('');
+    await cp(original.folder, clone.folder, { recursive: true });
+    const ofClone = runOn(clone, 'web2', 2, 'backup', 'docker', '--quiet');
+    runOn(clone, 'web2', 2, 'prune', 'docker', '--yes');
+    assert.deepEqual(await copiedIds(clone), [ofClone, inImage]);
+
+    const afterRename = runOn(original, 'shop1', 1, 'backup', 'docker', '--quiet');
+    runOn(original, 'shop1', 1, 'prune', 'docker', '--yes');
+    assert.deepEqual(await copiedIds(original), [afterRename, ofClone]);
+  });
+
   it('prunes the copy of a backup that another user has made in the same backup folder', async () => {
     const at = await configure(await machine('web1'));
     // As with sudo, only the part before the host name differs.
