@@ -52,7 +52,7 @@ export function historyCommand(program: Command, withCli: WithCli): void {
         return parts;
       };
       const index = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
-      const { versions, unread } = await operations
+      const { versions, unread, otherPaths } = await operations
         .contentsHistory({ ...index, path, texts: withPatches }, cli.context)
         .catch(async (error: unknown) => {
           if (!hasCode(error, 'contents.notThere')) throw error;
@@ -68,8 +68,10 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       // Last, so that a location that does not respond does not delay the versions.
       const notSearched = await reportNotSearched();
       const last = versions.at(-1);
-      if (last?.change === 'removed' && last.after !== undefined)
-        await noteHowToGetBack(cli, [{ cluster, system, path, backup: last.after }]);
+      if (last?.change === 'removed' && last.after !== undefined) {
+        const savedPath = otherPaths?.[last.after.id] ?? path;
+        await noteHowToGetBack(cli, [{ cluster, system, path: savedPath, backup: last.after }]);
+      }
       cli.out.document({
         cluster,
         path,

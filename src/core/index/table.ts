@@ -4,6 +4,8 @@ import type { ComparedObject, ComparedTree } from '../contents/compare';
 import type { Fingerprints } from '../contents/fingerprint';
 import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
+import { renamedTree } from '../contents/renamedTree';
+import type { NodeNaming } from '../model/nodeRenames';
 import { withPauses } from '../contents/withPauses';
 import type { Differences } from '../model/model';
 import type { Contents, ContentsQuery, CoverageRule } from '../ports';
@@ -143,12 +145,13 @@ export class IndexTable {
     };
   }
 
-  /** Returns the differences between two of the backups. */
+  /** Returns the differences between two of the backups. @param naming from the first to the second */
   compare(
     beforeId: string,
     afterId: string,
     signal: AbortSignal,
     query: ContentsQuery = { limit: Infinity },
+    naming?: NodeNaming,
   ) {
     const treeOf = (id: string): ComparedTree => {
       const position = this.#positionOf(id);
@@ -158,7 +161,7 @@ export class IndexTable {
         coverage,
       };
     };
-    return compareContents(treeOf(beforeId), treeOf(afterId), query, signal);
+    return compareContents(renamedTree(treeOf(beforeId), naming), treeOf(afterId), query, signal);
   }
 
   /**

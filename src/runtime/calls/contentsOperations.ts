@@ -10,6 +10,8 @@ import { searchContents } from '../../core/search/search';
 import type { BackupScope } from '../../core/model/model';
 import type { SearchQuery } from '../../core/search/search';
 import { searchFiles } from '../../core/search/searchFiles';
+import { renamedTree } from '../../core/contents/renamedTree';
+import { renamedId, type NodeNaming } from '../../core/model/nodeRenames';
 import { shareContents } from '../../core/contents/share';
 import { defined } from '../../core/util/defined';
 import { coreErrors, throwIfCancelled } from '../../core/errors';
@@ -23,6 +25,7 @@ import type {
 } from '../../core/ports';
 import { type SourceRef, withClusterDependencies } from '../cluster/createClusterDependencies';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { namingOfSides } from '../indexing/sideNaming';
 import { tableOf } from '../indexing/tableOf';
 import type { OpenSide } from '../indexing/tableOf';
 import { openBackupContents, withTempFiles } from './openContents';
@@ -34,6 +37,14 @@ import { type WriteBytes, sendBytes } from './sendBytes';
 type Session = OpenContents &
   OpenSide &
   Pick<SnapshotReport, 'tables'> & { liveCluster?: ResolvedCluster };
+
+/** `namings`: by the ID of another session. Each object of a comparison needs it. */
+type RegisteredSession = Session & { namings: Map<number, NodeNaming | undefined> };
+
+const sideOf = (session: Session) => ({
+  source: 'source' in session ? session.source : undefined,
+  cluster: session.liveCluster,
+});
 
 interface PathParams {
   session: number;
@@ -47,10 +58,10 @@ type SearchParams = SearchQuery & { session: number; text: string };
  * process ends.
  */
 export function createContentsOperations({ options, onCluster }: Runtime) {
-  const sessions = new Map<number, Session>();
+  const sessions = new Map<number, RegisteredSession>();
   // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
   let lastSession = randomInt(2 ** 40);
-  const sessionOf = (id: number): Session => {
+  const sessionOf = (id: number): RegisteredSession => {
     const session = sessions.get(id);
     if (session !== undefined) return session;
     throw coreErrors.unknownBackup({
@@ -59,8 +70,15 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
     });
   };
   const sessionContents = (id: number): Contents => sessionOf(id).contents;
+  const namingOf = async (from: number, to: number, context: RunContext) => {
+    if (from === to) return undefined;
+    const { namings } = sessionOf(from);
+    if (!namings.has(to))
+      namings.set(to, await namingOfSides(sideOf(sessionOf(from)), sideOf(sessionOf(to)), context));
+    return namings.get(to);
+  };
   const registerSession = (session: Session): number => {
-    sessions.set(++lastSession, session);
+    sessions.set(++lastSession, { ...session, namings: new Map() });
     return lastSession;
   };
   return {
@@ -147,11 +165,16 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
             )
           : is.tables;
       const withTables = (compared: Comparison) => withDatabases(compared, was.tables, later);
-      if (!was.contents.data && !is.contents.data)
-        return withTables(await compareContents(was.contents, is.contents, query, context.signal));
+      const naming = await namingOf(before, after, context);
+      if (!was.contents.data && !is.contents.data) {
+        const earlier = renamedTree(was.contents, naming);
+        return withTables(await compareContents(earlier, is.contents, query, context.signal));
+      }
       // With the index, only the files that have changed are read.
       const { table, ids } = await tableOf([was, is], options, context);
-      return withTables(await table.compare(ids[0] ?? '', ids[1] ?? '', context.signal, query));
+      return withTables(
+        await table.compare(ids[0] ?? '', ids[1] ?? '', context.signal, query, naming),
+      );
     },
 
     /**
@@ -163,9 +186,11 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       p: { before: number; after: number; path: string; maxBytes?: number },
       context: RunContext,
     ) {
-      const [was, is] = await Promise.all(
-        [p.before, p.after].map((one) => findObject(sessionContents(one), p.path, context)),
-      );
+      const naming = await namingOf(p.after, p.before, context);
+      const [was, is] = await Promise.all([
+        findObject(sessionContents(p.before), naming ? renamedId(p.path, naming) : p.path, context),
+        findObject(sessionContents(p.after), p.path, context),
+      ]);
       const before = was && (await shownVersionOf(was, p.maxBytes));
       const after = is && (await shownVersionOf(is, p.maxBytes));
       const isSame = was && is ? await isSameObject(was, is, context.signal) : was === is;

@@ -5,7 +5,7 @@ import { isCovered } from '../../core/contents/compare';
 import { findObject } from '../../core/contents/data/lookUp';
 import { contentsErrors } from '../../core/contents/errors';
 import type { Fingerprints } from '../../core/contents/fingerprint';
-import { versionsOf } from '../../core/history/objectHistory';
+import { historyAcrossRenames } from '../../core/history/renamedHistory';
 import { readLiveContents } from '../../core/operations/liveContents';
 import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupScope } from '../../core/model/model';
@@ -28,16 +28,12 @@ export function createHistoryOperations({ options, onCluster }: Runtime) {
   /**
    * Returns the versions of an object, oldest first, without their values.
    *
-   * @returns `unread`: the backups that could not be read; `covering`: the times of those that cover the path
+   * @returns `unread`: the backups that could not be read
    */
   async function listVersions(p: ObjectLocation, context: RunContext) {
     const index = await openClusterIndex(p, context);
     const { unread } = await index.complete();
-    const { backups } = index.table;
-    const covering = backups
-      .filter(({ coverage, undated }) => !undated && isCovered(coverage, p.path))
-      .map(({ created }) => created);
-    return { versions: versionsOf(backups, p.path, index.table.spans(p.path)), unread, covering };
+    return { ...historyAcrossRenames(index.table, p.path, index.renames), unread };
   }
 
   /** Reads an object in one backup. Returns undefined if the backup does not contain it. */
@@ -93,7 +89,7 @@ export function createHistoryOperations({ options, onCluster }: Runtime) {
      * @param p.texts includes the content of each version, for which one backup each is read
      */
     async contentsHistory(p: ObjectLocation & { texts: boolean }, context: RunContext) {
-      const { versions, unread } = await listVersions(p, context);
+      const { versions, unread, otherPaths } = await listVersions(p, context);
       const wanted = p.texts ? versions.filter(({ size }) => size !== undefined) : [];
       const quiet = { ...context, progress: () => undefined };
       for (const [done, version] of wanted.entries()) {
@@ -103,7 +99,7 @@ export function createHistoryOperations({ options, onCluster }: Runtime) {
           const ref = backupRefIn(p, id);
           const { contents, close } = await openBackupContents(ref, p.decryption, options, quiet);
           try {
-            const object = await findObject(contents, p.path, quiet);
+            const object = await findObject(contents, otherPaths?.[id] ?? p.path, quiet);
             if (object !== undefined) version.shown = await shownVersionOf(object);
           } finally {
             close();
@@ -113,7 +109,7 @@ export function createHistoryOperations({ options, onCluster }: Runtime) {
           unread.push({ id, error: toErrorInfo(error) });
         }
       }
-      if (versions.length > 0) return { versions, unread };
+      if (versions.length > 0) return { versions, unread, otherPaths };
       // The cause may be that no backup could be read, for example with a wrong passphrase.
       const [first] = unread;
       if (first !== undefined) throw fromErrorInfo(first.error);

@@ -1,3 +1,5 @@
+import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { namingBetween } from '../../core/model/nodeRenames';
 import { listFolder } from '../../core/contents/data/lookUp';
 import { withDatabases } from '../../core/contents/databaseChanges';
 import { tableEntries } from '../../core/contents/tableEntries';
@@ -11,6 +13,7 @@ import type { RunContext, TablesByServer } from '../../core/ports';
 import { withClusterDependencies } from '../cluster/createClusterDependencies';
 import { openClusterIndex } from '../indexing/clusterIndex';
 import type { IndexLocation } from '../indexing/clusterIndex';
+import { namingOfSides } from '../indexing/sideNaming';
 import { tableOf } from '../indexing/tableOf';
 import type { ComparedSide, StoredSide } from '../indexing/tableOf';
 import { backupTables } from './databaseOperations';
@@ -50,7 +53,8 @@ export function createIndexOperations({ options }: Runtime) {
     async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
       const { table, ids } = await tableOf([p.before, p.after], options, context);
       const [before = '', after = ''] = ids;
-      const compared = await table.compare(before, after, context.signal);
+      const naming = await namingOfSides(p.before, p.after, context);
+      const compared = await table.compare(before, after, context.signal, undefined, naming);
       // The index has no tables.
       const hasServers = table.backups.some(
         ({ id, coverage }) => ids.includes(id) && coverage?.some(({ server }) => server),
@@ -91,7 +95,16 @@ export function createIndexOperations({ options }: Runtime) {
       );
       for (const { id, error } of unread)
         context.log.debug(`${id} was not compared: ${error.message}`);
-      return index.table.countChanges(p.pairs);
+      const counts = index.table.countChanges(p.pairs);
+      const { renames, table } = index;
+      for (const [at, { before, after }] of renames.length > 0 ? p.pairs.entries() : []) {
+        const [from = 0, to = 0] = [before, after].map((id) => index.find(id)?.created);
+        const naming = namingBetween(renames, from, to);
+        if (!counts[at] || renames.every((rename) => naming(rename.from) === rename.from)) continue;
+        const compared = await table.compare(before, after, context.signal, undefined, naming);
+        counts[at] = totalDifferences(countByKind(compared.differences));
+      }
+      return counts;
     },
   };
 }

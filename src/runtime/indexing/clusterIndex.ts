@@ -10,6 +10,8 @@ import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { Contents, DecryptionSecrets, Progress, RunContext } from '../../core/ports';
+import type { NodeRename } from '../../core/model/inventory';
+import { renamesIn } from '../../core/model/nodeRenames';
 import { counted } from '../../text/figures';
 import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
 import type { BackupRef, SourceRef } from '../cluster/createClusterDependencies';
@@ -77,6 +79,10 @@ export class ClusterIndex {
 
   get table(): IndexTable {
     return this.index.table;
+  }
+
+  get renames(): NodeRename[] {
+    return renamesIn(this.backups.map(({ files: [file] }) => file.manifest).reverse());
   }
 
   /** Finds a backup by any ID that it has had. */

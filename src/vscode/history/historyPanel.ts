@@ -96,7 +96,7 @@ export class HistoryPanel {
     const { data } = requestSchema.safeParse(request);
     if (data === undefined) return;
     const reader = this.#reader;
-    const { entry, path, decryption } = reader.subject;
+    const { entry, decryption } = reader.subject;
     const { services } = this;
     const handlers: Record<HistoryRequest['type'], (id: string) => unknown> = {
       ready: () => (this.#isOutdated ? this.#refresh() : this.#postSoon()),
@@ -109,7 +109,12 @@ export class HistoryPanel {
       show: (id) => reader.show(id),
       openDiff: (id) => this.#openDiff(id),
       openValue: (id) =>
-        openObjectOfBackup(services, services.store.entryOfBackup(entry, id), path, decryption),
+        openObjectOfBackup(
+          services,
+          services.store.entryOfBackup(entry, id),
+          reader.pathIn(id),
+          decryption,
+        ),
       restore: (id) => this.#restore(id),
     };
     await runCommand(services, commands.showHistory, async () => {
@@ -179,8 +184,8 @@ export class HistoryPanel {
   }
 
   async #restore(id: string): Promise<void> {
-    const { entry, path, decryption } = this.#reader.subject;
-    const selector = parseSelector(path);
+    const { entry, decryption } = this.#reader.subject;
+    const selector = parseSelector(this.#reader.pathIn(id));
     if (selector === undefined || !this.shown.canRestore) return;
     const choices = { only: [selector], conflict: 'replace' as const };
     await restoreBackup(

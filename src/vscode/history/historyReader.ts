@@ -8,6 +8,7 @@ import type { CallOptions, Connection } from '../../servers/workers/caller';
 import { isSameVersion, lacksValue } from '../../core/contents/fingerprint';
 import { versionBefore } from '../../core/history/objectHistory';
 import type { ObjectVersion } from '../../core/history/objectHistory';
+import type { PathHistory } from '../../core/history/renamedHistory';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
@@ -60,7 +61,7 @@ export function indexLocationOf(
 /** Reads the history of one object step by step: its versions, the values of one page, and the cluster. */
 export class HistoryReader {
   /** Oldest first. */
-  #listed: { versions: ObjectVersion[]; covering: string[]; unread: UnreadBackup[] } | undefined;
+  #listed: (PathHistory & { unread: UnreadBackup[] }) | undefined;
   #isListCurrent = false;
   /** By the ID of a backup, or `NOW`. */
   readonly #readings = new Map<string, Reading>();
@@ -108,6 +109,11 @@ export class HistoryReader {
       ]),
       progress: this.#progress,
     };
+  }
+
+  /** Returns the object's path in a backup, where its node may have another name. */
+  pathIn(id: string): string {
+    return this.#listed?.otherPaths?.[id] ?? this.subject.path;
   }
 
   /** Returns a version and the one before it, as far as they were read. */
@@ -240,7 +246,7 @@ export class HistoryReader {
   async #readBackup(version: ObjectVersion | undefined, signal: AbortSignal): Promise<Reading> {
     if (version?.kind === undefined) return { version: undefined };
     const { id } = version;
-    const params = { ...this.#location(), id };
+    const params = { ...this.#location(), id, path: this.pathIn(id) };
     return this.#readOnce(id, signal, () =>
       this.deps.client.call('readVersion', params, { signal }),
     );

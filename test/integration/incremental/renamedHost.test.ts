@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { z } from 'zod';
 import { startEngine } from '../../programs/docker/engine';
 import { runInNode } from '../../programs/docker/labNode';
 import { importResticImage, useQuickResticKeys } from '../../programs/storage/restic';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { IncrementalSite } from './support/incrementalSite';
+
+const historySchema = z.object({
+  versions: z.array(z.object({ id: z.string(), change: z.string() })),
+});
 
 describe('A Docker host that gets another host name', () => {
   useQuickResticKeys();
@@ -50,6 +55,23 @@ describe('A Docker host that gets another host name', () => {
     assert.equal(inventory?.lost, undefined);
     assert.equal((await at.run(['status'])).code, 0);
     assert.equal((await readdir(join(at.backupFolder, 'prod', 'restic'))).length, 1);
+  });
+
+  it('has one history of a file, and differs only in what has changed', async () => {
+    const history = await at.json(['history', 'prod', 'volume/shop1/data/file']);
+    const { versions } = historySchema.parse(history);
+    assert.deepEqual(
+      versions.map(({ id, change }) => [id, change]),
+      [
+        [ids[0], 'added'],
+        [ids[1], 'changed'],
+      ],
+    );
+    for (const options of [[], ['--patch']]) {
+      const { out } = await at.run(['diff', ...ids, ...options]);
+      assert.deepEqual(out.match(/^[-+~] .*/gm), ['~ volume/shop1/data/file']);
+      if (options.length > 0) assert.match(out, /-first\n\+second/);
+    }
   });
 
   it('has a loss noticed across a rename, and the printed restore brings it back', async () => {

@@ -1,0 +1,42 @@
+import { isCovered } from '../contents/compare';
+import type { IndexTable } from '../index/table';
+import type { NodeRename } from '../model/inventory';
+import { namingBetween, renamedId } from '../model/nodeRenames';
+import { ObjectHistory, versionsOf, type ObjectVersion } from './objectHistory';
+
+export interface PathHistory {
+  versions: ObjectVersion[];
+  /** The times of the backups that cover the object. */
+  covering: string[];
+  /** By the IDs of the backups in which its node has another name. */
+  otherPaths?: Record<string, string>;
+}
+
+/** Returns the history of an object, also from before and after its node had the name in this path. */
+export function historyAcrossRenames(
+  table: IndexTable,
+  path: string,
+  renames: readonly NodeRename[],
+): PathHistory {
+  const ownSpans = table.spans(path);
+  const lastWithPath = table.backups[ownSpans.at(-1)?.last ?? -1];
+  const namedAt = lastWithPath ? Date.parse(lastWithPath.created) : Infinity;
+  const backups = table.backups.map((backup) => ({
+    ...backup,
+    path: renamedId(path, namingBetween(renames, namedAt, Date.parse(backup.created))),
+  }));
+  const covering = backups
+    .filter((backup) => !backup.undated && isCovered(backup.coverage, backup.path))
+    .map(({ created }) => created);
+  const renamed = backups.filter((backup) => backup.path !== path);
+  if (renamed.length === 0) return { versions: versionsOf(backups, path, ownSpans), covering };
+  const otherPaths = Object.fromEntries(renamed.map((backup) => [backup.id, backup.path]));
+  const paths = new Set(backups.map((backup) => backup.path));
+  const spans = new Map([...paths].map((name) => [name, table.spans(name)]));
+  const history = new ObjectHistory();
+  for (const [at, backup] of backups.entries()) {
+    const object = spans.get(backup.path)?.find(({ first, last }) => first <= at && at <= last);
+    history.add({ ...backup, object, isCovered: isCovered(backup.coverage, backup.path) });
+  }
+  return { versions: history.versions, covering, otherPaths };
+}
