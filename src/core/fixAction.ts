@@ -10,7 +10,7 @@ interface FixArguments {
   delete: { id: string };
   open: { id?: string };
   recover: { step?: string };
-  /** `only`: the paths whose contents are replaced. */
+  /** `only`: the lost paths. What exists there is kept, because it may be newer than any backup. */
   restore: { id?: string; only?: readonly string[] };
   verify: { id?: string };
 }
@@ -63,7 +63,7 @@ function acknowledge(cluster: Word, { ids, cause }: FixArguments['acknowledge'])
 function restore(cluster: Word, { id, only }: FixArguments['restore']) {
   if (only === undefined) return ['restore', id ?? cluster];
   const paths = only.flatMap((path) => ['--only', path]);
-  return ['restore', id, ...option('--to', cluster), ...paths, '--conflict', 'replace'];
+  return ['restore', id, ...option('--to', cluster), ...paths, '--conflict', 'skip'];
 }
 
 /** The arguments of `cluster-backup`. They are in the core, because `next` has them in logs, JSON and notifications. */

@@ -97,6 +97,10 @@ const lossSchema = amountSchema.extend({
   of: z.string().optional(),
   /** The bytes, or without any the files, that were left of it when the loss was first seen. */
   left: count.optional(),
+  /** It had the files of a database, which can't be mixed with newer ones. */
+  hasStore: z.boolean().optional(),
+  /** The newest backup lacks it, but has not seen that it is gone. */
+  isUnseen: z.boolean().optional(),
 });
 
 const nodeRenameSchema = z.object({
@@ -181,6 +185,8 @@ export interface FoundNode {
   joined?: string | undefined;
   /** Another name than before is not taken for a rename. */
   isInDoubt?: boolean;
+  /** False if its places were not looked at. */
+  isReached?: boolean;
 }
 
 /** All nodes of a cluster, also those that are down, and as many of their places as are known. */

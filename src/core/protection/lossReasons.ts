@@ -6,6 +6,7 @@ import type { Inventory, Loss } from '../model/inventory';
 import type { Alarm } from '../model/lossCauses';
 import { renamedId, type NodeNaming } from '../model/nodeRenames';
 import { tablesCanBeLoaded } from '../model/tablePaths';
+import { groupBy } from '../util/groups';
 import { placeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
 import { acknowledgeCause, backUpAgain, acknowledgeAdvice } from './reasons';
@@ -54,6 +55,15 @@ const LOSS_WORDS = {
   },
 } satisfies Record<Alarm, Words>;
 
+const UNSEEN_WORDS: Words = {
+  label: 'data not found',
+  text: 'Not found, but these may exist on a node that was not read, or under another name',
+  fix: 'Check whether they exist, and restore only what is lost. Start or connect a missing node',
+};
+
+/** A plan with a line for each file gets slow with more. */
+const MAX_SINGLE_FILES = 20_000;
+
 /** For the other causes, the contents still exist, and may be newer than any backup. */
 const NEEDS_RESTORE: readonly Alarm[] = ['emptied', 'replaced', 'dropped', 'tablesLost', 'allGone'];
 
@@ -69,7 +79,7 @@ export interface KeptLoss {
   hasUnlisted?: boolean | undefined;
 }
 
-/** @param losses all have this cause */
+/** @param losses all have this cause, and are all seen or all unseen */
 export function lossReason(
   cause: Alarm,
   losses: readonly KeptLoss[],
@@ -78,12 +88,20 @@ export function lossReason(
   if (cause === 'moved' && losses.every(({ loss }) => loss.services))
     return movedServicesReason(losses, cluster);
   const { name, mode } = cluster;
-  const { label, text, fix } = LOSS_WORDS[cause];
+  const isUnseen = NEEDS_RESTORE.includes(cause) && losses.some(({ loss }) => loss.isUnseen);
+  const { label, text, fix } = isUnseen ? UNSEEN_WORDS : LOSS_WORDS[cause];
   const names = losses.map(({ loss }) => lossText(loss));
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];
   const acknowledge = acknowledgeCause(cluster, ids, cause);
-  const restores = NEEDS_RESTORE.includes(cause) ? restoresOf(cause, losses) : [];
-  const normal = canBeNormal(cause)
+  const restores = NEEDS_RESTORE.includes(cause) && !isUnseen ? restoresOf(cause, losses) : [];
+  const mayBeNormal = canBeNormal(cause) && !isUnseen;
+  const keeps = restores.some(({ only }) => only)
+    ? perCaller(
+        ' Newer data is kept, unless you change the command to --conflict replace.',
+        ' Newer data is kept, unless you select "Replace" in the plan.',
+      )
+    : '';
+  const normal = mayBeNormal
     ? perCaller(
         ' If it is normal for this place, add --always.',
         ' If it is normal for this place, select "Normal for This Place".',
@@ -94,22 +112,23 @@ export function lossReason(
     label,
     text: `${text}: ${truncatedListText(names)}. ${keptText(losses)}`,
     ...fixedBy(
-      advise`${fix}${restoreAdvice(restores, losses, name)}, and ${backUpAgain(name, mode)}.${tablesAdvice(cause, restores)} If this was intended, run ${acknowledgeAdvice(name, acknowledge)}.${normal}`,
+      advise`${fix}${restoreAdvice(restores, losses, name)}, and ${backUpAgain(name, mode)}.${keeps}${tablesAdvice(cause, restores)} If this was intended, run ${acknowledgeAdvice(name, acknowledge)}.${normal}`,
       acknowledge,
-      canBeNormal(cause) && { ...acknowledge, type: 'acceptAsNormal' },
+      mayBeNormal && { ...acknowledge, type: 'acceptAsNormal' },
       ...restores,
     ),
   };
 }
 
 /** The tables that are left may have newer rows, which a restore of their database would delete. */
-function tablesAdvice(cause: Alarm, [restore]: readonly FixAction<'restore'>[]): Advice {
+function tablesAdvice(cause: Alarm, restores: readonly FixAction<'restore'>[]): Advice {
+  const restore = restores.find(({ only }) => only?.some(isDumpId));
   const path = restore?.only?.find(isDumpId);
   if (restore?.id === undefined || path === undefined) return [];
   if (!tablesCanBeLoaded(path.slice(0, path.lastIndexOf('/')))) return [];
   if (cause === 'dropped')
     return advise` The server keeps running, and its other databases stay as they are.`;
-  return advise` To keep newer data, restore only the lost tables: ${terminalCommand('ls', restore.id, path)} shows their paths.`;
+  return advise` To keep the other tables, restore only the lost tables: ${terminalCommand('ls', restore.id, path)} shows their paths.`;
 }
 
 /** The volumes are intact, and may be newer than any backup. So the advice is never a restore. */
@@ -171,9 +190,12 @@ function keptText(losses: readonly KeptLoss[]): string {
 
 /** Each names its backup, because a restore would select the newest, which lacks the contents. */
 function restoresOf(cause: Alarm, losses: readonly KeptLoss[]): FixAction<'restore'>[] {
-  return keptBackups(losses).map((id) => {
-    const only = [...new Set(losses.filter(({ keptIn }) => keptIn === id).map(pathOf))];
-    return { type: 'restore', id, ...(cause !== 'allGone' && { only }) };
+  return keptBackups(losses).flatMap((id): FixAction<'restore'>[] => {
+    if (cause === 'allGone') return [{ type: 'restore', id }];
+    const paths = new Set(losses.filter(({ keptIn }) => keptIn === id).map(pathOf));
+    // Files and whole objects can't be restored together.
+    const groups = groupBy([...paths], (path) => path.endsWith('/'));
+    return [...groups.values()].map((only) => ({ type: 'restore', id, only }));
   });
 }
 
@@ -184,9 +206,16 @@ function keptBackups(losses: readonly KeptLoss[]): string[] {
 /** A database's ID is no path in a backup: it is restored from its dump, or with its server's files. */
 function pathOf({ loss, stored = {}, naming = (node) => node }: KeptLoss): string {
   const id = renamedId(loss.id, naming);
-  if (loss.place === undefined) return id;
+  if (loss.place === undefined) return hasIndependentFiles(loss) ? `${id}/` : id;
   const dumps = Object.keys(stored).filter(isDumpId);
   return dumps.some((dump) => isInDump(id, dump)) ? pathInDump(id) : renamedId(loss.place, naming);
+}
+
+/** Whether its missing files can be put next to newer ones. The path with a final slash selects each file. */
+function hasIndependentFiles({ id, files, left, hasDatabase, hasStore }: Loss): boolean {
+  const isOfDatabase = hasDatabase === true || hasStore === true;
+  const exists = left !== undefined;
+  return exists && /^(volume|folder)\//.test(id) && !isOfDatabase && files <= MAX_SINGLE_FILES;
 }
 
 function restoreAdvice(
@@ -199,6 +228,6 @@ function restoreAdvice(
   );
   const paths = [...new Set(losses.filter(({ loss }) => loss.place).map(pathOf))];
   if (paths.length === 0 || restores[0]?.only === undefined) return commands;
-  const others = paths.every(isDumpId) ? '' : ", which also replaces the server's other databases";
+  const others = paths.every(isDumpId) ? '' : ", which also has the server's other databases";
   return advise` from ${truncatedListText(paths)}${commands}${others}`;
 }

@@ -5,6 +5,8 @@ import type { Manifest } from '../model/model';
 import type { MovedPlace } from '../ports/backupFolder';
 import { defined } from '../util/defined';
 import { stillAcknowledged } from './acknowledge';
+import { SQLITE } from './databaseFiles';
+import { withUnseenMarked } from './unseenLosses';
 import { lastRehearsalOf } from './dumpProof';
 import { findLosses } from './losses';
 import type { State } from './lossRules';
@@ -98,7 +100,11 @@ export function nextInventory(
   );
   const writes = (made.moves ?? []).map((write) => ({
     ...write,
-    to: renamedId(write.to, namingSince(write.at)),
+    // A restore that does not know the ID on the target records that of its backup twice.
+    to: renamedId(
+      write.to,
+      write.from === write.to ? namingBetween(renames, 0) : namingSince(write.at),
+    ),
   }));
   const states = saved ? statesOf(saved, found, namingSince(saved.created), writes) : [];
   const wanted = states.filter(
@@ -116,7 +122,7 @@ export function nextInventory(
     unseenUses: found.unseenUses,
     currentId: found.currentId,
   });
-  const lost = withNormalLossesCleared(losses, acknowledged);
+  const lost = withUnseenMarked(withNormalLossesCleared(losses, acknowledged), before, found);
   const stored = amounts.sort(([, a], [, b]) => b.bytes - a.bytes).slice(0, MAX_ENTRIES.stored);
   const some = <T>(list: T[] = []) => (list.length ? list.slice(0, MAX_ENTRIES.other) : undefined);
   return {
@@ -174,8 +180,12 @@ function statesOf(
     wasMoved(state) ? state : { ...renamedAmount(state, naming), id: renamedId(state.id, naming) };
   // Of a folder in an older backup in one file, only the name is known. So it counts if it is missing now.
   const hasOnlyNames = isEstimated && incremental === undefined;
+  const hasStore = (place: string) =>
+    inventory.databases?.some(({ id, title }) => id === place && title !== SQLITE) === true;
   const stored = Object.entries(inventory.stored)
-    .map(([id, amount]) => renamed({ id, at: created, of, ...amount }))
+    .map(([id, amount]) =>
+      renamed({ id, at: created, of, ...amount, ...(hasStore(id) && { hasStore: true }) }),
+    )
     .filter(hasContents)
     .filter(({ id, isTransient }) => !isTransient || isMissedDump(id, found))
     .filter(({ id }) => !hasOnlyNames || !found.stored[id]?.files);

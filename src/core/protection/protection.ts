@@ -9,6 +9,7 @@ import { namingBetween } from '../model/nodeRenames';
 import { missingObjectsText } from '../model/model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
+import { groupBy } from '../util/groups';
 import { lossesOf, newestInventoried } from './lastGood';
 import { dumpsPendingReason, emptyReason, lackReason, UNDUMPED } from './reasons';
 import type { ProtectionReason } from './reasons';
@@ -201,9 +202,10 @@ function alarmingPlaces(
 ): Protection[] {
   return ALARMS.flatMap((code) => {
     const own = losses.filter(({ loss }) => loss.cause === code);
-    if (own.length === 0) return [];
-    const reason = lossReason(code, own, { name, mode: policy?.mode, inventory });
-    return own.map((one): Protection => ({ ...entryOf(one), state: 'unprotected', reason }));
+    return [...groupBy(own, ({ loss }) => loss.isUnseen === true).values()].flatMap((alike) => {
+      const reason = lossReason(code, alike, { name, mode: policy?.mode, inventory });
+      return alike.map((kept): Protection => ({ ...entryOf(kept), state: 'unprotected', reason }));
+    });
   });
 }
 

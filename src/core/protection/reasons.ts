@@ -102,7 +102,7 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
   databaseCrashed: {
     label: 'database has crashed',
     text: 'The servers of these databases have failed, so their files may be damaged',
-    fix: 'Start the servers, or restore an earlier backup',
+    fix: 'Find the cause in their logs, start the servers',
   },
   dumpInexact: {
     label: 'dump not exact',

@@ -47,8 +47,11 @@ import { selectorPath } from '../../core/model/restoreChoices';
 
 const SELECT_TARGET = 'Select a cluster to restore into';
 
-/** `decryption`: secrets that the user has already entered. */
-type RestoreArgument = ClusterArgument & { decryption?: DecryptionSecrets };
+/** `decryption`: secrets that the user has already entered. `choices`: those of an advised restore. */
+type RestoreArgument = ClusterArgument & {
+  decryption?: DecryptionSecrets;
+  choices?: RestoreChoices;
+};
 
 interface RestoreOptions {
   /** Returns as soon as the plan is shown. */
@@ -70,7 +73,11 @@ export async function restoreBackup(
   const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
   if (entry === undefined) return;
   const source = await chooseSource(services, entry, argument);
-  if (source !== undefined) await restoreFrom(services, entry, source, options);
+  if (source === undefined) return;
+  await restoreFrom(services, entry, source, {
+    ...defined({ choices: argument?.choices }),
+    ...options,
+  });
 }
 
 /** *Restore This Object…*: a restore whose plan has only one object of the cluster, such as a project. */

@@ -5,6 +5,7 @@ import type { ClusterProblem } from '../../sheets/clusterState';
 import { MACHINE_SILENT, isClusterMissing } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { FIX_BUTTONS } from './messages/fixButtons';
+import { selectorOfId } from '../../core/model/restoreChoices';
 import { fixForCode } from '../../core/errorFixes';
 
 /** A button that fixes a problem. */
@@ -24,12 +25,18 @@ export function fixesOf(
   const resolve = commands.resolveRestore;
   if (ways.length > 0)
     return ways.map(({ way, title }) => ({ title, command: resolve, argument: { entry, way } }));
-  const backupId = id ?? fixes.find((fix) => fix.type === 'restore')?.id;
+  const restore = fixes.find((fix) => fix.type === 'restore');
+  const backupId = id ?? restore?.id;
   const argument = { entry, backup: entry.backups.find((backup) => backup.id === backupId), error };
+  const choices = restore?.only && { only: restore.only.map(selectorOfId), conflict: 'skip' };
   return fixes
     .map(({ type }) => FIX_BUTTONS[type])
     .filter(({ command }, at, all) => all.findIndex((other) => other.command === command) === at)
-    .map(({ title, command }) => ({ title, command, argument }));
+    .map(({ title, command }) => ({
+      title,
+      command,
+      argument: command === commands.restoreBackup && choices ? { ...argument, choices } : argument,
+    }));
 }
 
 /** Returns the buttons of a machine that does not respond. */

@@ -112,16 +112,38 @@ describe('What is protected on a machine with Compose', () => {
     assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
   });
 
-  it('prints the command that restores an emptied volume and folder', async () => {
+  /** Runs the restores of all reasons, as they are printed. */
+  async function restoreAsAdvised(): Promise<void> {
+    const advice = (await status()).verdict.reasons.map(({ next }) => next).join(' ');
+    const commands = [...advice.matchAll(/"cluster-backup (restore [^"]*)"/g)];
+    assert.notEqual(commands.length, 0, advice);
+    for (const [, command = ''] of commands) await at.json([...command.split(' '), '--yes']);
+  }
+
+  it('prints the command that restores what is lost, and keeps what was written since', async () => {
     await backUp();
     await inWeb('rm /data/table /photos/a.jpg');
     await backUp();
-    const next = (await status()).verdict.reasons[0]?.next ?? '';
-    const [, command] = /"cluster-backup (restore [^"]*)"/.exec(next) ?? [];
-    assert.ok(command, next);
-    await at.json([...command.split(' '), '--yes']);
+    await inWeb('echo new | tee /data/later /photos/later /cache/x');
+    await restoreAsAdvised();
     await inWeb('grep rows /data/table && grep a /photos/a.jpg');
+    assert.equal(await inWeb('cat /data/later /photos/later /cache/x'), 'new\nnew\nnew\n');
     assert.equal((await backUp()).code, 0);
+  });
+
+  it('is green again after the advised restore of a new volume and an emptied file', async () => {
+    await machine.write({ 'shop/settings': 'on' });
+    const project = SHOP.replace("volumes: ['", "volumes: ['./settings:/settings', '");
+    await machine.up('shop', project);
+    await backUp();
+    await machine.compose('shop', ['down', '--volumes']);
+    await machine.compose('shop', ['up', '-d']);
+    await inWeb('echo newer > /data/later; : > /settings');
+    await backUp();
+    await restoreAsAdvised();
+    assert.equal(await inWeb('cat /data/table /data/later /settings'), 'rows\nnewer\non');
+    const { code, err } = await backUp();
+    assert.equal(code, 0, err);
   });
 
   it('excuses a new volume only if a restore has written all of it', async () => {

@@ -77,18 +77,18 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
 export async function restoreWithQuestions(
   cli: Cli,
   backup: string,
-  replace?: { to: string; only: readonly string[] },
+  lost?: { to: string; only: readonly string[] },
 ): Promise<void> {
   const id = await backupIdOf(cli, 'restore', backup);
   const file = await cli.configurationFile();
   const isDefault = file === (await cli.services.folders()).configFile;
-  const args = commandArguments({ type: 'restore', id, ...replace }, replace?.to);
+  const args = commandArguments({ type: 'restore', id, ...lost }, lost?.to);
   // A blocked plan prints the command that continues.
   const argvWithIds = [...args, ...(isDefault ? [] : ['--config', file])];
-  const choices = replace && {
-    to: replace.to,
-    only: replace.only.flatMap((path) => collectPaths(path)),
-    conflict: { all: 'replace' as const },
+  const choices = lost && {
+    to: lost.to,
+    only: lost.only.flatMap((path) => collectPaths(path)),
+    conflict: { all: 'skip' as const },
   };
   await restore({ ...cli, argvWithIds }, id, { safetyBackup: true, ...choices });
 }

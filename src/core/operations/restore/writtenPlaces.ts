@@ -11,7 +11,7 @@ interface Planned {
 
 /**
  * Records the places that a restore has written, so that the next backup does not report them as created again, or miss
- * them under their old IDs. Single files do not count.
+ * them under their old IDs. Files count only if all files of a volume are back.
  */
 export async function recordWrittenPlaces(
   { backupFolder, name }: Pick<ClusterDependencies, 'backupFolder' | 'name'>,
@@ -31,12 +31,22 @@ export async function recordWrittenPlaces(
     results.flatMap(({ id, result, problem }) => (result === 'done' && !problem ? id : [])),
   );
   const at = clock.now().toISOString();
-  const writes = [...filled, ...created].flatMap((write) =>
-    done.has(write.from) ? { ...write, at } : [],
-  );
+  const written = [...filled, ...created].filter(({ from }) => done.has(from));
+  const refilled = refilledVolumes(changes, done).map((id) => ({ from: id, to: id }));
+  const writes = [...written, ...refilled].map((write) => ({ ...write, at }));
   if (writes.length === 0 || backupFolder.addMovedPlaces === undefined) return;
   const consequence = 'The next backup may report the restored data as lost.';
   await writeIfPossible(backupFolder.addMovedPlaces(name, writes), consequence, log).catch(
     (error: unknown) => log.warn(`${toErrorInfo(error).message} ${consequence}`),
   );
+}
+
+/** Only a restore of all its files has a change for the top folder of a volume. */
+function refilledVolumes(changes: readonly PlannedChange[], done: ReadonlySet<string>): string[] {
+  const tops = changes.flatMap(({ id }) => (/^volume\/[^/]+\/[^/]+\/$/.test(id) ? id : []));
+  const isBack = ({ id, action }: PlannedChange) =>
+    done.has(id) || action === 'leave' || (action === 'conflict' && id.endsWith('/'));
+  return tops
+    .filter((top) => changes.every((change) => !change.id.startsWith(top) || isBack(change)))
+    .map((top) => top.slice(0, -1));
 }

@@ -18,7 +18,7 @@ export function findNodes(
       const instance = recent.includes(node) ? textAt(value, 'CreatedAt') : undefined;
       return [id, { instance }] as const;
     });
-  const nodes = cluster.swarm ? swarmNodes(cluster) : standaloneNodes(reached);
+  const nodes = cluster.swarm ? swarmNodes(reached, cluster) : standaloneNodes(reached);
   return { nodes, stored: Object.fromEntries(volumes) };
 }
 
@@ -26,13 +26,14 @@ export function isRecentDocker(on: NodeEngine): boolean {
   return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 24;
 }
 
-function swarmNodes({ definitions }: ClusterDefinitions): FoundNode[] {
+function swarmNodes({ all }: ReachedEngines, { definitions }: ClusterDefinitions): FoundNode[] {
   return definitions
     .filter(({ kind }) => kind === 'node')
     .map(({ name, value }) => ({
       name,
       id: textAt(value, 'ID'),
       joined: textAt(value, 'CreatedAt'),
+      isReached: all.some(({ nodeId }) => nodeId === textAt(value, 'ID')),
       // A lost node leaves its name to a replacement with the same host name.
       isInDoubt: textAt(value, 'Status', 'State') !== 'ready',
     }));
@@ -43,6 +44,8 @@ function standaloneNodes({ all, unreached }: ReachedEngines): FoundNode[] {
   const isInDoubt = unreached.some(({ node }) => node === undefined);
   return [
     ...all.map((on) => ({ name: on.node, id: lastingIdOf(on), isInDoubt })),
-    ...unreached.flatMap(({ node }) => (node === undefined ? [] : { name: node, isInDoubt: true })),
+    ...unreached.flatMap(({ node }) =>
+      node === undefined ? [] : { name: node, isInDoubt: true, isReached: false },
+    ),
   ];
 }

@@ -126,6 +126,19 @@ export class InventoryCollector {
       const isEmpty = id === `namespace/${namespace}` && excluded.includes(id);
       return isEmpty || this.#unlabelled.has(id) ? 'resources.labels' : undefined;
     };
+    const isHidden = (id: string) => {
+      const [, own = ''] = id.split('/');
+      return (
+        stored[id] === undefined &&
+        gaps.some(
+          ({ reason, resource, namespace = own, except = [] }) =>
+            reason === 'forbidden' &&
+            matches(resource, CLAIMS) &&
+            namespace === own &&
+            !except.includes(own),
+        )
+      );
+    };
     const { databases, lacking } = this.#databases.finish(data, seen, settings);
     return {
       stored,
@@ -138,7 +151,8 @@ export class InventoryCollector {
         ...this.#unusedExclusions(gaps, missingPaths),
       ],
       isExcluded: (id) => isExcludedByName(id) || unmatchedField(id) !== undefined,
-      isUnread: (id) => isUnlisted(id) || (id.startsWith('volume/') && flawed.has(id)),
+      isUnread: (id) =>
+        isUnlisted(id) || (id.startsWith('volume/') && (flawed.has(id) || isHidden(id))),
       unmatchedField,
     } satisfies FoundInventory;
   }

@@ -44,7 +44,11 @@ describe('A place that loses its contents', () => {
   it('can be restored from that backup by a fix', () => {
     const id = cluster.backups[0]?.manifest.id;
     backUpWith();
-    assert.deepEqual(cluster.verdict.reasons[0]?.fixes.at(-1), { type: 'restore', id, only: [ID] });
+    assert.deepEqual(cluster.verdict.reasons[0]?.fixes.at(-1), {
+      type: 'restore',
+      id,
+      only: [`${ID}/`],
+    });
   });
 
   it('stays emptied while new data grows, even beyond the old size', () => {
