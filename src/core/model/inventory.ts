@@ -97,8 +97,8 @@ const lossSchema = amountSchema.extend({
   of: z.string().optional(),
   /** The bytes, or without any the files, that were left of it when the loss was first seen. */
   left: count.optional(),
-  /** It had the files of a database, which can't be mixed with newer ones. */
-  hasStore: z.boolean().optional(),
+  /** It was a single file, or had the files of a database, which can't be mixed with newer ones. */
+  isIndivisible: z.boolean().optional(),
   /** The newest backup lacks it, but has not seen that it is gone. */
   isUnseen: z.boolean().optional(),
 });

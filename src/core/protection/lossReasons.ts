@@ -212,10 +212,10 @@ function pathOf({ loss, stored = {}, naming = (node) => node }: KeptLoss): strin
 }
 
 /** Whether its missing files can be put next to newer ones. The path with a final slash selects each file. */
-function hasIndependentFiles({ id, files, left, hasDatabase, hasStore }: Loss): boolean {
-  const isOfDatabase = hasDatabase === true || hasStore === true;
+function hasIndependentFiles({ id, files, left, hasDatabase, isIndivisible }: Loss): boolean {
+  const isWhole = hasDatabase === true || isIndivisible === true;
   const exists = left !== undefined;
-  return exists && /^(volume|folder)\//.test(id) && !isOfDatabase && files <= MAX_SINGLE_FILES;
+  return exists && /^(volume|folder)\//.test(id) && !isWhole && files <= MAX_SINGLE_FILES;
 }
 
 function restoreAdvice(

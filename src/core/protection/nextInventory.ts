@@ -166,7 +166,7 @@ function isMissedDump(id: string, { stored, lacking = [] }: FoundInventory): boo
 
 /** Returns the places that the previous backup has stored or was waiting for, with today's names of their nodes. */
 function statesOf(
-  { inventory, created, id: of, isEstimated, incremental }: Previous,
+  { inventory, created, id: of, isEstimated, incremental, folders = [] }: Previous,
   found: FoundInventory,
   naming: NodeNaming,
   writes: readonly MovedPlace[],
@@ -180,11 +180,18 @@ function statesOf(
     wasMoved(state) ? state : { ...renamedAmount(state, naming), id: renamedId(state.id, naming) };
   // Of a folder in an older backup in one file, only the name is known. So it counts if it is missing now.
   const hasOnlyNames = isEstimated && incremental === undefined;
-  const hasStore = (place: string) =>
-    inventory.databases?.some(({ id, title }) => id === place && title !== SQLITE) === true;
+  const isIndivisible = (place: string) =>
+    inventory.databases?.some(({ id, title }) => id === place && title !== SQLITE) === true ||
+    folders.some(({ node, path, isFile }) => isFile === true && `folder/${node}${path}` === place);
   const stored = Object.entries(inventory.stored)
     .map(([id, amount]) =>
-      renamed({ id, at: created, of, ...amount, ...(hasStore(id) && { hasStore: true }) }),
+      renamed({
+        id,
+        at: created,
+        of,
+        ...amount,
+        ...(isIndivisible(id) && { isIndivisible: true }),
+      }),
     )
     .filter(hasContents)
     .filter(({ id, isTransient }) => !isTransient || isMissedDump(id, found))

@@ -131,19 +131,24 @@ describe('What is protected on a machine with Compose', () => {
     assert.equal((await backUp()).code, 0);
   });
 
-  it('is green again after the advised restore of a new volume and an emptied file', async () => {
-    await machine.write({ 'shop/settings': 'on' });
-    const project = SHOP.replace("volumes: ['", "volumes: ['./settings:/settings', '");
-    await machine.up('shop', project);
+  it('is green again after the advised restore of a volume that was created again', async () => {
     await backUp();
     await machine.compose('shop', ['down', '--volumes']);
     await machine.compose('shop', ['up', '-d']);
-    await inWeb('echo newer > /data/later; : > /settings');
+    await inWeb('echo newer > /data/later');
     await backUp();
     await restoreAsAdvised();
-    assert.equal(await inWeb('cat /data/table /data/later /settings'), 'rows\nnewer\non');
+    assert.equal(await inWeb('cat /data/table /data/later'), 'rows\nnewer\n');
     const { code, err } = await backUp();
     assert.equal(code, 0, err);
+  });
+
+  it('advises a mounted file as a whole', async () => {
+    await machine.write({ 'shop/settings': 'on' });
+    await machine.up('shop', SHOP.replace("volumes: ['", "volumes: ['./settings:/settings', '"));
+    await backUp();
+    await inWeb(': > /settings');
+    assert.match((await backUp()).err, /--only \S+\/settings --conflict skip/);
   });
 
   it('excuses a new volume only if a restore has written all of it', async () => {

@@ -53,7 +53,7 @@ describe('Nodes that are renamed', () => {
     assert.deepEqual(backUp({ name: 'c', id: '1', data: EMPTY }), ['volume/c/data emptied']);
     const fixes = inventoryReasons({ inventory }, 'prod')[0]?.fixes ?? [];
     const restore = fixes.find((fix) => fix.type === 'restore');
-    assert.deepEqual([restore?.id, restore?.only], ['day2', ['volume/a/data']]);
+    assert.deepEqual([restore?.id, restore?.only], ['day2', ['volume/a/data/']]);
     assert.deepEqual(backUp({ name: 'c', id: '1', data: FULL }), []);
   });
 
