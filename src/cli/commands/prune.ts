@@ -21,7 +21,7 @@ import { utcTimeText } from '../../text/terminal';
 import { applyPolicyOptions, hasPolicyOptions, withPolicyOptions } from '../options/policyOptions';
 import type { PolicyOptions } from '../options/policyOptions';
 import { secretsToFreeSpace } from '../../runtime/storage/unusedData';
-import { prunedStorages } from '../../core/policy/prunedStorages';
+import { deletableStorages, prunedStorages } from '../../core/policy/prunedStorages';
 import type { PrunedStorage } from '../../core/policy/prunedStorages';
 import { resolvePruneTarget } from '../pruneAfterBackup';
 
@@ -50,8 +50,10 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
       });
       const prunes = [];
       for (const cluster of clusters) {
-        const { modes = [] } = (await cli.services.system(cluster.system))?.capabilities ?? {};
-        const [main, ...others] = prunedStorages(modes, cluster.policy);
+        const definition = await cli.services.system(cluster.system);
+        const [main] = prunedStorages(definition?.capabilities.modes ?? [], cluster.policy);
+        const deletable = definition ? deletableStorages(definition, cluster.policy) : [];
+        const others = deletable.filter(({ isHosted }) => isHosted !== main.isHosted);
         for (const storage of [
           { ...main, policy: effectiveRetention(cluster, options) },
           ...others,
