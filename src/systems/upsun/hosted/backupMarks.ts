@@ -26,7 +26,7 @@ import {
 import { createdAtMs, toHostedBackup } from './backupState';
 
 const ENDED_PREFIX = `${OWN_PREFIX}half-restored-`;
-const SAFETY_VARIABLE = `${OWN_PREFIX}safety-backups`;
+export const SAFETY_VARIABLE = `${OWN_PREFIX}safety-backups`;
 const PIN_PREFIX = `${OWN_PREFIX}pinned-`;
 const MAX_SAFETY_IDS = 500;
 const endedSchema = z.object({ places: z.array(z.string()), backups: z.array(z.string()) });

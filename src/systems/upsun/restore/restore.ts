@@ -18,7 +18,7 @@ import type { FoundBackup } from '../hosted/findBackup';
 import { environmentStateLine } from '../environments/stateLine';
 import { encodePath } from '../api/links';
 import { RESTORE_ACTIVITY } from '../api/activityTypes';
-import { BackupMarks } from '../hosted/backupMarks';
+import { BackupMarks, SAFETY_VARIABLE } from '../hosted/backupMarks';
 import { isProtected, limitsOf } from '../hosted/limits';
 import { forecastQuota, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
 import {
@@ -194,7 +194,7 @@ async function planSafetyBackup(
       info(
         'upsun.safetyBackup',
         `A safety backup of ${id} is made first, in mode "consistent"`,
-        'This pauses its site for 15 to 30 seconds. The restore interrupts the site anyway, and all data in a safety backup should be from the same moment.',
+        `This pauses its site for 15 to 30 seconds, so that all data is from the same moment. The backup's ID is added to the project variable ${SAFETY_VARIABLE}.`,
       ),
       quotaLine(quota, id, 'The safety backup'),
     ],
