@@ -31,6 +31,20 @@ export const DATABASES = {
   sqlite: ['databases/sqlite'],
 };
 
+/** Each operation beside things that it was not asked to touch, by cluster type. */
+const BYSTANDERS = {
+  consul: ['consul/bystanders'],
+  nomad: ['nomad/bystanders'],
+  vault: ['vault/bystanders'],
+  etcd: ['etcd/bystanders'],
+  docker: ['compose/bystanders', 'databases/bystanders'],
+  swarm: ['swarm/bystanders'],
+  kubernetes: ['kubernetes/data/bystanders'],
+  ucp: ['ucp/bystanders'],
+  dcos: ['dcos/bystanders'],
+  upsun: ['upsun/bystanders'],
+} satisfies Record<keyof typeof CLUSTER_TYPES, string[]>;
+
 const SERVER_FILES = [
   'databases/postgresFiles',
   'databases/backupCounts',
@@ -105,6 +119,7 @@ export const ALWAYS = [
   'package',
   ...Object.values(CLUSTER_TYPES).flat(),
   ...Object.values(DATABASES).flat(),
+  ...Object.values(BYSTANDERS).flat(),
   ...SERVER_FILES,
   ...RECOVERY_FROM_A_BUCKET,
   ...MOCKS_AGAINST_VENDORS,
