@@ -160,7 +160,9 @@ export async function readCurrentDefinitions(
     ...dedupeClusterVolumes(volumes),
   ]);
   const networks = shared?.networks ?? [];
-  const records = recordsIn(perEngine.flatMap(({ values }) => values));
+  const records = recordsIn(
+    perEngine.flatMap(({ engine: { node }, values }) => values.map((volume) => ({ node, volume }))),
+  );
   return { definitions, nodes, networks, records, listings: ofNodes, swarm: shared !== undefined };
 }
 

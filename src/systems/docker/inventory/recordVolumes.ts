@@ -1,6 +1,7 @@
 import { coreErrors } from '../../../core/errors';
 import type { RecordStore } from '../../../core/ports';
 import { restoreRecordSchema, type RestoreRecord } from '../../../core/model/restoreRecord';
+import { renamedRecord } from '../../../core/operations/replace/renamedRecord';
 import { textAt } from '../../shared/jsonValues';
 import { callEngine } from '../engine/callEngine';
 import type { ClusterEngines, ReachedEngines } from '../cluster/engines';
@@ -14,6 +15,8 @@ import { volumesSchema } from '../engine/apiSchemas';
  * Labels can't be changed, so each revision is a new volume, which is created before the previous one is deleted.
  */
 const RECORD_LABEL = 'cluster-backup.restore';
+/** The name that the volume's node has in the record. */
+const NODE_LABEL = 'cluster-backup.restore.node';
 const NAME = /^cluster-backup-restore-([0-9a-z]{26})-(\d{6})$/;
 
 /** `docker volume prune` skips volumes that have options, and people run it when a restore has filled the disk. */
@@ -26,10 +29,19 @@ export function isRecordVolume(volume: unknown): boolean {
   return NAME.test(nameOf(volume)) && textAt(volume, 'Labels', RECORD_LABEL) !== undefined;
 }
 
-/** Returns the newest revision of each record among these volumes. */
-export function recordsIn(volumes: readonly unknown[]): RestoreRecord[] {
-  const records = volumes.filter(isRecordVolume).sort(byName).map(parseRecord);
-  return [...new Map(records.map((one) => [one.id, one])).values()];
+/** Returns the newest revision of each record among these volumes, with the names that their nodes have today. */
+export function recordsIn(found: readonly Pick<Revision, 'node' | 'volume'>[]): RestoreRecord[] {
+  const revisions = found
+    .filter(({ volume }) => isRecordVolume(volume))
+    .sort((a, b) => byName(a.volume, b.volume));
+  const records = revisions.map(({ volume }) => {
+    const copies = revisions.filter((copy) => nameOf(copy.volume) === nameOf(volume));
+    const names = new Map(
+      copies.map((copy) => [textAt(copy.volume, 'Labels', NODE_LABEL), copy.node]),
+    );
+    return renamedRecord(parseRecord(volume), (node) => names.get(node) ?? node);
+  });
+  return [...new Map(records.map((record) => [record.id, record])).values()];
 }
 
 function parseRecord(volume: unknown): RestoreRecord {
@@ -47,8 +59,7 @@ function parseRecord(volume: unknown): RestoreRecord {
 export function recordVolumes(engines: ClusterEngines): RecordStore {
   return {
     async list(signal) {
-      const found = await findRevisions(await engines.reach(signal), signal);
-      return recordsIn(found.map(({ volume }) => volume));
+      return recordsIn(await findRevisions(await engines.reach(signal), signal));
     },
     async save(record, signal) {
       const reached = await engines.reach(signal);
@@ -61,8 +72,9 @@ export function recordVolumes(engines: ClusterEngines): RecordStore {
       // Another configuration may have another main engine, but it can't read a place without the place's engine.
       const nodes = new Set(record.marks.map(({ id }) => id.split('/')[1]));
       const others = reached.all.filter(({ node }) => nodes.has(node));
-      for (const { engine, info } of new Set([reached.main, ...others])) {
-        const body = { ...volume, ...(info.OSType !== 'windows' && UNPRUNED) };
+      for (const { engine, info, node } of new Set([reached.main, ...others])) {
+        const Labels = { ...volume.Labels, [NODE_LABEL]: node };
+        const body = { ...volume, Labels, ...(info.OSType !== 'windows' && UNPRUNED) };
         const request = { purpose: 'record the restore', signal };
         await callEngine(engine, (docker) => docker.createVolume(body), request);
       }
@@ -76,6 +88,7 @@ export function recordVolumes(engines: ClusterEngines): RecordStore {
 
 interface Revision {
   engine: DockerEngine;
+  node: string;
   volume: unknown;
 }
 
@@ -88,14 +101,14 @@ async function findRevisions(
   const query = { filters: { label: [RECORD_LABEL] } };
   const request = { purpose: 'look for unfinished restores', signal };
   const found = await Promise.all(
-    all.map(async ({ engine }) => {
+    all.map(async ({ engine, node }) => {
       const { Volumes } = await callEngine(
         engine,
         (docker) => docker.listVolumes(query),
         request,
         volumesSchema,
       );
-      return (Volumes ?? []).map((volume) => ({ engine, volume }));
+      return (Volumes ?? []).map((volume) => ({ engine, node, volume }));
     }),
   );
   return found
