@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import {
+  appendFileSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { runInNode, type LabNode } from '../../programs/docker/labNode';
 import { PLACES, withWrites, type Files } from './files';
@@ -18,7 +27,7 @@ export const APPLICATION_COMMAND = [
   `stop() {
   name=s$(head -c 8 /proc/sys/kernel/random/uuid)
   for place in a b; do : > $place/$name && echo >> $place/log || exit 1; done
-  echo stop $name >> /journal/events
+  echo write $name >> /journal/events
   exit
 }
 cd /
@@ -78,6 +87,16 @@ export class Application {
       if (before[path] !== size) writeFileSync(this.pathOf(path), Buffer.alloc(size, name));
   }
 
+  /** Like the write at a stop, it needs no new block. */
+  writeAlong(): void {
+    const name = `s${randomBytes(4).toString('hex')}`;
+    for (const place of PLACES) {
+      writeFileSync(this.pathOf(`${place}/${name}`), '');
+      appendFileSync(this.pathOf(`${place}/log`), '\n');
+    }
+    appendFileSync(this.journal, `write ${name}\n`);
+  }
+
   fillDisks(spareBytes: number): void {
     for (const disk of this.paths.disks) {
       const { bavail, blocks, bsize } = statfsSync(join(this.root, disk));
@@ -99,7 +118,7 @@ export class Application {
     writeFileSync(this.journal, '');
   }
 
-  events(): Pick<Observation, 'starts' | 'lastWrites'> {
+  events(): Pick<Observation, 'starts' | 'ownWrites'> {
     const lines = readFileSync(this.journal, 'utf8')
       .split('\n')
       .map((line) => line.split(' '));
@@ -109,7 +128,7 @@ export class Application {
       Object.fromEntries(
         words.map((word) => word.split('=')).map(([path = '', size]) => [path, Number(size)]),
       );
-    return { starts: wordsOf('start').map(filesOf), lastWrites: wordsOf('stop').flat() };
+    return { starts: wordsOf('start').map(filesOf), ownWrites: wordsOf('write').flat() };
   }
 
   /** `busy`: it is starting, or the restic of a killed restore still writes. */

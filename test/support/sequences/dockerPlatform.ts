@@ -46,23 +46,28 @@ export async function startDocker() {
       { timeoutMs: 120_000 },
     );
 
+  let host = 'node1';
+  const restartAs = async (name: string) => {
+    await engine.stopDaemon();
+    await runInNode(engine.node, 'hostname', (host = name));
+    await engine.startDaemon();
+  };
+
   const base = {
     node: engine.node,
     disks: [volumes],
     selector: 'stack:app',
     changingRequests: 50,
     folderOf: (place) => join(volumes, `app_${place}`, '_data'),
-    idOf: (place) => `volume/node1/app_${place}`,
-    async reset(seed) {
+    idsOf: (place) => [`volume/${host}/app_${place}`],
+    async reset(seed: number) {
       await engine.startDaemon();
       await wipeEngine(engine);
       const storage = seed % 2 === 0 ? { ...ENCRYPTED, incremental: true } : { encryption: 'none' };
       return { host: `unix://${socket}`, ...storage };
     },
-    async restartEngine() {
-      await engine.stopDaemon();
-      await engine.startDaemon();
-    },
+    restartEngine: () => restartAs(host),
+    renameHost: () => restartAs(`${host}b`),
     onRequest(listener) {
       relay.onRequest = (request) => void listener(request);
     },
@@ -71,5 +76,5 @@ export async function startDocker() {
       await engine.stop();
     },
   } satisfies Partial<Platform>;
-  return { engine, base, list, deleteVolume };
+  return { engine, base, list, deleteVolume, hostName: () => host };
 }

@@ -1,37 +1,50 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '../../../src/core/errors';
+import { needsWayOut } from '../../../src/core/model/restoreRecord';
 import { repeatText } from '../random/rounds';
-import { isMix, isWhole, PLACES, versionOf, writesIn } from './files';
-import { stepsOf, stepText, type Step } from './steps';
-import type { Command, ListedBackup, Observation, World } from './world';
+import { kindOfAdvice } from './advice';
+import { isMix, isWhole, versionOf, writesIn } from './files';
+import { checkStarts, isHalfRestored, situationsOf, type Played } from './played';
+import { stepText, type Sequence, type Step } from './steps';
+import type { Command, ListedBackup, Observation, Outcome, Setting, World } from './world';
+import { pathsOf, Writes } from './writes';
+
+const DAY_MS = 86_400_000;
+const REMOVALS = {
+  remove: 'nothing',
+  removeVolumes: 'volumes',
+  removeWithPlaces: 'files',
+} as const;
 
 /**
- * Plays the sequence of a seed, and checks after each step:
+ * Plays a sequence, and checks after each step:
  *
- * 1. Every acknowledged write is in its place, or in a listed backup.
+ * 1. Every acknowledged write is in its place, or was shown in a plan and is in a safety backup.
  * 2. Only the user starts the application on a mix of two states.
+ * 3. Finishing ends as the uninterrupted restore would have. What that keeps is never called half restored.
+ * 4. No restore is advised before data is gone, and a wrong clock deletes no backup.
  *
- * A product that does nothing keeps both rules, so undisturbed commands must also have their effect.
+ * A product that does nothing keeps these rules, so undisturbed commands must also have their effect.
  *
  * @returns the situations that occurred, such as `resume on a mix`
  */
-export async function playSequence(seed: number, world: World): Promise<Set<string>> {
-  const player = new Player(world, await world.observe());
+export async function playSequence(
+  { seed, setting, steps }: Sequence,
+  world: World,
+): Promise<Set<string>> {
+  const player = new Player(world, setting, await world.observe());
   try {
-    for (const step of stepsOf(seed)) await player.play(step);
+    for (const step of steps) await player.play(step);
   } catch (cause) {
-    const lines = [`Seed ${seed}: ${messageOf(cause)}`, ...player.trace, repeatText(seed)];
+    const lines = [
+      `Seed ${seed}: ${messageOf(cause)}`,
+      JSON.stringify(setting),
+      ...player.trace,
+      repeatText(seed),
+    ];
     throw new Error(lines.join('\n'), { cause });
   }
   return player.reached;
-}
-
-interface Played {
-  step: Step;
-  source: ListedBackup | undefined;
-  error: string | undefined;
-  before: Observation;
-  after: Observation;
 }
 
 /** What is expected while data is half restored. */
@@ -42,46 +55,97 @@ interface Interruption {
   finish: number[];
   /** The writes that have been in the places since just before it. */
   writes: Set<string>;
+  /** The places have files, and the user has never asked to replace them. */
+  keepsFiles: boolean;
 }
-
-const isHalfRestored = ({ unfinished }: Observation) =>
-  unfinished.some(({ halfRestored }) => halfRestored.length > 0);
-const pathsOf = (write: string) => PLACES.map((place) => `${place}/${write}`);
 
 class Player {
   readonly trace: string[] = [];
   readonly reached = new Set<string>();
-  private readonly acknowledged = new Set<string>();
+  private readonly writes = new Writes();
   /** The backups of a running application, and those that must be refused. */
   private readonly sources: string[] = [];
   private interruption: Interruption | undefined;
   private lastVersion = 0;
   /** The application has not run since the user removed it. */
   private isRemoved = true;
+  /** The same for the volumes of its shares. */
+  private isDetached = false;
+  private wasDetached = false;
 
   constructor(
     private readonly world: World,
+    private readonly setting: Setting,
     private now: Observation,
   ) {}
 
   async play(step: Step): Promise<void> {
+    if (step.kind === 'advice') return this.followAdvice(step);
+    // Finishing could not tell what the application writes from what the storage had before.
+    const hasUnseen = this.now.unfinished.some(({ unseen }) => unseen !== undefined);
+    if (step.kind === 'start' && hasUnseen && isHalfRestored(this.now)) return;
+    const sources = this.sources.flatMap((id) => this.backupOf(id) ?? []);
+    return this.take(
+      step,
+      step.source === undefined ? undefined : sources[step.source % sources.length],
+    );
+  }
+
+  private async followAdvice({ source = 0 }: Step): Promise<void> {
+    const advice = await this.world.advice();
+    this.trace.push(`advice: ${advice.map((args) => args.join(' ')).join('; ')}`);
+    // The volume of a share may be restored, but its files were never gone.
+    const isHarmless = (args: string[]) =>
+      this.wasDetached ? kindOfAdvice(args) !== 'replace' : args[0] !== 'restore';
+    assert.ok(
+      this.writes.hasLostAny || advice.every(isHarmless),
+      'A restore is advised, although no data is gone.',
+    );
+    const advised = advice[source % advice.length];
+    const kind = advised && kindOfAdvice(advised);
+    if (advised === undefined || kind === undefined) return;
+    const isRestore = advised[0] === 'restore';
+    const backup = isRestore ? this.backupOf(advised[1]) : undefined;
+    assert.ok(backup !== undefined || !isRestore, 'The advised backup does not exist.');
+    await this.take({ kind }, backup, advised);
+    this.reached.add(`advised ${kind}`);
+  }
+
+  private backupOf(id: string | undefined): ListedBackup | undefined {
+    return this.now.backups.find((backup) => backup.id === id);
+  }
+
+  private async take(
+    step: Step,
+    source: ListedBackup | undefined,
+    advised?: string[],
+  ): Promise<void> {
     this.trace.push(stepText(step));
     const before = this.now;
-    const sources = this.sources.flatMap((id) => before.backups.filter((one) => one.id === id));
-    const source = step.source === undefined ? undefined : sources[step.source % sources.length];
-    const error = await this.carryOut(step, source);
+    const { error, shown = [] } = (await this.carryOut(step, source, advised)) ?? {};
     if (error !== undefined) this.trace.push(`    ${error}`);
     const after = await this.world.observe();
-    const state = `${after.isRunning ? 'running' : 'stopped'}${isHalfRestored(after) ? ', half restored' : ''}`;
+    const state = `${after.isRunning ? 'running' : 'stopped'}${needsWayOut(after.unfinished) ? ', unfinished' : ''}`;
     this.trace.push(`    ${state}: ${JSON.stringify(after.files)}`);
     this.now = after;
-    this.isRemoved = step.kind.startsWith('remove') || (this.isRemoved && !after.isRunning);
+    this.isRemoved = step.kind in REMOVALS || (this.isRemoved && !after.isRunning);
+    this.isDetached = step.kind === 'removeVolumes' || (this.isDetached && !after.isRunning);
+    this.wasDetached ||= this.isDetached;
 
-    const played = { step, source, error, before, after };
-    this.checkWrites(played);
+    for (const write of after.ownWrites.slice(before.ownWrites.length))
+      this.writes.acknowledge(write);
+    const replaced = this.writes.follow(step, shown, after, this.interruption?.writes);
+    const keptFiles = this.interruption?.keepsFiles === true;
+    const played = { step, source, error, before, after, replaced, keptFiles };
+    if (replaced.length > 0) {
+      assert.ok(
+        step.kind === 'replace' || (step.kind !== 'restore' && !keptFiles),
+        'Files were replaced that the restore would have kept.',
+      );
+    }
     checkStarts(played);
     this.checkBackups(played);
-    if (step.fault === undefined) this.checkEffect(played);
+    if (step.fault === undefined) this.checkEffect(played, advised !== undefined);
     this.followInterruption(played);
     for (const situation of situationsOf(played)) this.reached.add(situation);
   }
@@ -89,64 +153,54 @@ class Player {
   private async carryOut(
     step: Step,
     source: ListedBackup | undefined,
-  ): Promise<string | undefined> {
+    advised: string[] | undefined,
+  ): Promise<Outcome | undefined> {
     const { kind } = step;
+    const given = { ...(advised && { advised }), clockOffsetMs: (step.clockDays ?? 0) * DAY_MS };
     switch (kind) {
       case 'start':
         await this.world.start();
-        await this.write();
-        return undefined;
+        return void (await this.write());
       case 'write':
         if (this.now.isRunning) await this.write();
         return undefined;
       case 'remove':
+      case 'removeVolumes':
       case 'removeWithPlaces':
-        await this.world.remove(kind === 'removeWithPlaces');
-        return undefined;
+        return void (await this.world.remove(REMOVALS[kind]));
       case 'restartEngine':
-        await this.world.restartEngine();
-        return undefined;
+      case 'renameHost':
+        return void (await this.world[kind]());
       case 'restore':
-      case 'replace':
-        return (
-          source &&
-          this.run({ kind: 'restore', backup: source.id, replaces: kind === 'replace' }, step)
-        );
+      case 'replace': {
+        const replaces = kind === 'replace';
+        return source && this.run({ kind: 'restore', backup: source.id, replaces, ...given }, step);
+      }
+      case 'advice':
+        return assert.fail('Advice is followed as another step.');
       default:
-        return this.run({ kind }, step);
+        return this.run({ kind, ...given }, step);
     }
   }
 
-  private async run(command: Command, { fault, isDiskFull }: Step): Promise<string | undefined> {
+  private async run(command: Command, { fault, isDiskFull }: Step): Promise<Outcome> {
     if (isDiskFull) await this.world.setDiskFull(true);
-    const error = await this.world.run(command, fault);
+    const outcome = await this.world.run(command, fault);
     await this.world.setDiskFull(false);
-    return error;
+    return outcome;
   }
 
   private async write(): Promise<void> {
     const name = `w${++this.lastVersion}`;
     await this.world.write(name);
-    for (const path of pathsOf(name)) this.acknowledged.add(path);
-  }
-
-  /**
-   * The first rule. Only the user gives up writes: by deleting the places, or by a policy that prunes what a
-   * completed restore has replaced. No policy gives up what an unfinished restore has replaced.
-   */
-  private checkWrites({ step, before, after }: Played): void {
-    for (const path of after.lastWrites.slice(before.lastWrites.length).flatMap(pathsOf))
-      this.acknowledged.add(path);
-    for (const path of this.acknowledged) {
-      if ([after, ...after.backups].some(({ files }) => path in files)) continue;
-      const mayBePruned = !(path in before.files) && this.interruption?.writes.has(path) !== true;
-      if (step.kind !== 'removeWithPlaces' && !(step.kind === 'prune' && mayBePruned))
-        assert.fail(`The write ${path} is lost.`);
-      this.acknowledged.delete(path);
-    }
+    this.writes.acknowledge(name);
   }
 
   private checkBackups({ before, after }: Played): void {
+    if (this.setting.policy.keepManual !== undefined) {
+      const deleted = before.backups.find(({ id }) => !this.backupOf(id));
+      assert.ok(deleted === undefined, 'A backup was deleted before its time.');
+    }
     for (const backup of after.backups) {
       if (before.backups.some(({ id }) => id === backup.id)) continue;
       assert.ok(
@@ -158,7 +212,7 @@ class Player {
     }
   }
 
-  private checkEffect(played: Played): void {
+  private checkEffect(played: Played, isAdvised: boolean): void {
     const { step, error, before, after } = played;
     const versions = this.expectedVersions(played);
     if (step.isDiskFull && error !== undefined && versions !== undefined) {
@@ -175,76 +229,63 @@ class Player {
       );
       assert.ok(after.unfinished.length === 0, 'The restore is still unfinished.');
       assert.ok(
-        after.isRunning || (step.kind === 'goBack' && this.isRemoved),
+        after.isRunning || ((step.kind === 'goBack' || isAdvised) && this.isRemoved),
         'The application was not started.',
       );
     } else if (['resume', 'finish', 'goBack', 'backup'].includes(step.kind) && !step.isDiskFull) {
       assert.ok(error === undefined || step.kind === 'goBack', 'The command failed.');
       assert.ok(
-        after.isRunning || this.isRemoved || isHalfRestored(after),
+        after.isRunning || this.isRemoved || needsWayOut(after.unfinished),
         'The application stays stopped without a reason.',
       );
-    } else if (step.kind === 'prune') assert.ok(error === undefined, 'The command failed.');
+    } else if (step.kind === 'prune' || step.kind === 'acknowledge')
+      assert.ok(error === undefined || step.clockDays !== undefined, 'The command failed.');
   }
 
   /** Undefined if the step need not restore anything. */
   private expectedVersions({ step: { kind }, source, before }: Played): number[] | undefined {
-    const { finish, back = 0 } = this.interruption ?? {};
-    if (kind === 'finish') return finish;
+    const { finish, back = 0, keepsFiles } = this.interruption ?? {};
+    if (kind === 'finish') {
+      const hasUnseen = before.unfinished.some(({ unseen }) => unseen !== undefined);
+      const kept = hasUnseen && isWhole(before.files) ? [versionOf(before.files)] : [];
+      return finish && (keepsFiles ? kept : [...finish, ...kept]);
+    }
     if (kind === 'goBack') return back > 0 ? [back] : undefined;
-    if (source === undefined || source.isHalfRestored) return undefined;
+    // A share that has no volume is seen, and can be replaced, only by a second restore.
+    if (source === undefined || source.isHalfRestored || this.isDetached) return undefined;
     const version = versionOf(source.files);
-    if (!isHalfRestored(before) && version === versionOf(before.files)) return undefined;
-    const isEmpty = Object.keys(before.files).length === 0 && !isHalfRestored(before);
+    const isUnfinished = needsWayOut(before.unfinished);
+    if (!isUnfinished && version === versionOf(before.files)) return undefined;
+    const isEmpty = Object.keys(before.files).length === 0 && !isUnfinished;
     return kind === 'replace' || isEmpty ? [version] : undefined;
   }
 
   private followInterruption({ step, source, before, after }: Played): void {
-    if (!isHalfRestored(after)) {
+    if (!needsWayOut(after.unfinished)) {
       assert.ok(!isMix(after.files), 'Nothing says that the places are half restored.');
       this.interruption = undefined;
       return;
     }
-    this.interruption ??= {
-      back: versionOf(before.files),
+    const interruption = (this.interruption ??= {
+      back: this.isDetached ? 0 : versionOf(before.files),
       finish: [],
       writes: new Set(writesIn(before.files)),
-    };
-    const { finish, writes } = this.interruption;
+      keepsFiles: isWhole(before.files),
+    });
+    if (step.kind === 'replace' || step.kind === 'removeWithPlaces')
+      interruption.keepsFiles = false;
+    assert.ok(
+      !interruption.keepsFiles || !isHalfRestored(after),
+      'Files that the restore would have kept are called half restored.',
+    );
+    const { finish, writes } = interruption;
     const hasDeleted = Object.keys(before.files).some((path) => !(path in after.files));
     if (source !== undefined)
-      this.interruption.finish = [...(hasDeleted ? [] : finish), versionOf(source.files)];
+      interruption.finish = [...(hasDeleted ? [] : finish), versionOf(source.files)];
     const isOwn = (path: string) => !before.backups.some(({ files }) => path in files);
-    for (const path of this.acknowledged) if (isOwn(path)) writes.add(path);
+    const ownWrites = after.ownWrites.slice(before.ownWrites.length).flatMap(pathsOf);
+    for (const path of [...writesIn(before.files), ...ownWrites]) if (isOwn(path)) writes.add(path);
     if (step.kind === 'removeWithPlaces')
       for (const path of writesIn(before.files)) writes.delete(path);
   }
-}
-
-/** The second rule. Empty places count as a mix here, because the application would begin anew. */
-function checkStarts({ step, before, after }: Played): void {
-  if (step.kind === 'start') return;
-  for (const files of after.starts.slice(before.starts.length))
-    if (!isWhole(files)) assert.fail(`The application was started on ${JSON.stringify(files)}.`);
-  assert.ok(!after.isRunning || isWhole(after.files), 'The application runs on a mix.');
-}
-
-function situationsOf({ step, error, before, after }: Played): string[] {
-  const wasMix = isMix(before.files);
-  return [
-    wasMix && `${step.kind} on a mix`,
-    step.fault && !wasMix && isMix(after.files) && `${step.fault.kind} leaves a mix`,
-    step.isDiskFull && error !== undefined && 'refused on a full disk',
-    step.isDiskFull &&
-      versionOf(before.files) !== versionOf(after.files) &&
-      'restored on a full disk',
-    after.unfinished.length > 0 && !isHalfRestored(after) && 'held on whole data',
-    isHalfRestored(before) &&
-      !wasMix &&
-      step.kind === 'restore' &&
-      'restore with an outdated record',
-    isHalfRestored(before) &&
-      after.backups.length < before.backups.length &&
-      'pruned while half restored',
-  ].filter((one) => typeof one === 'string');
 }

@@ -1,19 +1,24 @@
+import assert from 'node:assert/strict';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { waitFor } from '../../programs/wait';
 import { seedsOf } from '../random/rounds';
 import { Application, JOURNAL_FOLDER, mountDisk } from './application';
 import { SPARE_BYTES } from './files';
+import { FIXED_SEQUENCES } from './fixedSequences';
 import type { Platform } from './platform';
 import { playSequence } from './play';
 import { Product } from './product';
-import type { Command, Fault, Observation, World } from './world';
+import { sequenceOf } from './steps';
+import type { Command, Fault, Observation, Outcome, Removal, Setting, World } from './world';
 
 /** About how many requests follow the first change to a place, until both are written. */
 const WRITING_REQUESTS = 6;
 
+const isChanging = (request: string) => /^(?!GET|HEAD)|\/exec$/.test(request);
+
 /** Adds a test for each seed. */
-export function describeSequences(title: string, startPlatform: () => Promise<Platform>): void {
-  describe(`Random sequences of restores and crashes, on ${title}`, function () {
+export function describeSequences(name: string, startPlatform: () => Promise<Platform>): void {
+  describe(`Random sequences of restores and crashes, on ${name}`, function () {
     this.timeout(1_800_000);
     useQuickResticKeys();
     let platform: Platform;
@@ -24,15 +29,32 @@ export function describeSequences(title: string, startPlatform: () => Promise<Pl
     });
     after(() => platform.stop());
 
-    for (const seed of seedsOf(2)) {
-      it(`lose no write, and start nothing on a mix: seed ${seed}`, async () => {
+    const random = seedsOf(2).map((seed) => ({
+      ...sequenceOf(seed),
+      title: `seed ${seed}`,
+      situations: [],
+    }));
+    for (const { title, situations, ...sequence } of [...random, ...FIXED_SEQUENCES]) {
+      it(`lose no write, and start nothing on a mix: ${title}`, async () => {
         const application = new Application(platform);
         application.freeDisks();
-        const product = await Product.make(platform, await platform.reset(seed));
+        const { seed, setting } = sequence;
+        const product = await Product.make(
+          platform,
+          await platform.reset(seed, setting),
+          setting.policy,
+        );
         application.clearEvents();
         try {
-          const reached = await playSequence(seed, new RealWorld(platform, application, product));
-          console.log(`      seed ${seed} reached: ${[...reached].join(', ')}`);
+          const reached = await playSequence(
+            sequence,
+            new RealWorld(platform, application, product, setting),
+          );
+          console.log(`      reached: ${[...reached].join(', ')}`);
+          assert.deepEqual(
+            situations.filter((situation) => !reached.has(situation)),
+            [],
+          );
         } finally {
           await product.remove();
         }
@@ -46,19 +68,33 @@ class RealWorld implements World {
     private readonly platform: Platform,
     private readonly application: Application,
     private readonly product: Product,
+    private readonly setting: Setting,
   ) {}
 
-  async run(command: Command, fault?: Fault): Promise<string | undefined> {
+  async run(command: Command, fault?: Fault): Promise<Outcome> {
     const { product, application } = this;
     if (command.kind === 'prune') product.forgetFiles();
     const running = fault?.kind === 'kill' ? product.startProcess(command) : product.start(command);
-    if (fault === undefined) return running.error;
-    const { kind } = fault;
-    const disarm = this.arm(fault, () => {
-      if (kind === 'fullDisk') application.fillDisks(0);
-      else if (kind !== 'error') running.interrupt();
+    const trap =
+      fault &&
+      this.arm(fault, () => {
+        if (fault.kind === 'fullDisk') application.fillDisks(0);
+        else if (fault.kind !== 'error') running.interrupt();
+      });
+    const isWriting = this.setting.keepsWriting && command.kind !== 'backup';
+    this.platform.onRequest((request) => {
+      if (isWriting && isChanging(request) && application.state() === 'running')
+        application.writeAlong();
+      trap?.onRequest(request);
     });
-    return running.error.finally(disarm);
+    return running.outcome.finally(() => {
+      trap?.disarm();
+      this.platform.onRequest(() => undefined);
+    });
+  }
+
+  advice(): Promise<string[][]> {
+    return this.product.advice();
   }
 
   async start(): Promise<void> {
@@ -66,8 +102,8 @@ class RealWorld implements World {
     if (!(await this.settle())) throw new Error('The user could not start the application.');
   }
 
-  remove(withPlaces: boolean): Promise<void> {
-    return this.platform.remove(withPlaces);
+  remove(removal: Removal): Promise<void> {
+    return this.platform.remove(removal);
   }
 
   write(name: string): Promise<void> {
@@ -85,6 +121,10 @@ class RealWorld implements World {
     return this.platform.restartEngine();
   }
 
+  renameHost(): Promise<void> {
+    return this.platform.renameHost?.() ?? this.platform.restartEngine();
+  }
+
   async observe(): Promise<Observation> {
     const { product, application } = this;
     const backups = await product.backups();
@@ -96,8 +136,8 @@ class RealWorld implements World {
     return { isRunning, backups, unfinished, files: application.files(), ...application.events() };
   }
 
-  /** Calls `strike` at the fault's moment: before a request, or as soon as a place changes. Returns how to end that. */
-  private arm({ kind, from, percent }: Fault, strike: () => void): () => void {
+  /** Calls `strike` at the fault's moment: before a request, or as soon as a place changes. */
+  private arm({ kind, from, percent }: Fault, strike: () => void) {
     const { platform, application } = this;
     // The application's own last write does not count as a change.
     const versioned = () =>
@@ -114,16 +154,13 @@ class RealWorld implements World {
     const timer = setInterval(() => {
       if (isImmediate && hasWritten() && left-- === 0) strike();
     }, 10);
-    platform.onRequest((request) => {
-      const counts = from === 'writing' ? hasWritten() : /^(?!GET|HEAD)|\/exec$/.test(request);
+    const onRequest = (request: string) => {
+      const counts = from === 'writing' ? hasWritten() : isChanging(request);
       if (!counts || left-- !== 0) return;
       strike();
       if (kind === 'kill' || kind === 'error') throw new Error('The request is lost.');
-    });
-    return () => {
-      clearInterval(timer);
-      platform.onRequest(() => undefined);
     };
+    return { onRequest, disarm: () => clearInterval(timer) };
   }
 
   /** @returns whether the application runs */

@@ -16,7 +16,10 @@ export function renamedRecord(record: RestoreRecord, naming: NodeNaming): Restor
     })),
     completed: completed.map(({ id, change }) => ({ id: rename(id), change })),
     ...(progress && {
-      progress: { written: progress.written.map(rename), notStarted: progress.notStarted.map(rename) },
+      progress: {
+        written: progress.written.map(rename),
+        notStarted: progress.notStarted.map(rename),
+      },
     }),
   };
 }

@@ -29,37 +29,45 @@ const PROJECT = {
       ],
     },
   },
-  volumes: { a: {} },
 };
 
 describeSequences('Compose', async () => {
   const program = await ensureCompose(noLog);
-  const { engine, base, list, deleteVolume } = await startDocker();
+  const { engine, base, list, deleteVolume, hostName } = await startDocker();
   const cwd = join(engine.folder, 'app');
   const disk = join(cwd, 'disk');
   const folder = join(disk, 'b');
   await mkdir(cwd);
   await mountDisk(engine.node, disk);
-  await writeFile(join(cwd, 'compose.yaml'), JSON.stringify(PROJECT));
+  /** Stands in for a share: the folder outlasts the volume that is bound to it. */
+  const share = join(disk, 'a');
+  const bound = { driver_opts: { type: 'none', o: 'bind', device: share } };
+  let hasShares = false;
   const env = { PATH: process.env['PATH'], HOME: engine.folder, DOCKER_HOST: engine.host };
-  const deleteFolder = () => runInNode(engine.node, 'rm', '-rf', folder);
+  const deleteFolders = () => runInNode(engine.node, 'rm', '-rf', folder, share);
   return {
     ...base,
     definition: docker,
     disks: [...base.disks, disk],
-    folderOf: (place) => (place === 'a' ? base.folderOf(place) : folder),
-    idOf: (place) => (place === 'a' ? base.idOf(place) : `folder/node1${folder}`),
-    async reset(seed) {
+    folderOf: (place) => (place === 'a' && !hasShares ? base.folderOf(place) : join(disk, place)),
+    // A safety backup has a share without a volume as a folder.
+    idsOf: (place) => [...base.idsOf(place), `folder/${hostName()}${join(disk, place)}`],
+    async reset(seed, setting) {
       const entry = await base.reset(seed);
-      await deleteFolder();
+      await deleteFolders();
+      ({ hasShares } = setting);
+      const project = { ...PROJECT, volumes: { a: hasShares ? bound : {} } };
+      await writeFile(join(cwd, 'compose.yaml'), JSON.stringify(project));
       return entry;
     },
     async start() {
+      if (hasShares) await runInNode(engine.node, 'mkdir', '-p', share);
       await run(program, ['up', '-d'], { cwd, env });
     },
-    async remove(withPlaces) {
+    async remove(removal) {
       await run(program, ['down'], { cwd, env });
-      if (withPlaces) await Promise.all([deleteVolume('a'), deleteFolder()]);
+      if (removal !== 'nothing') await deleteVolume('a');
+      if (removal === 'files') await deleteFolders();
     },
     async isRunning() {
       const filters = {

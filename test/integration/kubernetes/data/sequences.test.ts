@@ -12,6 +12,7 @@ import {
 } from '../../../support/sequences/application';
 import { PLACES } from '../../../support/sequences/files';
 import { describeSequences } from '../../../support/sequences/realWorld';
+import type { Removal } from '../../../support/sequences/world';
 import { startApiRelay } from '../support/apiRelay';
 import { addDisk, claimOf, importRestic } from '../support/disks';
 import { ENCRYPTED, onlyNamespaces } from '../support/kubernetesSite';
@@ -20,6 +21,7 @@ const CORE = '/api/v1/namespaces/app';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/app/deployments';
 const PODS = `${CORE}/pods?labelSelector=app%3Dmain`;
 const CLAIMS = `${CORE}/persistentvolumeclaims`;
+const VOLUMES = '/api/v1/persistentvolumes';
 
 const DEPLOYMENT = {
   metadata: { name: 'main' },
@@ -49,7 +51,7 @@ const DEPLOYMENT = {
 };
 
 interface Item {
-  metadata: { generation?: number; deletionTimestamp?: string };
+  metadata: { name: string; generation?: number; deletionTimestamp?: string };
   spec: { replicas?: number };
   status: { observedGeneration?: number; phase?: string };
 }
@@ -77,15 +79,17 @@ describeSequences('Kubernetes', async () => {
     }
   }
 
-  async function remove(withPlaces: boolean): Promise<void> {
+  async function remove(removal: Removal): Promise<void> {
     await deleteAll(DEPLOYMENTS, '/apis/apps/v1/namespaces/app/replicasets', PODS);
-    if (!withPlaces) return;
-    await deleteAll(
-      '/apis/batch/v1/namespaces/app/jobs',
-      `${CORE}/pods`,
-      CLAIMS,
-      '/api/v1/persistentvolumes',
-    );
+    if (removal === 'nothing') return;
+    await deleteAll('/apis/batch/v1/namespaces/app/jobs', `${CORE}/pods`, CLAIMS);
+    if (removal === 'volumes') {
+      // The disks are retained, and any new claim of their class gets them.
+      for (const { metadata } of await list(VOLUMES))
+        await cluster.request('PATCH', `${VOLUMES}/${metadata.name}`, { spec: { claimRef: null } });
+      return;
+    }
+    await deleteAll(VOLUMES);
     for (const place of PLACES) {
       const path = join(disk, place);
       await runInNode(cluster.node, 'sh', '-ec', 'rm -rf "$0"; mkdir "$0"', path);
@@ -100,10 +104,10 @@ describeSequences('Kubernetes', async () => {
     selector: 'namespace:app',
     changingRequests: 30,
     folderOf: (place) => join(disk, place),
-    idOf: (place) => `volume/app/${place}`,
+    idsOf: (place) => [`volume/app/${place}`],
     remove,
     async reset() {
-      await remove(true);
+      await remove('files');
       await deleteAll(
         `${CORE}/secrets`,
         `${CORE}/configmaps?fieldSelector=metadata.name!%3Dkube-root-ca.crt`,

@@ -23,18 +23,29 @@ interface Service {
   Spec: { Mode: { Replicated: { Replicas: number } } };
 }
 
+interface Node {
+  Description: { Hostname: string };
+  Status: { State: string };
+}
+
 interface Task {
   DesiredState: string;
   Status: { State: string };
 }
 
 describeSequences('a swarm', async () => {
-  const { engine, base, list, deleteVolume } = await startDocker();
+  const { engine, base, list, deleteVolume, hostName } = await startDocker();
   await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
   const ofStack = { label: [STACK] };
   const service = async () => (await list<Service>('/services', ofStack))[0];
   const until = (subject: string, probe: () => Promise<boolean>) =>
     waitFor(subject, async () => (await probe()) || undefined, { timeoutMs: 180_000 });
+  const untilReady = async () => {
+    await until('the node', async () => {
+      const [node] = await list<Node>('/nodes', {});
+      return node?.Status.State === 'ready' && node.Description.Hostname === hostName();
+    });
+  };
   return {
     ...base,
     definition: swarm,
@@ -42,21 +53,17 @@ describeSequences('a swarm', async () => {
       if (await service()) await engine.docker('service', 'scale', '--detach', 'app_main=1');
       else await engine.docker('service', 'create', '--detach', ...SERVICE);
     },
-    async remove(withPlaces) {
+    async remove(removal) {
       if (await service()) await engine.docker('service', 'rm', 'app_main');
       await until(
         'the tasks to end',
         async () => (await list('/containers/json', ofStack)).length === 0,
       );
-      if (withPlaces) await Promise.all(PLACES.map(deleteVolume));
+      // Its volumes are no shares, so they stay unless their files are deleted.
+      if (removal === 'files') await Promise.all(PLACES.map(deleteVolume));
     },
-    async restartEngine() {
-      await base.restartEngine();
-      await until(
-        'the node',
-        async () => (await list<Pick<Task, 'Status'>>('/nodes', {}))[0]?.Status.State === 'ready',
-      );
-    },
+    restartEngine: () => base.restartEngine().then(untilReady),
+    renameHost: () => base.renameHost().then(untilReady),
     async isRunning() {
       const replicas = (await service())?.Spec.Mode.Replicated.Replicas ?? 0;
       const tasks = await list<Task>('/tasks', {});

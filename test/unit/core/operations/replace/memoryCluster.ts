@@ -1,6 +1,6 @@
 import type { DataSite } from '../../../../../src/core/ports';
 import type { RestoreRecord } from '../../../../../src/core/model/restoreRecord';
-import { withWrites, type Files } from '../../../../support/sequences/files';
+import { PLACES, withWrites, type Files } from '../../../../support/sequences/files';
 
 /** Runs the effect of a port's call. A test can fail before or after it. */
 export type Call = <T>(name: string, effect: () => T) => Promise<T>;
@@ -8,25 +8,36 @@ export type Call = <T>(name: string, effect: () => T) => Promise<T>;
 /** An engine with one application and its disk, the records in it, and the runs of one machine. */
 export class MemoryCluster {
   files: Files = {};
+  /** The places that have no volume. A share keeps its files. */
+  readonly missing = new Set<string>(PLACES);
+  /** Changes when the storage of the places is deleted. */
+  storage = 1;
+  host = 'node1';
   capacity = Infinity;
   application: { isRunning: boolean; startsWithEngine: boolean } | undefined;
   readonly starts: Files[] = [];
-  readonly lastWrites: string[] = [];
+  readonly ownWrites: string[] = [];
   readonly records = new Map<string, RestoreRecord>();
   private readonly runs = new Set<string>();
   private lastRun = 0;
 
   start(): void {
+    this.missing.clear();
     if (this.application?.isRunning !== true) this.starts.push({ ...this.files });
     this.application = { isRunning: true, startsWithEngine: true };
   }
 
-  stop(): void {
+  /** The application writes by itself, if it runs. */
+  write(): void {
     if (this.application?.isRunning !== true) return;
-    const name = `s${this.lastWrites.length}`;
+    const name = `s${this.ownWrites.length}`;
     this.files = withWrites(this.files, name);
-    this.lastWrites.push(name);
-    this.application.isRunning = false;
+    this.ownWrites.push(name);
+  }
+
+  stop(): void {
+    this.write();
+    if (this.application) this.application.isRunning = false;
   }
 
   /** Returns the ports of a new process. All earlier processes have ended. */

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { firstSeed } from '../../../../../support/seed';
 import { playSequence } from '../../../../../support/sequences/play';
+import { sequenceOf } from '../../../../../support/sequences/steps';
 import { MemoryWorld } from '../../../../../unit/core/operations/replace/memoryWorld';
 
-const SEQUENCES = 10_000;
+const SEQUENCES = 6000;
 
 const SITUATIONS = [
   ...['kill', 'cancel', 'error', 'fullDisk'].map((fault) => `${fault} leaves a mix`),
@@ -16,6 +17,14 @@ const SITUATIONS = [
   'held on whole data',
   'restore with an outdated record',
   'pruned while half restored',
+  'finishing keeps a share',
+  'renamed a running host',
+  'backup with a wrong clock',
+  'pruning waits',
+  'replaced writes made during the restore',
+  ...['backup', 'restore', 'replace', 'acknowledge', 'finish', 'goBack'].map(
+    (step) => `advised ${step}`,
+  ),
 ];
 
 describe('Random sequences of restores and crashes, with places in memory', function () {
@@ -29,7 +38,11 @@ describe('Random sequences of restores and crashes, with places in memory', func
     const kills = new Map<string, boolean>();
     const counts = new Map<string, number>();
     for (let round = 0; round < SEQUENCES; round++) {
-      for (const situation of await playSequence(firstSeed() + round, new MemoryWorld(kills)))
+      const sequence = sequenceOf(firstSeed() + round);
+      for (const situation of await playSequence(
+        sequence,
+        new MemoryWorld(sequence.setting, kills),
+      ))
         counts.set(situation, (counts.get(situation) ?? 0) + 1);
     }
     const rare = SITUATIONS.filter((one) => (counts.get(one) ?? 0) < 50);

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { docker } from '../../../src/systems/docker/definition';
+import { runInNode } from '../../programs/docker/labNode';
+import { startDocker } from '../../support/sequences/dockerPlatform';
+import { Product } from '../../support/sequences/product';
+
+const VOLUME = 'volume/node1/share';
+
+describe('A restore of a Docker volume on a share that is killed before it has looked at the files', () => {
+  let lab: Awaited<ReturnType<typeof startDocker>>;
+  let product: Product;
+  let files: string;
+  let backup: string;
+  const inShare = (script: string) =>
+    runInNode(lab.engine.node, 'sh', '-ec', `cd "$0"; ${script}`, files);
+  const unfinished = () =>
+    product.operations.unfinished({ cluster: product.cluster }, product.context());
+
+  before(async () => {
+    lab = await startDocker();
+    const { engine, base } = lab;
+    product = await Product.make({ ...base, definition: docker }, await base.reset(1), {});
+    // Like NFS, an overlay has files that outlast the volume, and that only a mount shows.
+    const folderOf = (name: string) => join(engine.dataRoot, name);
+    files = folderOf('upper');
+    await runInNode(engine.node, 'mkdir', files, folderOf('lower'), folderOf('work'));
+    await inShare('echo older > orders');
+    const mount = `o=lowerdir=${folderOf('lower')},upperdir=${files},workdir=${folderOf('work')}`;
+    const options = ['type=overlay', 'device=overlay', mount].map((option) => `--opt=${option}`);
+    await engine.docker('volume', 'create', ...options, 'share');
+    backup = (await product.backUp()).manifest.id;
+  });
+  after(() => Promise.all([lab.base.stop(), product.remove()]));
+
+  async function loseVolumeAndKillRestore(script: string): Promise<void> {
+    await lab.engine.docker('volume', 'rm', 'share');
+    await inShare(script);
+    const choices = ['--only', VOLUME, '--accept', 'mountedElsewhere'];
+    const { child, result } = product.cli.start(['restore', backup, ...choices, '--yes']);
+    let createdVolumes = 0;
+    lab.base.onRequest((request) => {
+      // The first is the record.
+      if (createdVolumes >= 2) {
+        child.kill('SIGKILL');
+        throw new Error('The request is lost.');
+      }
+      if (request.endsWith('/volumes/create')) createdVolumes++;
+    });
+    const { code, out, err } = await result;
+    lab.base.onRequest(() => undefined);
+    assert.equal(code, null, out + err);
+    assert.match(await lab.engine.docker('volume', 'ls'), /\bshare$/m);
+    assert.deepEqual(
+      (await unfinished()).map(({ halfRestored, unseen }) => ({ halfRestored, unseen })),
+      [{ halfRestored: [], unseen: [VOLUME] }],
+    );
+  }
+
+  it('keeps its newer files when it is finished', async () => {
+    await loseVolumeAndKillRestore('echo newer > orders');
+    const { out, err } = await product.cli.run(['repair', 'prod', '--finish', '--yes']);
+    assert.match(out + err, /were\s+kept/);
+    assert.equal(await inShare('cat orders'), 'newer\n');
+    assert.deepEqual(await unfinished(), []);
+  });
+
+  it('fills it when it is finished, if it is empty', async () => {
+    await loseVolumeAndKillRestore('rm orders');
+    const { code, out, err } = await product.cli.run(['repair', 'prod', '--finish', '--yes']);
+    assert.equal(code, 0, out + err);
+    assert.equal(await inShare('cat orders'), 'older\n');
+    assert.deepEqual(await unfinished(), []);
+  });
+});
