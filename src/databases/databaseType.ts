@@ -41,6 +41,8 @@ export interface DatabaseType {
    * - `check` runs the vendor's check of all data.
    * - `query` runs `$text` in `$database`, and prints the plain result. `client` becomes the interactive client.
    * - `copy` replaces the database `$target` with `$database` of the server in `$source_run`, which it may change.
+   *   It says `problem` if a part did not come back.
+   * - `dump_files`, with `canDumpFiles`, prints the dump of the stopped server in `$source_data`, and does not change its files.
    * - `stop` ends the server, with all data on the disk.
    */
   script: string;
@@ -58,10 +60,14 @@ export interface DatabaseType {
   hasExactLock?: true;
   /** Its dump is a copy of its own files, so it is exact, and the files need not be read. */
   dumpsOwnFiles?: true;
+  /** A safety backup can dump its stopped files, so that the restore of one database can be reverted. */
+  canDumpFiles?: true;
   /** Its databases are drained as a matter of course. */
   isVolatile?: true;
   /** Whether it confirms writes that are only in its memory. A pause does not save those. Its script has `save_folder`. */
   hasUnsavedData?(settings: Readonly<Record<string, string>>): boolean;
+  /** Returns a sentence if a database of a stopped server can't have this name. */
+  nameProblem?(name: string, settings: Readonly<Record<string, string>>): string | undefined;
   /** Finds logins and settings in the container's command. `login` gets them in `$hints`, separated by tabs, never as arguments. */
   hintsIn?(command: readonly string[]): string[];
   /** For a database without a server, instead of `processes`: looks for its files among those that processes have open. */

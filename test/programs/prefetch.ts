@@ -2,6 +2,7 @@
  * `node prefetch.js editor|servers` installs programs before the tests start. Otherwise several test processes would
  * download the same program at once, and each would read the package lists of Debian and conda-forge again.
  */
+import { ensureCompiler } from '../mocks/redis/modules';
 import { ensureUcpPrograms } from '../mocks/ucp/image';
 import { ensureConsul } from './consul/binary';
 import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
@@ -50,6 +51,7 @@ const fromDebian: Install[] = [
   ensurePromtool,
   ensureSqlite,
   ensureUcpPrograms,
+  ensureCompiler,
   () => ensureShellCheck(),
   () => ensureNewerGpg(log),
   () => ensureWindowsNode(log),

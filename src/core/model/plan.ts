@@ -176,6 +176,8 @@ export interface PlannedChange {
   renamesGroup?: boolean;
   /** What can revert it, if `kind` does not decide that. `nothing`: its previous state is not worth returning to. */
   revertedBy?: 'undo' | 'restore' | 'nothing';
+  /** For one database of a stopped server: its path in the safety backup, if it can go back alone. */
+  savedAs?: string;
   /** Set for a table or a database that is loaded into a running server. */
   rows?: RowChanges;
   /** The bytes to be written, if the object has content. */

@@ -37,6 +37,8 @@ export interface Place {
   isUnseen?: boolean | undefined;
   /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */
   savedAs?: string | undefined;
+  /** Set if only one database in it is written, which can go back alone from this path in the safety backup. */
+  savedDatabase?: { path: string; dump: StoppedDump };
   /** Names what will use it, for programs that do not exist yet. Places that share a name or a user belong together. */
   applications?: string[] | undefined;
   space?: Space | Unknown | undefined;
@@ -44,6 +46,15 @@ export interface Place {
   letsUsersRun?: boolean | undefined;
   /** Set if a running program writes it, so that nothing is stopped for it. See `Mark.storedIn`. */
   live?: { storedIn: string[] };
+}
+
+/** The dump of a stopped database server, which a safety backup stores beside the server's files. */
+export interface StoppedDump {
+  id: string;
+  /** What the cluster type's format records about it. Its `contents` are complete after `read`. */
+  record(): unknown;
+  /** Call it after the stop. */
+  read(context: RunContext): AsyncIterable<Buffer>;
 }
 
 /** The data that a plan writes. */
@@ -111,6 +122,8 @@ export type AskPrograms = (answered: ReadonlySet<string>) => Promise<ProgramAnsw
 export interface Standstill {
   /** The places that the backup must contain, also if the configuration excludes them. */
   places: readonly string[];
+  /** The backup fails without any of them. */
+  dumps?: readonly StoppedDump[];
   /** Stops the programs. What the backup stores of a place must be read after this. It can be called repeatedly. */
   begin(): Promise<void>;
 }

@@ -3,8 +3,9 @@ import { posix } from 'node:path';
 import type { RestoreChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
 import { info } from '../../core/model/planLines';
-import type { Place } from '../../core/ports';
+import type { Place, StoppedDump } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
+import { databaseTypeOf } from '../engines/types';
 import { isOtherMajorVersion } from '../files/dataFiles';
 import { wantsDumpInstead } from './dumpInstead';
 import { type StoredDatabase, isLogOf } from '../record';
@@ -40,6 +41,16 @@ export function chooseStreams<Load extends Stream>(
   ];
 }
 
+/** Returns a sentence if one of these single databases can't have its name on the target. */
+export function targetNameProblem(
+  server: StoredDatabase,
+  singles: readonly { target: string }[] = [],
+): string | undefined {
+  return singles
+    .map(({ target }) => databaseTypeOf(server).nameProblem?.(target, server.settings))
+    .find((problem) => problem !== undefined);
+}
+
 /** Says what a load does to an existing server. @param target the name that a single database gets */
 export function loadReason(place: string, target: string | undefined): string {
   return target === undefined
@@ -53,6 +64,7 @@ export function placeOfLoad(
   change: string,
   dumpName: string,
   target: string | undefined,
+  stoppedDump: StoppedDump | undefined,
 ): Place {
   return {
     id: place,
@@ -61,6 +73,9 @@ export function placeOfLoad(
     isReplaced: true,
     savedAs: place,
     ...(target !== undefined && { letsUsersRun: true }),
+    ...(stoppedDump && {
+      savedDatabase: { path: `${stoppedDump.id}/${target ?? ''}`, dump: stoppedDump },
+    }),
   };
 }
 

@@ -4,7 +4,7 @@ import { listText } from '../../text/figures';
 import { databaseErrors } from '../errors';
 import { assertInputArrives } from './countedInput';
 import { dumpInsteadHint } from './dumpInstead';
-import { LENIENT_HINT } from './loadLine';
+import { ignoredErrorsProblem, LENIENT_HINT } from './loadLine';
 import { isLog, type Server } from '../record';
 import type { DumpStream } from '../serverConnection';
 import { TemporaryServer, type TemporaryContainer } from './temporaryServer';
@@ -29,19 +29,17 @@ export interface DatabaseRestore {
 /**
  * Writes a dump into the data folder of a stopped server. Call it only through the procedure that replaces data.
  *
- * @returns the errors that were ignored
+ * @returns sentences about what did not come back
  * @throws `database.*`
  */
 export async function restoreDatabase(
   container: TemporaryContainer,
   { server, dump, within, only, isLenient, fallback, beforeWriting }: DatabaseRestore,
   { signal }: Pick<RunContext, 'signal'>,
-): Promise<string> {
+): Promise<string[]> {
   const real = await TemporaryServer.in(container, server, { within }, signal);
   // Only the vendor's programs can take one database out of a dump, so all of it is loaded next to the real files.
-  const scratch = { within: SCRATCH_MOUNT, folder: `${SCRATCH_MOUNT}/data` };
-  const owned = { ...server, ...real.owner };
-  const loaded = only ? await TemporaryServer.in(container, owned, scratch, signal) : real;
+  const loaded = only ? await scratchServerBeside(real, container, server, signal) : real;
   const lacking = isLog(server) ? [] : await real.checkImage(within);
   const lacks = lacking.length === 0 ? '' : `The image lacks ${listText(lacking)}.`;
   if (lacks !== '' && !isLenient) {
@@ -65,13 +63,26 @@ export async function restoreDatabase(
     await beforeWriting?.();
     await real.start();
   }
+  const problems = [ignoredErrorsProblem(ignored + lacks) ?? []].flat();
   try {
-    for (const { database, target } of only ?? []) await real.copyFrom(loaded, database, target);
+    for (const { database, target } of only ?? [])
+      problems.push(...(await real.copyFrom(loaded, database, target)));
   } catch (error) {
     // The other databases are used again, so their files must not be those of a crash.
     await real.stop().catch(() => undefined);
     throw error;
   }
   await real.stop();
-  return ignored + lacks;
+  return problems;
+}
+
+/** Prepares a second server in `SCRATCH_MOUNT`, with the same user. */
+export function scratchServerBeside(
+  real: TemporaryServer,
+  container: TemporaryContainer,
+  server: Server,
+  signal: AbortSignal,
+): Promise<TemporaryServer> {
+  const scratch = { within: SCRATCH_MOUNT, folder: `${SCRATCH_MOUNT}/data` };
+  return TemporaryServer.in(container, { ...server, ...real.owner }, scratch, signal);
 }

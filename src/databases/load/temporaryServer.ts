@@ -195,10 +195,20 @@ export class TemporaryServer {
     return this.#command('client', { database });
   }
 
-  /** Replaces one database with that of another server in the same container. */
-  async copyFrom(source: TemporaryServer, database: string, target: string): Promise<void> {
+  /**
+   * Replaces one database with that of another server in the same container.
+   *
+   * @returns sentences about what did not come back
+   */
+  async copyFrom(source: TemporaryServer, database: string, target: string): Promise<string[]> {
     const variables = { database, target, source_run: source.paths.run };
-    await this.#run(`did not load ${database}`, 'copy', variables);
+    const { output } = await this.#run(`did not load ${database}`, 'copy', variables);
+    return new Said(output).all('problem');
+  }
+
+  /** Dumps a stopped server in the same container. This server's folder must be empty. */
+  dumpFilesOf(source: TemporaryServer): AsyncIterable<Buffer> {
+    return this.connection.run('dump_files', { source_data: source.paths.data });
   }
 
   async stop(): Promise<void> {

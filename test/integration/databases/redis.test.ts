@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { DatabaseMachine } from './support/databaseMachine';
 import { redisServer } from './support/redis';
-import { lossTrial, sheetTrial, useBusyServer } from './support/serverTrials';
+import { onlyDatabase, SearchRedis } from './support/searchRedis';
+import { DB, lossTrial, sheetTrial, useBusyServer } from './support/serverTrials';
 
 describe('A busy Redis with the append-only log and a password in its command', () => {
   const server = redisServer('redis');
@@ -14,6 +15,40 @@ describe('A busy Redis without CONFIG, whose file has another name', () => {
   const service = `command: [--rename-command, CONFIG, '', --dbfilename, own.rdb, --requirepass, a s3cret]`;
   const server = { ...redisServer('redis'), service };
   lossTrial(server, useBusyServer(server));
+});
+
+describe('One database of a Redis with a mock of the search module', () => {
+  const FUNCTION = `function load "#!lua name=own\\nredis.register_function('seven', function() return 7 end)"`;
+  let redis: SearchRedis;
+  before(async () => (redis = await SearchRedis.start('no')));
+  after(() => redis.at.remove());
+
+  it('is restored and goes back with its last write, and all else stays', async () => {
+    const { at } = redis;
+    await redis.ask(0, 'ft.create products', 'set lamp saved');
+    await redis.ask(1, 'set session saved');
+    const backup = await at.backUp();
+    await redis.ask(0, 'ft.create orders', FUNCTION, 'set lamp newer');
+    await redis.ask(1, 'set session newer');
+    const others = () => redis.ask(0, 'ft._list', 'fcall seven 0', 'get lamp');
+    const client = `REDISCLI_AUTH='a s3cret' redis-cli -n 1`;
+    const writer = `while ${client} incr visits >>/acknowledged; do sleep 0.05; done`;
+    await at.machine.engine.docker('exec', '-d', DB, 'sh', '-c', writer);
+    await at.until(DB, 'grep . /acknowledged');
+
+    const printed = await at.restore(backup, ...onlyDatabase(1));
+    assert.deepEqual(await redis.ask(1, 'get session', 'dbsize'), ['saved', '1']);
+    assert.deepEqual(await others(), ['products', 'orders', '7', 'newer']);
+    assert.doesNotMatch(printed, /noSingleRevert/);
+
+    await redis.ask(0, 'set lamp newest');
+    await redis.goBack(printed);
+    const acknowledged = await at.exec(DB, `grep '^[0-9]' /acknowledged | tail -n 1`);
+    const [session, visits] = await redis.ask(1, 'get session', 'get visits');
+    assert.equal(session, 'newer');
+    assert.ok(Number(visits) >= Number(acknowledged), `${visits} of ${acknowledged}`);
+    assert.deepEqual(await others(), ['products', 'orders', '7', 'newest']);
+  });
 });
 
 describe('A Redis without a volume, before its first save', () => {

@@ -90,10 +90,11 @@ async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
     });
   }
   const saved = places.flatMap(({ savedAs }) => savedAs ?? []);
+  const dumps = [...new Set(places.flatMap(({ savedDatabase }) => savedDatabase?.dump ?? []))];
   let holding: Promise<void> | undefined;
   const begin = () => (holding ??= run.hold(users));
   try {
-    run.safetyBackup = await save(isAllLive ? undefined : { places: saved, begin });
+    run.safetyBackup = await save(isAllLive ? undefined : { places: saved, dumps, begin });
   } finally {
     // A cancelled backup can end while the users are being stopped, and they can be released only after that.
     await holding?.catch(() => undefined);

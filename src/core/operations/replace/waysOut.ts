@@ -63,7 +63,9 @@ export function waysOutOf(
   const remaining = isSuperseded ? [] : earlier.finish.map((way) => without(way, changesOf(own)));
   // This safety backup has a mix of what was marked before, so those places go back to the earlier one.
   const marked = new Set(earlier.marks.map(({ id }) => id));
-  const saved = places.flatMap(({ id, savedAs }) => (marked.has(id) ? [] : (savedAs ?? [])));
+  const saved = places.flatMap(({ id, savedAs, savedDatabase }) =>
+    marked.has(id) ? [] : (savedDatabase?.path ?? savedAs ?? []),
+  );
   const choices: RestoreChoices = {
     only: [...saved.map(selectorOfId), ...objects],
     except: [...marked],

@@ -8,8 +8,9 @@ import type { ClusterDependencies } from '../../ports';
 import { inventoryReasons } from '../../protection/protection';
 import { UNDUMPED } from '../../protection/reasons';
 import { isActiveChange } from '../../model/restoreChoices';
+import { savedDatabasesOf } from './revert';
 
-/** A safety backup has a stopped server's files and no dump, so its databases come back only together. */
+/** A safety backup has a stopped server's files, with which its databases come back only together. */
 export function wholeServerLines(
   changes: readonly PlannedChange[],
   counted: RestorePlan['countedRows'],
@@ -22,6 +23,7 @@ export function wholeServerLines(
     .filter((names) => names.length > 1);
   return applicableLines(
     replaced.some(isSingleDatabase) &&
+      savedDatabasesOf(replaced) === undefined &&
       warning(
         'database.noSingleRevert',
         "A safety backup can't bring back this database alone",

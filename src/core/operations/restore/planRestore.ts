@@ -36,6 +36,7 @@ import {
   countReplacedRows,
   replacedDatabases,
   withNewDatabases,
+  withSavedPaths,
   withoutFalseConflicts,
 } from './plannedDatabases';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
@@ -334,7 +335,7 @@ async function planBySystem(
   const earlier = hasSameAnswers ? earlierRows : undefined;
   const countedRows = await countReplacedRows(deps, planned, earlier, context);
   const changes = withoutFalseConflicts(
-    withNewDatabases(plan.changes, countedRows),
+    withNewDatabases(withSavedPaths(plan.changes, plan.data?.places), countedRows),
     content,
     countedRows,
   );

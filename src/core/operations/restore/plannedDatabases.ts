@@ -9,6 +9,7 @@ import {
 } from '../../model/plan';
 import type {
   ClusterDependencies,
+  Place,
   RunContext,
   ServerTables,
   SnapshotReport,
@@ -151,6 +152,18 @@ export function withNewDatabases(
     if (names.some((name) => name.toLowerCase() === target.toLowerCase())) return change;
     const reason = `It becomes the new database ${target} in ${server.place}. The others stay.`;
     return { ...change, action: 'create', destructive: false, reason };
+  });
+}
+
+/** Adds `savedAs` to the changes whose databases can go back alone. */
+export function withSavedPaths(
+  changes: readonly PlannedChange[],
+  places: readonly Place[] = [],
+): PlannedChange[] {
+  const paths = new Map(places.map(({ change, savedDatabase }) => [change, savedDatabase?.path]));
+  return changes.map((change) => {
+    const savedAs = paths.get(change.id);
+    return savedAs === undefined ? change : { ...change, savedAs };
   });
 }
 

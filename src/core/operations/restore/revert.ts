@@ -4,7 +4,12 @@ import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model/mod
 import { isHostedPlan } from '../../model/plan';
 import type { AnyRestorePlan, PlannedChange } from '../../model/plan';
 import type { Capabilities, Place } from '../../ports';
-import { destructiveLines, isActiveChange, selectorOf } from '../../model/restoreChoices';
+import {
+  destructiveLines,
+  isActiveChange,
+  selectorOf,
+  selectorOfId,
+} from '../../model/restoreChoices';
 
 /** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
 export type Revert = { safetyBackup: string; stays: string[] } & (
@@ -46,8 +51,13 @@ export function revertOf(
     const stays = created.map(({ id, target }) => target ?? id);
     return { by: 'restore', safetyBackup, stays, choices: ALL_SAVED_TABLES };
   }
-  if (updated.length > 0 && written.some(isSingleDatabase))
-    return "A single database can't be reverted: restoring the safety backup rewinds all databases of its server.";
+  if (updated.length > 0 && written.some(isSingleDatabase)) {
+    const only = savedDatabasesOf(updated)?.map(selectorOfId);
+    if (only === undefined)
+      return "A single database can't be reverted: restoring the safety backup rewinds all databases of its server.";
+    const stays = created.map(writtenId);
+    return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace', only } };
+  }
   const canUndo = ({ kind, revertedBy }: PlannedChange) =>
     undo !== undefined &&
     (revertedBy ? revertedBy === 'undo' : (undo.changeKinds ?? undo.kinds).includes(kind));
@@ -65,6 +75,12 @@ export function revertOf(
   const only = updated.map((change) => selectorOf({ ...change, id: writtenId(change) }));
   const choices = { conflict: 'replace', ...(!hasOthers && { only }) } as const;
   return { by: 'restore', safetyBackup, stays: created.map(writtenId), choices };
+}
+
+/** Returns the paths in the safety backup, if all these changes replace databases that can go back alone. */
+export function savedDatabasesOf(changes: readonly PlannedChange[]): string[] | undefined {
+  const paths = changes.flatMap(({ savedAs }) => savedAs ?? []);
+  return paths.length === changes.length ? paths : undefined;
 }
 
 /** Selects the objects that these changes overwrite, except for places and the files in them. */

@@ -4,10 +4,10 @@
 # The dump is the server's own RDB file, saved for this backup. "redis-cli --rdb" would wait for further replicas, and
 # the server would end it if the backup is slow to read.
 
-# From redis.ts: "redis" or "valkey", and the file next to this one.
-: "${flavor:?}" "${copy_keys_lua:?}"
+# From redis.ts: "redis" or "valkey", and the files next to this one.
+: "${flavor:?}" "${copy_keys_lua:?}" "${count_rules_lua:?}" "${delete_keys_lua:?}"
 # Each call sets those that it needs.
-: "${pid=}" "${as=}" "${hints=}" "${run=}" "${text=}" "${database=}" "${target=}" "${source_run=}"
+: "${pid=}" "${as=}" "${hints=}" "${run=}" "${text=}" "${database=}" "${target=}" "${source_run=}" "${source_data=}"
 : "${setting_appendonly=}" "${setting_databases=}" "${setting_modules=}" "${setting_arguments=}" "${is_final=}" "${lenient=}"
 # From serverFunctions.sh.
 : "${newline:?}" "${server=}"
@@ -154,6 +154,7 @@ run_server() {
 create() { :; }
 # The log may have been turned on since the backup.
 start() {
+  set --
   for log in "$data/${setting_logs:-appendonlydir}"/* "$data/${setting_log:-appendonly.aof}"; do
     [ -e "$log" ] || continue
     # shellcheck disable=SC3013 # dash and BusyBox have -nt.
@@ -191,11 +192,44 @@ query() {
 client() { exec "$flavor-cli" -s "$run/socket" -n "${database:-0}"; }
 copy() {
   enter
-  [ "$(cli select "$target")" = OK ] || fail "The name of a database is a number below $setting_databases."
-  [ "$(cli -n "$target" flushdb)" = OK ] || fail "The database $target can't be emptied."
+  # After a failed SELECT, the client would use database 0.
+  [ "$(cli select "$target")" = OK ] || fail "There is no database $target."
+  answer=$(cli -n "$target" eval "$delete_keys_lua" 0)
+  [ "$answer" = deleted ] || fail "The database $target can't be emptied: $answer"
+  present=$newline$(indexes_of "$target")$newline
   address=$source_run/socket
   answer=$(cli -n "$database" eval "$copy_keys_lua" 0 "$(cat "$run/port")" "$target")
   [ "$answer" = copied ] || fail "$answer"
+  say_lost_rules
+  [ "$database" != "$target" ] || say_missing_indexes
+}
+say_lost_rules() {
+  cli command info ts.info | grep -q . || return 0
+  count=$(cli -n "$database" eval "$count_rules_lua" 0)
+  [ "$count" = 0 ] ||
+    say problem "Time series have lost their compaction rules: $count. Create the rules with TS.CREATERULE, or restore the whole dump."
+}
+# Names the indexes that are not in $present. No documented command copies an index.
+say_missing_indexes() {
+  missing=$(indexes_of "$database" | while IFS= read -r name; do
+    case $present in (*"$newline$name$newline"*) ;; (*) printf '%s, ' "$name" ;; esac
+  done)
+  [ -z "$missing" ] ||
+    say problem "The server lacks these search indexes of the backup: ${missing%, }. Create them with FT.CREATE, or restore the whole dump."
+}
+# Redis has indexes only in database 0, but lists them in every database.
+indexes_of() {
+  if [ "$flavor" = valkey ] || [ "$1" = 0 ]; then cli -n "$1" ft._list | grep -v -e '^ERR ' -e '^$'; fi
+}
+# A server changes the files that it starts on, so it gets a copy. Their times tell "start" which of them to use.
+dump_files() {
+  for name in "$setting_rdb" "${setting_log:-appendonly.aof}" "${setting_logs:-appendonlydir}"; do
+    [ ! -e "$source_data/$name" ] || cp -RLp "$source_data/$name" "$data" || return
+  done
+  start
+  [ "$(cli save)" = OK ] || fail_with_log
+  end_server
+  cat "$data/$setting_rdb"
 }
 # A running server writes its log itself, so that the other databases are on the disk at every moment.
 stop() {

@@ -2,6 +2,8 @@ import { shellScript, withoutComments } from '../../../text/script';
 import type { DatabaseType } from '../../databaseType';
 import { redisScanner } from './redisScanner';
 import copyKeys from './copyKeys.lua';
+import countRules from './countRules.lua';
+import deleteKeys from './deleteKeys.lua';
 import functions from './redis.sh';
 import serverFunctions from '../../scripts/serverFunctions.sh';
 
@@ -20,6 +22,12 @@ function hintsIn(command: readonly string[]): string[] {
 
 function hasUnsavedData(settings: Readonly<Record<string, string>>): boolean {
   return settings['appendonly'] !== 'yes';
+}
+
+function nameProblem(name: string, settings: Readonly<Record<string, string>>) {
+  const count = settings['databases'] ?? '16';
+  if (/^(0|[1-9]\d*)$/.test(name) && Number(name) < Number(count)) return undefined;
+  return `The name of a database is a number below ${count}. Choose such a name.`;
 }
 
 function loginsIn(command: readonly string[]): string[] {
@@ -42,10 +50,20 @@ function loginsIn(command: readonly string[]): string[] {
 }
 
 function typeOf(id: string, title: string, processes: string[]): DatabaseType {
-  const variables = { flavor: id, copy_keys_lua: withoutComments(copyKeys, '--') };
+  const variables = {
+    flavor: id,
+    copy_keys_lua: withoutComments(copyKeys, '--'),
+    count_rules_lua: withoutComments(countRules, '--'),
+    delete_keys_lua: withoutComments(deleteKeys, '--'),
+  };
   const script = shellScript([serverFunctions, functions], variables);
-  const traits = { dumpsOwnFiles: true, isVolatile: true, hasUnsavedData } as const;
-  return { id, title, processes, script, hintsIn, scanner: redisScanner, ...traits };
+  const traits = {
+    dumpsOwnFiles: true,
+    canDumpFiles: true,
+    isVolatile: true,
+    hasUnsavedData,
+  } as const;
+  return { id, title, processes, script, hintsIn, nameProblem, scanner: redisScanner, ...traits };
 }
 
 export const redis = typeOf('redis', 'Redis', ['redis-server']);

@@ -167,8 +167,9 @@ export async function planBackup(
   // A safety backup reads the files after a stop, and a comparison runs no command.
   const searched = request.purpose ? [] : found.groups.flatMap((group) => group.volumes);
   const places = { contents: searched, isPaused: mode === 'consistent' };
+  const stoppedDumps = request.standstill?.dumps ?? [];
   const serviceParts = await planServiceParts(
-    { ...scoped, fileValues: files.secrets, places },
+    { ...scoped, fileValues: files.secrets, places, stoppedDumps },
     context,
   );
   const mayShare = searched.length > 0 && Math.max(engines.size, cluster.nodes.size) > 1;
@@ -218,7 +219,7 @@ export async function planBackup(
   if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
   const { dumps, servers, images } = serviceParts;
-  const databases = servers.length > 0;
+  const databases = servers.length + stoppedDumps.length > 0;
   const largeImages = images.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_IMAGES_BYTES;
   const dataCount =
     read.size +

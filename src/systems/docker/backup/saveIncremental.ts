@@ -14,7 +14,7 @@ import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan
 import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
 import type { SqlitePause } from '../data/pause/sqlitePause';
 import { imageId, sharesImages } from '../archive/layout';
-import { imageTar } from './serviceParts';
+import { imageTar, recordOfStopped } from './serviceParts';
 
 interface DataBackup {
   plan: BackupPlan;
@@ -47,7 +47,7 @@ export async function saveData(
     return repository;
   };
   const { serviceParts, engines, manifest } = backup.plan;
-  const { dumps, servers, images, tasks } = serviceParts;
+  const { dumps, servers, stoppedDumps, images, tasks } = serviceParts;
   // Only the engine has a command's output and an image's tar, so these pass through this machine.
   const saveStream = async (
     id: string,
@@ -90,6 +90,16 @@ export async function saveData(
     store,
     context,
   );
+  for (const dump of stoppedDumps) {
+    await backup.stopPrograms?.();
+    await saveStream(
+      dump.id,
+      () => [recordOfStopped(dump).node, dump.read(context)],
+      (error) => {
+        throw error;
+      },
+    );
+  }
   for (const image of sharesImages(manifest) ? images : [])
     await saveStream(imageId(image.name), () => [
       image.nodes[0] ?? '',

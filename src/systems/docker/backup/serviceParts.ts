@@ -1,7 +1,9 @@
+import * as z from 'zod';
+import { dumpContentsSchema, storedDatabaseSchema } from '../../../databases/record';
 import type { DatabaseStream, ServerBackup } from '../../../databases/backup/serverBackup';
 import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
-import type { RunContext } from '../../../core/ports';
+import type { RunContext, StoppedDump } from '../../../core/ports';
 import type { ReachedEngines } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter, ContentWriter } from '../archive/archiveWriter';
@@ -43,6 +45,8 @@ export interface ServiceParts {
   /** The user's own. */
   dumps: readonly DumpCommand[];
   servers: readonly DockerServer[];
+  /** Those of a safety backup. */
+  stoppedDumps: readonly StoppedDump[];
   /** Whether the part `dumps` was requested. */
   wantsDumps: boolean;
   images: readonly LocalImage[];
@@ -74,11 +78,22 @@ interface Scope {
   fileValues: ReadonlyMap<string, Buffer>;
   /** The volumes and folders in which databases are looked for, and whether their files are read in a pause. */
   places: { contents: readonly Definition[]; isPaused: boolean };
+  stoppedDumps: readonly StoppedDump[];
 }
 
 /** Finds the secrets, dumps and images to back up. Secret values are small and are read now. The rest is read later. */
 export async function planServiceParts(
-  { parts, definitions, all, reached, engines, connections, fileValues, places }: Scope,
+  {
+    parts,
+    definitions,
+    all,
+    reached,
+    engines,
+    connections,
+    fileValues,
+    places,
+    stoppedDumps,
+  }: Scope,
   context: RunContext,
 ): Promise<ServiceParts> {
   const secrets = definitions.filter((one) => one.kind === 'secret' && !isMountedFile(one));
@@ -123,13 +138,14 @@ export async function planServiceParts(
     unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
     tasks,
     servers,
+    stoppedDumps,
     unasked,
     saveFolders,
     unmappedAt: search.unmappedAt,
     misnamed: misnamedDumps(labelled),
     manifest: {
       ...(values.size > 0 && { secrets: [...values.keys()] }),
-      ...dumpEntries(dumps, servers),
+      ...dumpEntries(dumps, servers, stoppedDumps),
       ...(images.length > 0 && {
         images: images.map(imageEntry),
       }),
@@ -177,7 +193,23 @@ export async function writeImages(
   return failed;
 }
 
-function dumpEntries(own: readonly DumpCommand[], servers: readonly DockerServer[]) {
+const stoppedDumpSchema = z.object({
+  service: z.string(),
+  name: z.string(),
+  node: z.string(),
+  database: storedDatabaseSchema,
+  contents: dumpContentsSchema,
+});
+
+export function recordOfStopped(dump: StoppedDump) {
+  return stoppedDumpSchema.parse(dump.record());
+}
+
+function dumpEntries(
+  own: readonly DumpCommand[],
+  servers: readonly DockerServer[],
+  stopped: readonly StoppedDump[],
+) {
   const named = (service: string, name: string) => ({
     id: dumpId(service, name),
     service,
@@ -196,6 +228,9 @@ function dumpEntries(own: readonly DumpCommand[], servers: readonly DockerServer
   const dumps = [
     ...own.map(({ service, name, load }) => ({ ...named(service, name), ...defined({ load }) })),
     ...entriesOf(({ dump }) => (dump ? [dump] : [])),
+    ...stopped
+      .map(recordOfStopped)
+      .map(({ service, name, database }) => ({ ...named(service, name), database })),
   ];
   const logs = entriesOf((backup) => backup.supplements);
   const undumped = entriesOf(({ dump, canStartAlone, database }) =>

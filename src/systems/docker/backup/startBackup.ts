@@ -6,7 +6,7 @@ import {
   rewordError,
   hasCode,
 } from '../../../core/errors';
-import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
+import type { BackupRequest, BackupSource, RunContext, StoppedDump } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { addDatabases } from '../../../databases/backup/databaseAmounts';
 import {
@@ -30,6 +30,7 @@ import { writeContents } from './writeContents';
 import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
 import { DatabaseWatch } from './databaseWatch';
 import { inventoryOf } from './inventory';
+import { recordOfStopped } from './serviceParts';
 
 /**
  * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
@@ -111,7 +112,7 @@ function streamBackup(
   const { stream, checker, done, uncompressedBytes } = streamArchive(
     context,
     async (archive, run) => {
-      const { dumps, images, secrets } = plan.serviceParts;
+      const { dumps, images, secrets, stoppedDumps } = plan.serviceParts;
       const stop =
         standstill && needsStop
           ? {
@@ -144,7 +145,10 @@ function streamBackup(
       const { missing, warnings } = streamFailures(outcomes);
       for (const [id, { message }] of missing) lose(id, message);
       notes.push(...warnings);
-      await archive.finish(context.clock.now(), summarizeDatabases(outcomes, incomplete));
+      await archive.finish(
+        context.clock.now(),
+        summarizeDatabases(outcomes, stoppedDumps, incomplete),
+      );
     },
     new WalkableSwarmChecker(),
   );
@@ -183,17 +187,19 @@ function streamBackup(
 
 function summarizeDatabases(
   outcomes: readonly ServerOutcome[],
+  stoppedDumps: readonly StoppedDump[],
   incomplete: readonly string[],
 ): DatabaseSummary {
-  if (outcomes.length === 0) return {};
+  if (outcomes.length + stoppedDumps.length === 0) return {};
   const tables = outcomes.flatMap(({ server: { id, dump } }) =>
     dump?.contents && dump.isStored ? [[id, dump.contents] as const] : [],
   );
+  const stopped = stoppedDumps.map((dump) => [dump.id, recordOfStopped(dump).contents] as const);
   const unneeded = outcomes
     .flatMap(({ server }) => server.streams)
     .flatMap(({ id, isStored }) => (isStored || incomplete.includes(id) ? [] : id));
   return {
-    databases: Object.fromEntries(tables),
+    databases: Object.fromEntries([...tables, ...stopped]),
     loads: loadedIds(outcomes),
     ...(unneeded.length > 0 && { unneeded }),
   };

@@ -113,7 +113,7 @@ function leaveOut({ reader, note }: Writing, id: string, error: Error): void {
 async function copyToArchive(writing: Writing, context: RunContext): Promise<void> {
   const { connections, plan, archive, reader, stop } = writing;
   const { groups, staged, engineOf } = plan;
-  const { dumps, servers, tasks } = plan.serviceParts;
+  const { dumps, servers, stoppedDumps, tasks } = plan.serviceParts;
   if (stop !== undefined) {
     await reader.prepare(
       groups.flatMap(({ volumes }) => volumes),
@@ -123,6 +123,13 @@ async function copyToArchive(writing: Writing, context: RunContext): Promise<voi
     await stop.writeHead();
   }
   const streams = new ArchiveStreams(archive, plan.manifest, connections.openTempFile, context);
+  for (const dump of stoppedDumps)
+    streams.add(dump.id, {
+      read: () => dump.read(context),
+      fail: (error) => {
+        throw error;
+      },
+    });
   const store: DataStore = {
     storeOwnDumps() {
       for (const dump of dumps)

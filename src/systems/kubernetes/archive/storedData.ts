@@ -34,7 +34,7 @@ const dumpSchema = z.object({
 });
 
 /** The dump of a server that the backup has found by itself. */
-const databaseDumpSchema = dumpSchema.extend({
+export const databaseDumpSchema = dumpSchema.extend({
   database: storedDatabaseSchema,
   pod: serverPodSchema,
   contents: dumpContentsSchema,

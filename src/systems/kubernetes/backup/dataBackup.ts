@@ -7,6 +7,7 @@ import type {
   SavedSnapshot,
   SaveStop,
   Standstill,
+  StoppedDump,
 } from '../../../core/ports';
 import { afterAll } from '../../../core/util/afterAll';
 import { asError } from '../../../core/util/catchErrors';
@@ -31,7 +32,7 @@ import type { DataRun } from '../data/dataRun';
 import { afterOtherHelpers, exceedsQuota } from '../data/helper/withHelper';
 import { refusedError } from '../data/helper/helperPod';
 import { claimNameOf } from '../data/site/claimUsers';
-import { dumpId, volumeId } from '../archive/storedData';
+import { databaseDumpSchema, dumpId, volumeId } from '../archive/storedData';
 import type { StoredData, StoredDump } from '../archive/storedData';
 import { canMount, isExclusive } from '../data/chosenClaims';
 import { annotatedOutput } from '../data/dumps';
@@ -118,6 +119,9 @@ export class DataBackup {
     await backUpData(this.#backups, store, this.run.context);
     this.#recordServers();
     if (standstill && stopped.length > 0) await this.#saveAtStandstill(stopped, standstill);
+    // No restore follows an incomplete safety backup.
+    if (this.gaps.length === 0)
+      for (const dump of standstill?.dumps ?? []) await this.#saveStopped(dump);
     // Only now, so that a slow start holds up no other claim.
     await Promise.all((pauses ?? []).map((one) => this.#untilRunning(one.claims, one.pause)));
     throwIfCancelled(this.run.context.signal);
@@ -257,6 +261,12 @@ export class DataBackup {
     const onUnchecked = () => this.unchecked.push(dumpId(dump));
     await this.#saveStream(dump, annotatedOutput(this.run, { ...dump, command }, onUnchecked));
     this.data.dumps.push(dump);
+  }
+
+  async #saveStopped(dump: StoppedDump): Promise<void> {
+    const record = () => databaseDumpSchema.parse(dump.record());
+    await this.#saveStream(record(), dump.read(this.run.context));
+    this.data.dumps.push(record());
   }
 
   async #saveOfServer(stream: DatabaseStream): Promise<void> {

@@ -17,7 +17,6 @@ import type { ApplyRequest } from '../apply/runState';
 import { runningUsers } from '../places/runningUsers';
 import { loadSink, type LoadTarget } from './loadSink';
 import { locate, planningFor, singleDatabaseOf } from './planDatabases';
-import { ignoredErrorsProblem } from '../../../../databases/load/loadLine';
 
 /** Carries out the changes of `planDatabases`. The servers are stopped by then. */
 export async function applyDatabases(
@@ -69,9 +68,9 @@ export async function applyDatabases(
       (outcome) => {
         throwIfCancelled(context.signal);
         for (const { id } of own) {
-          if (typeof outcome === 'string') {
+          if (Array.isArray(outcome)) {
             results.done(id, 'Loaded.');
-            results.addProblem(id, ignoredErrorsProblem(outcome));
+            for (const problem of outcome) results.addProblem(id, problem);
           } else results.writeFailed(id, outcome);
         }
       },

@@ -19,7 +19,6 @@ import type { RunState } from '../apply/runState';
 import { TargetFolders } from '../folders/targetFolders';
 import { loadSink, type LoadTarget } from './loadSink';
 import { ownersOf, serverIn } from './serverOnTarget';
-import { ignoredErrorsProblem } from '../../../../databases/load/loadLine';
 
 type StoredImage = NonNullable<SwarmManifest['images']>[number];
 
@@ -89,10 +88,10 @@ export class DatabaseRun {
       from,
       (outcome) => {
         throwIfCancelled(context.signal);
-        if (typeof outcome === 'string') {
+        if (Array.isArray(outcome)) {
           loaded.add(dump.id);
           if (!isLog(dump.database)) results.appendMessage(place, `Loaded ${dump.id}.`);
-          results.addProblem(place, ignoredErrorsProblem(outcome));
+          for (const problem of outcome) results.addProblem(place, problem);
         } else this.run.fail(place, outcome);
       },
     );

@@ -18,6 +18,7 @@ import { otherMounts } from '../../../../databases/load/otherMounts';
 import type { DataMount } from '../../data/databases/dataMounts';
 import { PathReader } from '../../data/folders/pathReader';
 import { callEngine } from '../../engine/callEngine';
+import type { TemporaryContainer } from '../../../../databases/load/temporaryServer';
 import { isLog } from '../../../../databases/record';
 import { SECRETS_MOUNT, type ServiceFile, writeServiceFiles } from './serviceFiles';
 import { isWithin } from '../../../../core/util/posixPaths';
@@ -36,29 +37,21 @@ export interface LoadTarget extends Pick<DatabaseRestore, 'only' | 'beforeWritin
 /**
  * Loads a dump while it streams by. A failure does not end the walk of the archive.
  *
- * @param onDone gets the errors that were ignored, or the failure
+ * @param onDone gets sentences about what did not come back, or the failure
  */
 export function loadSink(
   dump: DatabaseDump,
   open: () => Promise<LoadTarget>,
   from: { source: RestoreSource; choices: RestoreChoices; context: RunContext },
-  onDone: (outcome: string | Error) => Promise<void> | void,
+  onDone: (outcome: string[] | Error) => Promise<void> | void,
 ): ContentSink {
   const { source, choices, context } = from;
   const checked = source.dumps.get(dump.id);
   const total = checked?.bytes ?? 0;
   const input = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
   const load = async () => {
-    const { host, mount, Env, only, beforeWriting, ...server } = await open();
-    const wanted = otherMounts(server.mounts, mount.target).filter(({ target }) =>
-      isNeeded(target, dump),
-    );
-    const files = wanted.filter((other) => 'content' in other);
-    const stores = wanted.flatMap((other) => ('content' in other ? [] : other));
-    const others = await existingMounts(host, stores, context.signal);
-    const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
-    const secrets = files.some(({ isSecret }) => isSecret) ? [SECRETS_MOUNT] : [];
-    const mounts = [{ ...mount, writable: true }, ...others, ...scratch, ...secrets];
+    const target = await open();
+    const { mount, only, beforeWriting } = target;
     const request = {
       server: dump.database,
       dump: { chunks: input, bytes: total },
@@ -68,10 +61,9 @@ export function loadSink(
       fallback: fallbackOf(dump, source),
       isLenient: isLenient(choices),
     };
-    return withDatabaseContainer(host, { mounts, Env }, context.signal, async (container) => {
-      await writeServiceFiles(container, files, context.signal);
-      return restoreDatabase(container, request, context);
-    });
+    return withLoadContainer(dump, target, context.signal, (container) =>
+      restoreDatabase(container, request, context),
+    );
   };
   const outcome = load()
     .catch(asError)
@@ -102,6 +94,28 @@ export function loadSink(
       await onDone(error);
     },
   };
+}
+
+/** Runs work with a container that has the stopped server's data, and what else the server mounts. */
+export async function withLoadContainer<T>(
+  dump: DatabaseDump,
+  { host, mount, Env, only, ...server }: LoadTarget,
+  signal: AbortSignal,
+  work: (container: TemporaryContainer) => Promise<T>,
+): Promise<T> {
+  const wanted = otherMounts(server.mounts, mount.target).filter(({ target }) =>
+    isNeeded(target, dump),
+  );
+  const files = wanted.filter((other) => 'content' in other);
+  const stores = wanted.flatMap((other) => ('content' in other ? [] : other));
+  const others = await existingMounts(host, stores, signal);
+  const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
+  const secrets = files.some(({ isSecret }) => isSecret) ? [SECRETS_MOUNT] : [];
+  const mounts = [{ ...mount, writable: true }, ...others, ...scratch, ...secrets];
+  return withDatabaseContainer(host, { mounts, Env }, signal, async (container) => {
+    await writeServiceFiles(container, files, signal);
+    return work(container);
+  });
 }
 
 /** A log needs only the server's archive, which shows the timelines that were used. */

@@ -11,7 +11,12 @@ import { isActiveChange, isChosen, selectorOfId } from '../../../../core/model/r
 import { defined } from '../../../../core/util/defined';
 import { listText, truncatedListText } from '../../../../text/figures';
 import { loadLine } from '../../../../databases/load/loadLine';
-import { loadReason, singleDatabaseLine, placeOfLoad } from '../../../../databases/load/loadPlan';
+import {
+  loadReason,
+  singleDatabaseLine,
+  placeOfLoad,
+  targetNameProblem,
+} from '../../../../databases/load/loadPlan';
 import { databaseDumpsOf, definitionId } from '../../archive/layout';
 import type { DatabaseDump, Definition, StoredDump } from '../../archive/layout';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
@@ -26,6 +31,7 @@ import { loadAnswerKey } from '../dumps/restoreDumps';
 import { DUMP_FOLDER_ANSWER } from '../dumps/saveDump';
 import { usersToHold } from '../places/plannedData';
 import { emptyPlanning } from '../plan/planner';
+import { planStoppedDump } from './planStoppedDump';
 import { ownersOf, serverIn } from './serverOnTarget';
 import { secretFilesOf } from '../../compose/files/secretPaths';
 import { linkedPlaceLines } from '../../../../databases/files/linkedPlaces';
@@ -65,7 +71,7 @@ export function locate(dump: DatabaseDump, planning: Planning) {
   if (mount === undefined || name === undefined || (kind === 'volume' && existing === undefined))
     return `No volume or folder with the data of ${live.name} was found on ${node}. ${whole}`;
   const place: Definition = existing ?? { id, kind, name, node, value: {} };
-  return { ...server, mount, place, node };
+  return { ...server, mount, place, node, service: live.name };
 }
 
 export async function planDatabases(
@@ -82,7 +88,7 @@ export async function planDatabases(
     const isNamed = (id: string) => isChosen({ only: choices.only }, selectable(id));
     const own = singles.filter((id) => id.startsWith(`${dump.id}/`));
     const ids = isNamed(dump.id) ? [dump.id] : own.filter(isNamed);
-    return ids.length === 0 ? [] : { dump, own, ...planDump(dump, ids, planning, live) };
+    return ids.length === 0 ? [] : { dump, own, ...planDump(swarm, dump, ids, planning, live) };
   });
   const changes = plans.flatMap((one) => one.changes);
   const places = plans.flatMap((one) => one.places);
@@ -138,6 +144,7 @@ export function singleDatabaseOf({ id, target }: PlannedChange, dump: DatabaseDu
 }
 
 function planDump(
+  swarm: DockerConnections,
   dump: DatabaseDump,
   ids: string[],
   planning: Planning,
@@ -164,11 +171,17 @@ function planDump(
     return block(
       cannotRestore(BLOCKER_CODES.nameTaken, 'Only a single database can get another name.'),
     );
+  const singles = planned
+    .filter(isActiveChange)
+    .flatMap((change) => singleDatabaseOf(change, dump) ?? []);
+  const nameProblem = targetNameProblem(dump.database, singles);
+  if (nameProblem !== undefined) return block(cannotRestore(BLOCKER_CODES.nameTaken, nameProblem));
   const found = locate(dump, planning);
   if (typeof found === 'string')
     return block(cannotRestore(BLOCKER_CODES.dependencyMissing, found));
   const { place } = found;
-  if (!live.engines.has(found.node))
+  const on = live.engines.get(found.node);
+  if (on === undefined)
     return block(
       cannotRestore(BLOCKER_CODES.nodeMissing, `The engine of ${found.node} is not connected.`),
     );
@@ -207,10 +220,16 @@ function planDump(
       Object.keys(stops).length === 0 && ` ${dump.service} does not run, so start it afterwards.`;
     return { ...change, ...stops, reason: reason + (idle || '') };
   });
-  const places = changes
-    .filter(isActiveChange)
-    .map((change) =>
-      placeOfLoad(place.id, change.id, dump.name, singleDatabaseOf(change, dump)?.target),
-    );
+  const active = changes.filter(isActiveChange);
+  const stoppedDump = planStoppedDump(swarm, on, dump, { ...found, only: singles });
+  const places = active.map((change) =>
+    placeOfLoad(
+      place.id,
+      change.id,
+      dump.name,
+      singleDatabaseOf(change, dump)?.target,
+      stoppedDump,
+    ),
+  );
   return { changes, places, users: places.length > 0 ? usersToHold([stopping], own, live) : [] };
 }

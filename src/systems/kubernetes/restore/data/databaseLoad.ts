@@ -1,7 +1,7 @@
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { ChangeResult } from '../../../../core/model/model';
 import type { DataReader, RunContext } from '../../../../core/ports';
-import { ignoredErrorsProblem, isLenient } from '../../../../databases/load/loadLine';
+import { isLenient } from '../../../../databases/load/loadLine';
 import { isLog } from '../../../../databases/record';
 import { restoreDatabase } from '../../../../databases/load/restoreDatabase';
 import { TemporaryServer } from '../../../../databases/load/temporaryServer';
@@ -57,11 +57,10 @@ export async function runLoads(
       beforeWriting,
       isLenient: isLenient(choices),
     };
-    const errors = await withDatabasePod(run, { ...request, node }, (container) =>
+    const found = await withDatabasePod(run, { ...request, node }, (container) =>
       restoreDatabase(container, restore, run.context),
     );
-    const problem = ignoredErrorsProblem(errors);
-    if (problem !== undefined) problems.push(problem);
+    problems.push(...found);
   }
   const loaded = loads.flatMap(({ dump, content }) =>
     isLog(dump.database) ? [] : `Loaded ${content.id}.`,

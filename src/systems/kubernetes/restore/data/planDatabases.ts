@@ -2,19 +2,27 @@ import type { DataContent } from '../../../../core/model/incrementalData';
 import type { RestoreChoices } from '../../../../core/model/model';
 import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
 import { applicableLines } from '../../../../core/model/planLines';
-import type { Place } from '../../../../core/ports';
+import type { Place, StoppedDump } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { type User, type RestoreRecord, markedPlaces } from '../../../../core/model/restoreRecord';
 import { dumpInsteadLines } from '../../../../databases/load/dumpInstead';
 import { loadLine } from '../../../../databases/load/loadLine';
-import { loadReason, placeOfLoad, singleDatabaseLine } from '../../../../databases/load/loadPlan';
+import {
+  loadReason,
+  placeOfLoad,
+  singleDatabaseLine,
+  targetNameProblem,
+} from '../../../../databases/load/loadPlan';
+import { stoppedDumpOf } from '../../../../databases/load/stoppedDump';
 import { isLog } from '../../../../databases/record';
-import { volumeId } from '../../archive/storedData';
+import { dumpId, volumeId } from '../../archive/storedData';
 import type { DatabaseDump } from '../../archive/storedData';
 import { uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound } from '../../data/chosenClaims';
+import type { DataRun } from '../../data/dataRun';
 import { admittedPod } from '../../data/helper/admission';
+import { withDatabasePod } from '../../data/helper/databasePod';
 import { volumeSiteOf } from '../../data/helper/volumeSite';
 import { afterOtherHelpers } from '../../data/helper/withHelper';
 import { CLAIM_RESOURCE, CLAIMS } from '../../objects/known';
@@ -30,6 +38,7 @@ import { serverOnTarget } from './serverOnTarget';
 export interface Reload extends DatabaseLoad {
   changes: PlannedChange[];
   users: User[];
+  stoppedDump?: StoppedDump | undefined;
 }
 
 /** Completes the changes. @param changes one for the whole dump, or one for each chosen database */
@@ -78,6 +87,8 @@ async function decide(
   }
   if (loading || active.some((fill) => volumeId(fill) === place))
     throw new StepError(`${place} is restored too. Restore them one after the other.`);
+  const nameProblem = targetNameProblem(dump.database, only);
+  if (nameProblem !== undefined) throw new StepError(nameProblem);
   const ref = { resource: CLAIMS, namespace, name: claim };
   const live = await cluster.get({ resource: CLAIM_RESOURCE, ref });
   if (live === undefined || !isBound(live) || isHalfFilled(live))
@@ -87,6 +98,7 @@ async function decide(
   await volumeSiteOf(run, request);
   await afterOtherHelpers(run, namespace, () => admittedPod(run, request));
   reload.users = users;
+  reload.stoppedDump = planStoppedDump(reload, run);
   for (const [at, change] of changes.entries()) {
     const reason = loadReason(place, only?.[at]?.target);
     const decision = { action: 'update', destructive: true, version: uidOf(live), reason };
@@ -94,11 +106,27 @@ async function decide(
   }
 }
 
-export function reloadedPlaces({ changes, request, dump, only }: Reload): Place[] {
+function planStoppedDump({ dump, request, only = [] }: Reload, run: DataRun) {
+  const place = volumeId(request);
+  const database = { ...dump.database, place, image: { name: request.database.image } };
+  return stoppedDumpOf({
+    id: dumpId(dump),
+    entry: { ...dump, database },
+    targets: only.map(({ target }) => target),
+    within: request.database.mount.target,
+    async withContainer(_, work) {
+      // A claim may allow only one pod.
+      await run.helpers.take(place)?.stop();
+      await withDatabasePod(run, request, work);
+    },
+  });
+}
+
+export function reloadedPlaces({ changes, request, dump, only, stoppedDump }: Reload): Place[] {
   const id = volumeId(request);
   return changes
     .filter(isActiveChange)
-    .map((change, at) => placeOfLoad(id, change.id, dump.name, only?.[at]?.target));
+    .map((change, at) => placeOfLoad(id, change.id, dump.name, only?.[at]?.target, stoppedDump));
 }
 
 export function databaseLines(

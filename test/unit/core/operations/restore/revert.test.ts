@@ -70,6 +70,19 @@ describe('reverting a restore', () => {
     assert.match(JSON.stringify(inSwarm([single], { safetyScope })), /rewinds all databases/);
   });
 
+  it('selects only the databases that the safety backup has alone, under their names there', () => {
+    const safetyScope = { only: [{ kind: 'volume', name: 'n1/db' }] };
+    const savedAs = 'dump/new-db/redis/5';
+    const single = change('dump/db/redis/1', { action: 'update', renamable: true, savedAs });
+    assert.deepEqual(inSwarm([single], { safetyScope }), {
+      by: 'restore',
+      safetyBackup,
+      stays: [],
+      choices: { conflict: 'replace', only: [{ kind: 'dump', name: 'new-db/redis/5' }] },
+    });
+    assert.equal(typeof inSwarm([single, updated('dump/other/all')], { safetyScope }), 'string');
+  });
+
   it('includes the objects that a failed restore has reached', () => {
     const plan = itemisedPlan([change('kv/a'), updated('kv/b'), updated('kv/c')]);
     const changes = [
