@@ -71,11 +71,13 @@ const DAILY_WORK = [
   'cli/summaries',
   'cli/statusWarnings',
   'agent/agent',
+  'agent/once',
   'agent/recipients',
   'gpg/gpg',
   'backupFolder/copies',
   'operations/policy',
   'incremental/upkeep/folder',
+  'incremental/renamedHost',
 ];
 
 const CRASHES_AND_EMERGENCIES = [
@@ -83,7 +85,9 @@ const CRASHES_AND_EMERGENCIES = [
   'swarm/crash',
   'kubernetes/data/killedRestore',
   'compose/waysOut',
+  'compose/finishShare',
   'compose/rehearsal',
+  'modules/systems/shared/isolatedProgram',
   'compose/recoverySheet',
   'consul/runbook',
   'consul/lostQuorum',

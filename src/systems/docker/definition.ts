@@ -33,7 +33,7 @@ export const docker: SystemDefinition = {
   manualRestoreSteps: (restore) => manualRestoreStepsByBackup(restore, dockerManualRestoreSteps),
   rehearsalHostSchema: dockerSchema.shape.host.describe(
     "Address of another Docker engine for rehearsals, as a cluster's `host`. It must be unused and have no volumes, " +
-      'and keeps only the images of databases. Default: an engine that is started here.',
+      'and keeps only the images that it was sent. Default: an engine that is started here.',
   ),
   rehearsalNeedsRoot: true,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,

@@ -34,6 +34,6 @@ export const swarm: SystemDefinition = {
   manualRestoreSteps: manualRestoreStepsByBackup,
   rehearsalHostSchema: dockerSchema.shape.host.describe(
     "Address of a Docker engine for a swarm's rehearsals, as a cluster's `host`. It must not be in a swarm or have volumes, and " +
-      'keeps only the images of databases. Default: an engine that is started here.',
+      'keeps only the images that it was sent. Default: an engine that is started here.',
   ),
 };
