@@ -1,7 +1,7 @@
 import type { Way } from '../runtime/messages/planMessages';
-import { distinct } from '../core/operations/replace/marks';
+import { distinct, needsWayOut } from '../core/operations/replace/marks';
 import type { AnyPlan } from '../core/model/plan';
-import { needsWayOut, type UnfinishedRestore, type WayOut } from '../core/model/restoreRecord';
+import type { UnfinishedRestore, WayOut } from '../core/model/restoreRecord';
 import { applicableEntries } from '../core/model/sheet';
 
 /** The code of the cluster's problem, and of the verdict's reason. */

@@ -1,7 +1,8 @@
 import type { ClusterConfig } from '../../core/config/parse';
 import { PERMISSIONS } from '../../core/config/permissions';
 import { commandArguments, type FixAction } from '../../core/fixAction';
-import { needsWayOut, type UnfinishedRestore } from '../../core/model/restoreRecord';
+import type { UnfinishedRestore } from '../../core/model/restoreRecord';
+import { needsWayOut } from '../../core/operations/replace/marks';
 import { applicableEntries } from '../../core/model/sheet';
 import type { Recovery } from '../../core/ports';
 

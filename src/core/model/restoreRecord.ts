@@ -112,11 +112,6 @@ export function unseenPlaces(records: Marked): Set<string> {
   return unseen;
 }
 
-/** Whether the user has to finish, go back or keep the files. Otherwise programs are only left stopped. */
-export function needsWayOut(all: readonly UnfinishedRestore[]): boolean {
-  return all.some(({ halfRestored, unseen = [] }) => halfRestored.length + unseen.length > 0);
-}
-
 /** The marked places on which no program may start. */
 export function blockedPlaces(records: Marked): Set<string> {
   const marks = records.flatMap((record) => record.marks);

@@ -1,5 +1,6 @@
 import { toErrorInfo, type ErrorInfo } from '../../core/errors';
-import { needsWayOut, type UnfinishedRestore, type WayOut } from '../../core/model/restoreRecord';
+import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
+import { needsWayOut } from '../../core/operations/replace/marks';
 import type { Way } from '../../runtime/messages/planMessages';
 import { stepsOf } from '../../sheets/unfinished';
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '../../../src/core/errors';
-import { needsWayOut } from '../../../src/core/model/restoreRecord';
+import type {} from '../../../src/core/model/restoreRecord';
+import { needsWayOut } from '../../../src/core/operations/replace/marks';
 import { repeatText } from '../random/rounds';
 import { kindOfAdvice } from './advice';
 import { isMix, isWhole, versionOf, writesIn } from './files';

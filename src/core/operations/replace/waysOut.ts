@@ -4,14 +4,13 @@ import type { ItemSelector, RestoreChoices } from '../../model/model';
 import type { Place } from '../../ports';
 import { selectorOfId } from '../../model/restoreChoices';
 import {
-  needsWayOut,
   unseenPlaces,
   type RestoreRecord,
   type UnfinishedRestore,
   type WayOut,
 } from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
-import { distinct, endsMark } from './marks';
+import { distinct, endsMark, needsWayOut } from './marks';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
