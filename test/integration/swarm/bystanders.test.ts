@@ -37,7 +37,7 @@ describe('A swarm’s service beside a volume of the same name, a mounted folder
         [
           ...['--mode', 'global', '--constraint', 'node.role==manager', '--config', 'site'],
           ...['--mount', `type=bind,source=${logs},target=/logs`],
-          ...['--mount', 'type=bind,source=/run/docker.sock,target=/docker.sock'],
+          ...['--mount', `type=bind,source=${manager.socket},target=/docker.sock`],
         ],
         ['sh', '-c', `hostname >> /logs/starts; ${IDLE}`],
       );
