@@ -33,7 +33,7 @@ export interface Place {
   supersedes?: string | undefined;
   /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
   isReplaced: boolean;
-  /** Its storage may have files, but can be looked at only after the restore has created its volume or claim. */
+  /** Its storage may have files that the plan has not seen: others write to it, or its volume or claim is missing. */
   isUnseen?: boolean | undefined;
   /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */
   savedAs?: string | undefined;

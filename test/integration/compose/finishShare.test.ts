@@ -12,8 +12,11 @@ describe('A restore of a Docker volume on a share that is killed before it has l
   let product: Product;
   let files: string;
   let backup: string;
-  const inShare = (script: string) =>
-    runInNode(lab.engine.node, 'sh', '-ec', `cd "$0"; ${script}`, files);
+  const inFolder = (folder: string, script: string) =>
+    runInNode(lab.engine.node, 'sh', '-ec', `cd "$0"; ${script}`, folder);
+  const inShare = (script: string) => inFolder(files, script);
+  const inOwnVolume = (script: string) =>
+    inFolder(join(lab.engine.dataRoot, 'volumes', 'own', '_data'), script);
   const unfinished = () =>
     product.operations.unfinished({ cluster: product.cluster }, product.context());
 
@@ -29,19 +32,18 @@ describe('A restore of a Docker volume on a share that is killed before it has l
     const mount = `o=lowerdir=${folderOf('lower')},upperdir=${files},workdir=${folderOf('work')}`;
     const options = ['type=overlay', 'device=overlay', mount].map((option) => `--opt=${option}`);
     await engine.docker('volume', 'create', ...options, 'share');
+    await engine.docker('volume', 'create', 'own');
+    await inOwnVolume('echo older > file');
     backup = (await product.backUp()).manifest.id;
   });
   after(() => Promise.all([lab.base.stop(), product.remove()]));
 
-  async function loseVolumeAndKillRestore(script: string): Promise<void> {
-    await lab.engine.docker('volume', 'rm', 'share');
-    await inShare(script);
-    const choices = ['--only', VOLUME, '--accept', 'mountedElsewhere'];
+  /** The first volume that a restore creates is its record. */
+  async function killRestore(choices: readonly string[], afterVolumes: number): Promise<void> {
     const { child, result } = product.cli.start(['restore', backup, ...choices, '--yes']);
     let createdVolumes = 0;
     lab.base.onRequest((request) => {
-      // The first is the record.
-      if (createdVolumes >= 2) {
+      if (createdVolumes >= afterVolumes) {
         child.kill('SIGKILL');
         throw new Error('The request is lost.');
       }
@@ -50,6 +52,12 @@ describe('A restore of a Docker volume on a share that is killed before it has l
     const { code, out, err } = await result;
     lab.base.onRequest(() => undefined);
     assert.equal(code, null, out + err);
+  }
+
+  async function loseVolumeAndKillRestore(script: string): Promise<void> {
+    await lab.engine.docker('volume', 'rm', 'share');
+    await inShare(script);
+    await killRestore(['--only', VOLUME, '--accept', 'mountedElsewhere'], 2);
     assert.match(await lab.engine.docker('volume', 'ls'), /\bshare$/m);
     assert.deepEqual(
       (await unfinished()).map(({ halfRestored, unseen }) => ({ halfRestored, unseen })),
@@ -70,6 +78,18 @@ describe('A restore of a Docker volume on a share that is killed before it has l
     const { code, out, err } = await product.cli.run(['repair', 'prod', '--finish', '--yes']);
     assert.equal(code, 0, out + err);
     assert.equal(await inShare('cat orders'), 'older\n');
+    assert.deepEqual(await unfinished(), []);
+  });
+
+  it('keeps what another client has written to a share that was empty', async () => {
+    await inShare('rm orders');
+    await inOwnVolume('echo newer > file');
+    const replaceOwn = ['--conflict', 'volume/node1/own=replace'];
+    await killRestore([...replaceOwn, '--accept', 'mountedElsewhere'], 1);
+    await inShare('echo newer > orders');
+    await product.cli.run(['repair', 'prod', '--finish', '--yes']);
+    assert.equal(await inOwnVolume('cat file'), 'older\n');
+    assert.equal(await inShare('cat orders'), 'newer\n');
     assert.deepEqual(await unfinished(), []);
   });
 });

@@ -37,14 +37,14 @@ export async function lookAtRoot(root: Root, helpers: HelperContainers, signal: 
   return state === 'empty' ? state : 'hasData';
 }
 
-/** As `PlaceAccess.look`. */
+/** As `PlaceAccess.look`. A missing folder is empty: unlike a missing volume, it hides no storage. */
 export async function lookAtFolder(
   target: TargetFolder,
   signal: AbortSignal,
 ): ReturnType<PlaceAccess['look']> {
   const { status, machine } = target;
   if (status.state === 'unknown') throw status.error;
-  if (status.state === 'missing') return 'missing';
+  if (status.state === 'missing') return 'empty';
   if (status.type !== 'folder') return 'hasData';
   return lookAtRoot(folderRoot(target), machine.helpers, signal);
 }

@@ -93,14 +93,15 @@ export function writesPlace(
 
 function placeOf(local: LocalChange, planning: Planning): Place {
   const { change, definition } = local;
-  const hasOuterStorage =
-    externalStorageOf(definition) !== undefined &&
-    savedFolderOf(definition, planning.source) === undefined;
+  const isFolder = savedFolderOf(definition, planning.source) !== undefined;
+  const mayBeShared = isFolder
+    ? change.owner !== undefined
+    : externalStorageOf(definition) !== undefined;
   return {
     id: placeIdOf(definition, change.target, planning),
     change: change.id,
     isReplaced: change.destructive === true,
-    isUnseen: hasOuterStorage && change.action === 'create',
+    isUnseen: mayBeShared,
     savedAs: savedIdOf(local, planning),
   };
 }
