@@ -133,7 +133,8 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
   });
 
   it('replaces what differs on that worker, and keeps the newer data of the manager', async () => {
-    for (const engine of [manager, spare]) await inVolume(engine, 'uploads', 'echo newer > file');
+    await inVolume(manager, 'uploads', 'echo newer > file');
+    await inVolume(spare, 'orders', 'echo open > first');
     await workbench.hideNotifications();
     await workbench.runCommand('View: Close Editor');
     await button('Find the files of orders').waitFor();
@@ -145,7 +146,7 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
     await button('Replace What Differs').waitFor({ state: 'hidden', timeout: SLOW_MS });
 
     assert.equal(await confirmRestore(), `Restored, except for volume/${manager.hostname}/uploads`);
-    assert.equal(await inVolume(spare, 'uploads', 'cat file'), 'saved\n');
+    assert.equal(await inVolume(spare, 'orders', 'cat first'), 'paid\n');
     assert.equal(await inVolume(manager, 'uploads', 'cat file'), 'newer\n');
   });
 });

@@ -1,7 +1,8 @@
 import type { PlannedChange } from '../../../core/model/plan';
-import { valueAt } from '../../shared/jsonValues';
+import { textAt, valueAt } from '../../shared/jsonValues';
 import { definitionId, sharesOf, type Definition } from '../archive/layout';
 import { isLocalFolder, mountMatchesVolume } from '../inventory/volumes';
+import { foldersMountedBy } from '../objects/folders/mounts';
 import type { Planning, TargetNode } from './model';
 import { serviceVolumes } from './placeIds';
 import { storageOf } from './shares';
@@ -28,15 +29,21 @@ function standsIn(place: Definition, node: TargetNode, planning: Planning): bool
   const { source, target } = planning;
   const savedNodes = source.definitions.filter(({ kind }) => kind === 'node');
   const isNew = savedNodes.length > 0 && savedNodes.every(({ value }) => value['ID'] !== node.id);
-  // A backup does not show which folders a node has.
-  if (place.kind === 'folder') return isNew;
+  const cameLater = isNew && hasJoinedAfterLoss(node, place.node ?? '', planning);
+  if (place.kind === 'folder') {
+    // A backup does not show which folders a node has.
+    const services = source.definitions.filter(
+      (user) => user.kind === 'service' && foldersMountedBy(user, [place]).length > 0,
+    );
+    return cameLater || (isNew && services.every(hasOneTask));
+  }
   const live = planning.findLive('volume', place.name, node.name);
   if (live === undefined) return true;
   const mayMove = (service: Definition) =>
     serviceVolumes(service).some(
       (mounted) =>
         mountMatchesVolume(mounted, place.name) &&
-        (isNew || mounted !== place.name || hasOneTask(service)),
+        (cameLater || mounted !== place.name || hasOneTask(service)),
     );
   const savedUsers = source.definitions
     .filter((user) => (user.kind === 'container' ? user.node === place.node : mayMove(user)))
@@ -52,6 +59,20 @@ function standsIn(place: Definition, node: TargetNode, planning: Planning): bool
         (left.kind === 'node' && left.name === node.name),
     );
   return isLocalFolder(live) && users.length > 0 && !wasThere;
+}
+
+/** A node that has run together with the lost one has had tasks of its own. */
+function hasJoinedAfterLoss(node: TargetNode, lostName: string, planning: Planning): boolean {
+  if (node.name === lostName) return true;
+  const timeOf = (id: string | undefined, member: string) => {
+    const live = planning.target.definitions.find(
+      ({ kind, value }) => kind === 'node' && value['ID'] === id,
+    );
+    return Date.parse(textAt(live?.value, member) ?? '');
+  };
+  const lost = planning.target.nodes.find(({ name, isDown }) => name === lostName && isDown);
+  // The swarm updates a node when it marks it as down. Without both times, the comparison is false.
+  return lost !== undefined && timeOf(node.id, 'CreatedAt') >= timeOf(lost.id, 'UpdatedAt');
 }
 
 /** Another task of the service may have had its own data on the replacement. */

@@ -17,6 +17,8 @@ const BOUND = { Options: { type: 'none', device: '/mnt/data', o: 'bind' } };
 const SHARE: Storage = { kind: 'share', key: 'nas', nodes: ['m1', 'w2', 'w3'] };
 const W1 = 'volume/w1/data';
 const W2 = 'volume/w2/data';
+const BEFORE = '2026-05-03T11:00:00Z';
+const AFTER = '2026-05-03T13:00:00Z';
 
 /** The backup has m1, w1 and w2. Since then, w1 was lost and w3 has joined. */
 interface Scene {
@@ -36,6 +38,8 @@ interface Scene {
   replacement?: string;
   /** w3 is w1 under a new name. */
   isRenamed?: boolean;
+  /** When w3 has joined. w1 was marked as down at noon, and is still in the swarm. */
+  joinedAt?: string;
   /** The backup is of selected objects. */
   hasNoNodes?: boolean;
   more?: Definition[];
@@ -87,11 +91,19 @@ function planOf(scene: Scene) {
   };
   const existing = scene.isFolder ? [] : placesOn(live);
   const cluster = targetWith({
-    nodes: [node('m1'), node('w2'), node('w3', {}, scene.isRenamed ? 'id-w1' : 'id-w3')],
+    nodes: [
+      node('m1'),
+      node('w2'),
+      { ...node('w3', {}, scene.isRenamed ? 'id-w1' : 'id-w3'), CreatedAt: scene.joinedAt },
+      ...(scene.joinedAt ? [{ ...node('w1'), UpdatedAt: '2026-05-03T12:00:00Z' }] : []),
+    ],
     services,
   });
   const target = {
     ...cluster,
+    nodes: cluster.nodes.map((live) =>
+      live.name === 'w1' ? { ...live, isDown: true, reached: false } : live,
+    ),
     definitions: [...cluster.definitions, ...existing, ...(scene.more ?? [])],
     volumeUsers: new Map(existing.map(({ id }) => [id, scene.users ?? ['service web']])),
   };
@@ -146,6 +158,8 @@ describe('the answer that is proposed for a lost worker', () => {
     ],
     ['an unused volume of a remaining node', { users: [], replacement: 'w2' }, []],
     ['a volume that another replica may have filled', { replicas: 2, replacement: 'w2' }, []],
+    ['the volume of a replica that came after the loss', { replicas: 2, joinedAt: AFTER }, [W1]],
+    ['the volume of a replica that has run before the loss', { replicas: 2, joinedAt: BEFORE }, []],
     ['a volume that another program uses', { users: ['service web', 'container other'] }, []],
   ];
   for (const [title, scene, expected] of cases) {
