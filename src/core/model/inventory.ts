@@ -27,6 +27,8 @@ const amountSchema = z.object({
   instance: z.string().optional(),
   /** The node that was read, if each has other files for this place. */
   node: z.string().optional(),
+  /** Set for a share: its IDs on the nodes that have not read it. */
+  sharedAs: ids.optional(),
   /** For a volume or folder of one node of a swarm: the services that mount it. */
   services: z.array(serviceUseSchema).optional(),
   /** For a stack: the IDs of its data and secrets. Each includes the IDs below it. */

@@ -173,8 +173,8 @@ function lossText({
   bytes,
 }: Loss): string {
   if (cause === 'moved') return `${id} (was on ${node ?? 'another node'})`;
-  if (cause === 'unmounted')
-    return `${id} (had disks at ${[mount, ...inner].filter((point) => point !== '/').join(', ')})`;
+  const disks = [mount, ...inner].filter((point) => point !== '/');
+  if (cause === 'unmounted' && disks.length > 0) return `${id} (had disks at ${disks.join(', ')})`;
   const count = tables === undefined ? counted(files, 'file') : counted(tables, 'table');
   return bytes > 0 ? `${id} (had ${count}, ${bytesText(bytes)})` : id;
 }

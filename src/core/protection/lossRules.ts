@@ -24,6 +24,7 @@ const NEARLY_ALL = 0.9;
 /** The strongest evidence comes first. */
 const RULES: readonly (readonly [Alarm, (change: Change) => boolean])[] = [
   ['unmounted', hasLostMount],
+  ['unmounted', hasLostShare],
   ['moved', isOnOtherNode],
   ['replaced', isMadeAgain],
   ['tablesLost', hasLostMostTables],
@@ -49,6 +50,12 @@ function hasLostMount({ was, now: { mount, inner } }: Change): boolean {
   if (was.mount !== undefined && mount !== undefined && mount.length < was.mount.length)
     return true;
   return inner !== undefined && was.inner?.some((point) => !inner.includes(point)) === true;
+}
+
+/** The node shows the folder below the mount point. The share's own files were not seen, so they may still exist. */
+function hasLostShare(change: Change): boolean {
+  const { was, now } = change;
+  return was.sharedAs !== undefined && now.sharedAs === undefined && hasLostMostContents(change);
 }
 
 function isOnOtherNode({ was, now }: Change): boolean {

@@ -273,7 +273,8 @@ function newPlaces(
   if (inventory === undefined || part === true) return [];
   const { stored } = inventory;
   if (Object.keys(stored).length >= MAX_STORED) return [];
-  const known = new Set([...Object.keys(stored), ...named.map(({ id }) => id)]);
+  const shares = Object.values(stored).flatMap(({ sharedAs = [] }) => sharedAs);
+  const known = new Set([...Object.keys(stored), ...shares, ...named.map(({ id }) => id)]);
   const ids = existing.filter((id) => !known.has(id));
   if (policy?.schedules?.length) return ids.map((id) => ({ id, state: 'unprotected' }));
   return unprotected(ids, {

@@ -1,5 +1,6 @@
 import type { Amount, FoundInventory } from '../../../core/model/inventory';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
+import { sharesOf } from '../archive/layout';
 import type { DockerConnections } from '../cluster/connections';
 import { selectionRulesOf } from '../config/selection';
 import { findMountPoints } from '../data/folders/backup/mountPoints';
@@ -37,6 +38,8 @@ export async function inventoryOf(
   };
   for (const [id, services] of plan.serviceUses.stored)
     if (stored[id] && services.length > 0) stored[id] = { ...stored[id], services };
+  for (const { id, otherIds } of sharesOf(manifest))
+    if (stored[id]) stored[id] = { ...stored[id], sharedAs: otherIds };
   const hasData = manifest.parts.includes('volumes');
   const [local, mounts, outside] = await Promise.all([
     localMountsOf(plan, context.signal),

@@ -72,6 +72,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     );
     const uploads = `folder/${lost.hostname}${share}/uploads`;
     assert.deepEqual(savedShares.sort(), [uploads, `volume/${lost.hostname}/media`]);
+    assert.doesNotMatch((await cli.run(['status', 'prod', '--json'])).out, /"newPlace"/);
 
     await setAvailability(spare, 'pause');
     await lost.kill();

@@ -54,4 +54,12 @@ describe('No restore is advised for a place', () => {
   };
   for (const [title, found] of Object.entries(cases))
     it(title, () => assert.deepEqual(restoresAfter(found), []));
+
+  it('that was a share, and is no longer mounted', () => {
+    const share = { stored: { [ID]: { ...FULL, sharedAs: ['volume/b/data'] } } };
+    const empty = { files: 0, bytes: 0 };
+    assert.deepEqual(restoresAfter({ stored: { [ID]: empty } }, share), []);
+    const emptiedShare = { stored: { [ID]: { ...empty, sharedAs: ['volume/b/data'] } } };
+    assert.deepEqual(restoresAfter(emptiedShare, share), [`${ID}/`]);
+  });
 });
