@@ -1,5 +1,6 @@
 import { groupBy } from '../../../../core/util/groups';
 import { withoutComments } from '../../../../text/script';
+import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { Said } from '../../../scripts';
 import queries from './catalog.sql';
@@ -177,4 +178,17 @@ export function hasOwnRows({ type, engine }: Table): boolean {
 
 export function isTable({ type }: Table): boolean {
   return type !== 'VIEW' && type !== 'SEQUENCE';
+}
+
+/** A backup lists a name with spaces for its tabs. @throws `database.notFound` */
+export function findTable<T extends Table>(
+  tables: readonly T[],
+  wanted: string,
+  isSame: Catalog['isSame'],
+): T {
+  const found =
+    tables.find(({ name }) => name === wanted) ??
+    tables.find(({ name }) => isSame(name.replaceAll('\t', ' '), wanted));
+  if (found) return found;
+  throw databaseErrors.notFound({ message: `There is no table ${wanted}.` });
 }

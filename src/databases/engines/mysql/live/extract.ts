@@ -9,6 +9,7 @@ import {
   type StorePiece,
 } from '../../../liveEngine';
 import {
+  findTable,
   hasOwnRows,
   isTable,
   periodOf,
@@ -31,19 +32,6 @@ interface Query {
   source: string | undefined;
   /** Its figures grow while it is read. */
   rows: Rows;
-}
-
-/** A backup lists a name with spaces for its tabs. @throws `database.notFound` */
-export function findTable<T extends Table>(
-  tables: readonly T[],
-  wanted: string,
-  isSame: Catalog['isSame'],
-): T {
-  const found =
-    tables.find(({ name }) => name === wanted) ??
-    tables.find(({ name }) => isSame(name.replaceAll('\t', ' '), wanted));
-  if (found) return found;
-  throw databaseErrors.notFound({ message: `There is no table ${wanted}.` });
 }
 
 /** Reads all rows from one snapshot, which needs no lock. */

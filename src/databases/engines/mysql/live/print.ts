@@ -1,8 +1,7 @@
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { LiveEngine } from '../../../liveEngine';
-import { readCatalog, writableColumns } from './catalog';
-import { findTable } from './extract';
+import { findTable, readCatalog, writableColumns } from './catalog';
 import type { Column, Table } from './format';
 import { exactValue, fieldsOf, hasLabels, isBinary, selectRows, valueLists } from './rows';
 import { resultLines, SETTINGS } from './session';

@@ -1,7 +1,6 @@
 import type { ServerConnection } from '../../../serverConnection';
 import type { Load, LoadRequest } from '../../../liveEngine';
-import { readCatalog, type Catalog } from './catalog';
-import { findTable } from './extract';
+import { findTable, readCatalog, type Catalog } from './catalog';
 import {
   readContents,
   type Contents,
