@@ -148,8 +148,10 @@ function objectFacts(
   ];
   const harmless = (action: PlannedChange['action']) => {
     const all = active.filter((one) => one.action === action && !replaces(one));
-    // Tables and databases have the kind of their dump, so they are not counted by it.
-    const isCounted = all.length > MAX_NAMES && !all.some(({ rows }) => rows);
+    // A table has the kind of its dump, and a file that of its volume or folder. So they are named, and not counted.
+    const hasTables = all.some(({ rows }) => rows);
+    const mayBeFiles = all.every(({ kind }) => kind === 'volume' || kind === 'folder');
+    const isCounted = all.length > MAX_NAMES && !hasTables && !mayBeFiles;
     return names(isCounted ? [kindsText(all)] : all.map(overwrittenName));
   };
   return [

@@ -128,6 +128,15 @@ describe('The kinds that a plan creates', () => {
     return answerFacts(plan).find(([name]) => name === 'Creates')?.[1];
   };
 
+  it('are not counted for files, which have the kind of their volume', () => {
+    const files = ['a', 'b', 'c', 'd', 'e'].map((name) => `volume/node1/data/${name}`);
+    const facts = answerFacts(itemisedPlan(files.map((id) => change(id))));
+    assert.deepEqual(
+      facts.find(([name]) => name === 'Creates')?.[1],
+      `${files.slice(0, 3).join(', ')} and 2 more`,
+    );
+  });
+
   it('start with workloads and data, and a single one is not called "other"', () => {
     assert.equal(
       created('A B B C D E Deployment volume'),
