@@ -7,6 +7,7 @@ import { startConsul } from '../../programs/consul/server';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
 import { projectFolder } from '../../support/snapshots/fixtures';
+import { outputSchemas } from '../cli/support/outputSchemas';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { MASTER_TOKEN, requestOk } from './support';
 import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
@@ -101,13 +102,20 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     consul = running;
     const valueOfKey = async () => (await running.request('GET', '/v1/kv/a?raw')).body.toString();
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
-    for (const [Node, CheckID] of [
-      ['Box-0', 'disk'],
-      ['box-0', 'load'],
-    ]) {
-      const registration = { Node, Address: '192.0.2.1', Check: { Node, CheckID, Name: CheckID } };
-      await requestOk(consul, 'PUT', '/v1/catalog/register', registration);
-    }
+    const registerInTwoCases = async () => {
+      for (const [Node, CheckID] of [
+        ['Box-0', 'disk'],
+        ['box-0', 'load'],
+      ]) {
+        const registration = {
+          Node,
+          Address: '192.0.2.1',
+          Check: { Node, CheckID, Name: CheckID },
+        };
+        await requestOk(running, 'PUT', '/v1/catalog/register', registration);
+      }
+    };
+    await registerInTwoCases();
     const place = new CliWorkspace(folder, { PATH: dirname(consul.program) });
     await place.configure({ prod: { system: 'consul', address: consul.address } });
     const made = await place.run(['backup', 'prod']);
@@ -144,6 +152,18 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     const restored = await place.run(['restore', 'prod', '--yes']);
     assert.equal(restored.code, 0, restored.err);
     assert.equal(await valueOfKey(), 'kept');
+
+    await registerInTwoCases();
+    await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('newer'));
+    const { safetyBackup } = outputSchemas.restore.parse(
+      await place.json(['restore', 'prod', '--yes']),
+    );
+    const back = await place.run(['restore', safetyBackup ?? '', '--go-back', '--yes']);
+    assert.equal(back.code, 3, back.err);
+    const [offered = ''] = /restore \w+ .*--only kv\/.*/.exec(back.out) ?? [];
+    const keysBack = await place.run([...offered.split(' '), '--conflict', 'replace']);
+    assert.equal(keysBack.code, 0, back.out + keysBack.err);
+    assert.equal(await valueOfKey(), 'newer');
   });
 
   it('recover a leader after two of three servers are permanently lost', async () => {

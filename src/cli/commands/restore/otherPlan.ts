@@ -31,7 +31,10 @@ export function otherPlanArguments(
   const end = endOfOptions(argv);
   const isReplaced = (word: string, at: number) =>
     options.has(word.replace(/=.*/s, '')) || options.has(argv[at - 1] ?? '');
-  const kept = argv.slice(0, end).filter((word, at) => !isReplaced(word, at));
+  // Going back has choices of its own, so the other plan is an ordinary restore of the safety backup.
+  const kept = argv
+    .slice(0, end)
+    .filter((word, at) => word !== '--go-back' && !isReplaced(word, at));
   // The user has not seen what further tables would lose.
   const policies = [conflict, ...Object.values(choices.conflicts ?? {})];
   const replacesMore = instead.only !== undefined && policies.includes('replace');

@@ -192,7 +192,7 @@ async function planAndPrint(
   const systems = await services.systems();
   const types = systems.map(({ id }) => id);
   const argv = cli.argvWithIds ?? cli.argv;
-  const isDecided = [step, goBack, yes && !dryRun && plan.possible].some(Boolean);
+  const isDecided = step !== undefined || (plan.possible && (goBack === true || (yes && !dryRun)));
   const otherPlan = (instead: RestoreChoices) =>
     otherPlanArguments(argv, plan.choices ?? {}, instead);
   out.fitted(planForms(plan, types, isDecided ? undefined : otherPlan), services.clock.now());
