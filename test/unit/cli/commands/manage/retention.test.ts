@@ -70,10 +70,7 @@ describe('retention on the command line', () => {
     const { out, code, err } = await run(['retention', 'show', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^KIND +AUTOMATED +MANUAL +MAXIMUM +EXISTING +POLICY$/m);
-    assert.match(
-      out,
-      /^production +1d=2 +default +default +2 automated, 1 manual +default$/m,
-    );
+    assert.match(out, /^production +1d=2 +default +default +2 automated, 1 manual +default$/m);
     assert.match(out, /^staging +none +2 +5 +unknown +own$/m);
     const json = await run(['retention', 'show', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', ...settings });
