@@ -67,8 +67,8 @@ describe('The command line against a real Consul', function () {
       assert.equal(code, 0, err);
       return err.match(/LISTED/g)?.length ?? 0;
     };
-    // Only the first backup also looks for those of an earlier version, to record their IDs.
-    assert.equal(await listings(1, 'create', 'prod'), 2);
+    // Only the first backup also looks for those of an earlier version, to record their IDs and their time.
+    assert.equal(await listings(1, 'create', 'prod'), 3);
     assert.equal(await listings(2, 'create', 'prod'), 1);
     assert.equal(await listings(2, 'list', 'prod'), 1);
     const copies = ['./copies'];

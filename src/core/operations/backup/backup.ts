@@ -107,6 +107,20 @@ export async function backUpLocked(
   options: BackupOptions,
   context: RunContext,
 ): Promise<MadeBackup> {
+  const made = await makeBackup(deps, options, context);
+  const backupId = made.hosted === undefined ? made.backup.manifest.id : made.hosted.id;
+  const interval = options.origin?.kind === 'schedule' ? options.origin.schedule : undefined;
+  const schedules = interval === undefined ? [] : [{ interval, count: 1 }];
+  const folder = { backupFolder: deps.backupFolder, cluster: deps.name };
+  await recordRun(folder, { backupId, schedules }, context);
+  return made;
+}
+
+async function makeBackup(
+  deps: ClusterDependencies,
+  options: BackupOptions,
+  context: RunContext,
+): Promise<MadeBackup> {
   const request = toBackupRequest(deps, options);
   const { mode } = request;
   const purpose = options.origin?.kind === 'safety' ? ('safety' as const) : undefined;
@@ -116,9 +130,7 @@ export async function backUpLocked(
     const origin = purpose ?? (options.origin?.kind === 'schedule' ? 'schedule' : 'manual');
     const wanted = { ...request, ...defined({ purpose, restoring }) };
     const made = await hostedBackupsOf(deps).create(deps.adapter.connections, wanted, context);
-    const hosted = await recordNewBackup(deps, made, { origin, at, listedBefore }, context);
-    await recordBackupRun(deps, hosted.id, options, context);
-    return { hosted };
+    return { hosted: await recordNewBackup(deps, made, { origin, at, listedBefore }, context) };
   }
   const earlier = await readManifests(deps, context);
   // Runs once: when the adapter asks for it, or else before the backup is stored.
@@ -152,22 +164,7 @@ export async function backUpLocked(
     throw error;
   });
   await deps.repositories?.finish({ made: backup.manifest }, context);
-  await recordBackupRun(deps, backup.manifest.id, options, context, earlier);
   return { backup };
-}
-
-/** @param earlier saves a listing of the backup folder */
-function recordBackupRun(
-  { backupFolder, name }: ClusterDependencies,
-  backupId: string,
-  { origin }: BackupOptions,
-  context: RunContext,
-  earlier?: readonly Manifest[],
-): Promise<void> {
-  const interval = origin?.kind === 'schedule' ? origin.schedule : undefined;
-  const schedules = interval === undefined ? [] : [{ interval, count: 1 }];
-  const dated = earlier?.map(({ id, created }) => ({ id, created: Date.parse(created) }));
-  return recordRun({ backupFolder, cluster: name }, { backupId, schedules }, context, dated);
 }
 
 /** Stores the stream of `openSource` in the backup folder. The caller has the cluster's lock. */
