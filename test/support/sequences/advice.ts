@@ -12,7 +12,8 @@ const REPAIRS: Record<string, Step['kind']> = {
 export function kindOfAdvice(args: readonly string[]): Step['kind'] | undefined {
   const [command, , flag = ''] = args;
   if (command === 'backup') return 'backup';
-  if (command === 'restore') return args.includes('replace') ? 'replace' : 'restore';
+  assert.ok(!args.includes('replace'), 'The advice would replace newer data.');
+  if (command === 'restore') return 'restore';
   if (flag === '--keep') return undefined;
   return REPAIRS[flag] ?? assert.fail(`No sequence can follow "${args.join(' ')}".`);
 }

@@ -22,9 +22,7 @@ const SITUATIONS = [
   'backup with a wrong clock',
   'pruning waits',
   'replaced writes made during the restore',
-  ...['backup', 'restore', 'replace', 'acknowledge', 'finish', 'goBack'].map(
-    (step) => `advised ${step}`,
-  ),
+  ...['backup', 'restore', 'acknowledge', 'finish', 'goBack'].map((step) => `advised ${step}`),
 ];
 
 describe('Random sequences of restores and crashes, with places in memory', function () {
