@@ -1,5 +1,6 @@
 import type { Way } from '../runtime/messages/planMessages';
-import { distinct, needsWayOut } from '../core/operations/replace/marks';
+import { distinct } from '../core/util/distinct';
+import { needsWayOut } from '../core/model/needsWayOut';
 import type { AnyPlan } from '../core/model/plan';
 import type { UnfinishedRestore, WayOut } from '../core/model/restoreRecord';
 import { applicableEntries } from '../core/model/sheet';

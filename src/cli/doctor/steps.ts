@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { PERMISSIONS } from '../../core/config/permissions';
 import { commandArguments, type FixAction } from '../../core/fixAction';
 import type { UnfinishedRestore } from '../../core/model/restoreRecord';
-import { needsWayOut } from '../../core/operations/replace/marks';
+import { needsWayOut } from '../../core/model/needsWayOut';
 import { applicableEntries } from '../../core/model/sheet';
 import type { Recovery } from '../../core/ports';
 

@@ -1,6 +1,6 @@
 import { toErrorInfo, type ErrorInfo } from '../../core/errors';
 import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
-import { needsWayOut } from '../../core/operations/replace/marks';
+import { needsWayOut } from '../../core/model/needsWayOut';
 import type { Way } from '../../runtime/messages/planMessages';
 import { stepsOf } from '../../sheets/unfinished';
 

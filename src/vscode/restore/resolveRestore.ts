@@ -5,7 +5,7 @@ import { isRemote, splitAddress } from '../../core/copies/copyAddress';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
-import { needsWayOut } from '../../core/operations/replace/marks';
+import { needsWayOut } from '../../core/model/needsWayOut';
 import { cancel } from '../../flows/dialog';
 import { endUnfinishedRestore } from '../../flows/restore/endUnfinishedRestore';
 import { KEEP_RISK, wayButtons } from '../../sheets/unfinished';

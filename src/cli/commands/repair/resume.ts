@@ -3,7 +3,7 @@ import { coreErrors, rewordError } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
 import type { UnfinishedRestore } from '../../../core/model/restoreRecord';
-import { needsWayOut } from '../../../core/operations/replace/marks';
+import { needsWayOut } from '../../../core/model/needsWayOut';
 import { endUnfinishedRestore } from '../../../flows/restore/endUnfinishedRestore';
 import type { Way } from '../../../runtime/messages/planMessages';
 import { KEEP_RISK } from '../../../sheets/unfinished';

@@ -1,5 +1,5 @@
 import type { Place, PlannedData } from '../../ports';
-import type { Mark, RestoreRecord, UnfinishedRestore, User } from '../../model/restoreRecord';
+import type { Mark, RestoreRecord, User } from '../../model/restoreRecord';
 
 /** Whether writing these places replaces all that a mark is about. */
 export function endsMark(places: readonly Place[], mark: Mark): boolean {
@@ -53,14 +53,4 @@ export function mergeUsers(users: readonly User[]): User[] {
     byId.set(user.id, { ...user, places: [...places] });
   }
   return [...byId.values()];
-}
-
-/** Leaves out values that equal an earlier one. */
-export function distinct<T>(values: readonly T[]): T[] {
-  return [...new Map(values.map((one) => [JSON.stringify(one), one])).values()];
-}
-
-/** Whether the user has to finish, go back or keep the files. Otherwise programs are only left stopped. */
-export function needsWayOut(all: readonly UnfinishedRestore[]): boolean {
-  return all.some(({ halfRestored, unseen = [] }) => halfRestored.length + unseen.length > 0);
 }

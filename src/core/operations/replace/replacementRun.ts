@@ -21,7 +21,8 @@ import {
 } from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
 import { replacing } from './finishChoices';
-import { concerns, distinct, groupsOf, mergeUsers, endsMark } from './marks';
+import { concerns, groupsOf, mergeUsers, endsMark } from './marks';
+import { distinct } from '../../util/distinct';
 import type { Records } from './records';
 import { filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
 

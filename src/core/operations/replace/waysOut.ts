@@ -10,7 +10,9 @@ import {
   type WayOut,
 } from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
-import { distinct, endsMark, needsWayOut } from './marks';
+import { endsMark } from './marks';
+import { distinct } from '../../util/distinct';
+import { needsWayOut } from '../../model/needsWayOut';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
