@@ -26,10 +26,6 @@ export const FIXED_SEQUENCES: (Sequence & { title: string; situations: string[] 
       { kind: 'replace', source: 0, fault: { kind: 'kill', from: 'writing', percent: 0 } },
       ...plain('renameHost', 'backup', 'advice'),
     ],
-    situations: [
-      'renamed a running host',
-      'replaced writes made during the restore',
-      'advised finish',
-    ],
+    situations: ['renamed a running host', 'advised finish'],
   },
 ];

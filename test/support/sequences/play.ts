@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '../../../src/core/errors';
 import type {} from '../../../src/core/model/restoreRecord';
-import { needsWayOut } from '../../../src/core/operations/replace/marks';
+import { needsWayOut } from '../../../src/core/model/needsWayOut';
 import { repeatText } from '../random/rounds';
 import { kindOfAdvice } from './advice';
 import { isMix, isWhole, versionOf, writesIn } from './files';
