@@ -1,16 +1,13 @@
-import { addCopyLocation } from '../../core/config/edit';
 import type { ClusterConfig } from '../../core/config/parse';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
-import { parseCopyAddress } from '../../core/copies/copyAddress';
-import { isCancellation, toErrorInfo } from '../../core/errors';
+import { locationText, parseCopyAddress } from '../../core/copies/copyAddress';
 import { expandHome } from '../../core/util/home';
-import { isInside, samePath } from '../../core/util/paths';
-import { changeConfigFile } from '../../runtime/setup/configFiles';
+import { addLocation, type LocationCaller, locationProblem } from '../../flows/copies/addLocation';
 import { withBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
-import { askText, askYesOrNo } from '../terminal/questions';
+import { askText } from '../terminal/questions';
 import { absolutePath } from '../terminal/terminal';
 import { serverOption } from '../terminal/programCall';
+import { terminalCaller } from './terminalCaller';
 
 /** Asks for a location until one is added, or the user wants none. @param known is tried first */
 export async function offerLocation(
@@ -18,9 +15,31 @@ export async function offerLocation(
   config: ClusterConfig,
   known?: string,
 ): Promise<void> {
-  if (known !== undefined && (await addIfItWorks(cli, config, known))) return;
-  const [, machine = 'this machine'] = serverOption();
+  let hasExamples = false;
+  const caller: LocationCaller = {
+    ...terminalCaller(cli, config.file),
+    askAddress() {
+      if (!hasExamples) printExamples(cli);
+      hasExamples = true;
+      return askAddress(cli, config);
+    },
+    withKeys: (address, test) => withBucketKeys(cli, address, () => test({})),
+    wantsRetry(_address, error) {
+      cli.out.error(error);
+      return Promise.resolve(false);
+    },
+  };
+  const address = await addLocation(caller, config, known);
   cli.out.note(
+    address === undefined
+      ? `To add a location later, set "copies" in ${config.file}`
+      : `New backups will be copied to ${locationText(address)}.`,
+  );
+}
+
+function printExamples({ out }: Cli): void {
+  const [, machine = 'this machine'] = serverOption();
+  out.note(
     [
       `A copy keeps the backups if ${machine} is lost. Examples of a location:`,
       '  s3://BUCKET/PREFIX?endpoint=https://HOST   (Amazon needs no endpoint)',
@@ -28,55 +47,19 @@ export async function offerLocation(
       '  /mnt/nas/backups',
     ].join('\n'),
   );
-  for (;;) {
-    const typed = await askText(cli, 'Location for copies (Enter for none)', '', (text) =>
-      text === '' ? undefined : problemOf(cli, config, text),
-    );
-    if (typed === '') {
-      cli.out.note(`To add a location later, set "copies" in ${config.file}`);
-      return;
-    }
-    if (await addIfItWorks(cli, config, addressOf(cli, typed))) return;
-  }
 }
 
-async function addIfItWorks(cli: Cli, config: ClusterConfig, at: string): Promise<boolean> {
-  if (!(await mayCopyTo(cli, config, at)) || !(await passesTest(cli, config, at))) return false;
-  await changeConfigFile(config.file, (text) => addCopyLocation(text, config.name, at));
-  cli.out.note(`New backups will be copied to ${locationText(at)}.`);
-  return true;
+async function askAddress(cli: Cli, config: ClusterConfig): Promise<string | undefined> {
+  const typed = await askText(cli, 'Location for copies (Enter for none)', '', (text) => {
+    if (/^(y|yes|n|no|none)$/i.test(text)) return 'Enter a location, or only press Enter.';
+    return text === '' ? undefined : locationProblem(config, addressOf(cli, text));
+  });
+  return typed === '' ? undefined : addressOf(cli, typed);
 }
 
-const addressOf = ({ terminal }: Cli, typed: string) =>
-  isRemote(typed) ? typed : absolutePath(terminal, expandHome(typed));
-
-function problemOf(cli: Cli, { backupFolder }: ClusterConfig, typed: string): string | undefined {
-  if (/^(y|yes|n|no|none)$/i.test(typed)) return 'Enter a location, or only press Enter.';
+/** A typed folder starts at the working directory, but one in the configuration would start at its file. */
+function addressOf({ terminal }: Cli, typed: string): string {
   const address = parseCopyAddress(typed);
-  if (typeof address === 'string') return `${address}.`;
-  const at = addressOf(cli, typed);
-  const isInBackupFolder =
-    !isRemote(at) && (samePath(backupFolder, at) || isInside(backupFolder, at));
-  return isInBackupFolder ? 'Enter a folder outside the backup folder.' : undefined;
-}
-
-async function mayCopyTo(cli: Cli, { encryption }: ClusterConfig, at: string): Promise<boolean> {
-  if (!isRemote(at) || encryption !== 'none') return true;
-  cli.out.alert(`Anyone who can read ${locationText(at)} can read the secrets in the backups.`);
-  return askYesOrNo(cli, 'Copy them unencrypted?', 'no');
-}
-
-async function passesTest(cli: Cli, { name, backupFolder }: ClusterConfig, at: string) {
-  try {
-    const operations = await cli.operations();
-    const { note } = await withBucketKeys(cli, at, () =>
-      operations.testLocation({ backupFolder, cluster: name, at }, cli.context),
-    );
-    if (note !== undefined) cli.out.alert(note);
-    return true;
-  } catch (error) {
-    if (isCancellation(error)) throw error;
-    cli.out.error(toErrorInfo(error));
-    return false;
-  }
+  const isFolder = typeof address === 'object' && address.kind === 'folder';
+  return isFolder ? absolutePath(terminal, expandHome(typed)) : typed;
 }

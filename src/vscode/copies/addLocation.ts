@@ -1,11 +1,10 @@
 import * as vscode from 'vscode';
 import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
-import { filesInFolder } from '../../core/backups/backup';
-import { addCopyLocation } from '../../core/config/edit';
-import { resolveConfigPath } from '../../core/config/parse';
-import { isRemote, locationText, locationsOf } from '../../core/copies/copyAddress';
-import { isCancellation, toErrorInfo } from '../../core/errors';
-import { isInside, samePath } from '../../core/util/paths';
+import { locationText } from '../../core/copies/copyAddress';
+import * as journey from '../../flows/copies/addLocation';
+import { findLocation, type LocationPrompts } from '../../flows/copies/findLocation';
+import type { CopyingCaller } from '../../flows/copies/unencryptedCopies';
+import { cancel } from '../../flows/dialog';
 import { commands } from '../../ids';
 import { changeConfigText, configFileOf } from '../configText';
 import { editorErrors } from '../editorErrors';
@@ -24,10 +23,9 @@ import { withCurrentEntry } from '../commands/runCommand';
 import { LocationWizard } from './locationSteps';
 import type { CallOptions } from '../../servers/workers/caller';
 import { testWithKeys } from './bucketKeys';
-import { failureDialog } from '../ui/editorDialog';
+import { editorDialog, failureDialog } from '../ui/editorDialog';
 
 const ENCRYPT = 'Encrypt Backups…';
-const UNENCRYPTED = 'Copy Unencrypted';
 const CHANGE = 'Change Settings';
 const TRY_AGAIN = 'Try Again';
 
@@ -65,47 +63,28 @@ export async function addLocation(services: Services, argument?: ClusterArgument
 }
 
 /** Returns the address that was added, or undefined if the user cancels. @param known is tried first, with the stored keys */
-export async function askAndAddLocation(
+export function askAndAddLocation(
   services: Services,
   entry: ClusterEntry,
   known?: string,
 ): Promise<string | undefined> {
   const machine = services.machines.of(entry);
-  const { name, file, backupFolder } = entry.config;
+  const { config } = entry;
+  const title = `Add Location for Copies of ${config.name}`;
+  const dialog = editorDialog(services.ui, title, entry);
   const wizard = new LocationWizard(setupUiFor(services.ui, entry), {
-    title: `Add Location for Copies of ${name}`,
-    problemOf: (address) => problemOf(entry, address),
+    title,
+    problemOf: (address) => journey.locationProblem(config, address),
     loadRemotes: () => loadRemotes(machine),
   });
-  const test = async (typed: string, options: CallOptions) => {
-    const params = {
-      backupFolder,
-      cluster: name,
-      at: await machine.call('resolveAddress', { file, address: typed }),
-    };
-    return { ...(await machine.call('testLocation', params, options)), address: typed };
+  const caller: journey.LocationCaller = {
+    ...locationPrompts(services, machine, wizard),
+    dialog,
+    machine,
+    changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
+    encryption: encryptionButton(services, entry),
   };
-  const { address, note } = (await askUntilItWorks(services, machine, wizard, test, known)) ?? {};
-  if (address === undefined || !(await confirmEncryption(services, entry, address)))
-    return undefined;
-  await changeConfigText(services, configFileOf(entry), (text) =>
-    addCopyLocation(text, name, address),
-  );
-  if (note !== undefined)
-    void services.ui.warn({
-      text: 'The location is on the same disk as the backup folder.',
-      more: note,
-    });
-  return address;
-}
-
-function problemOf(entry: ClusterEntry, address: string): string | undefined {
-  const { name, backupFolder } = entry.config;
-  const at = isRemote(address) ? address : resolveConfigPath(entry.config.file, address);
-  const isSame = (other: string) => (isRemote(at) ? other === at : samePath(other, at));
-  if (locationsOf(entry.config).some(isSame)) return `${name} already has this location.`;
-  const isInBackupFolder = !isRemote(at) && (isSame(backupFolder) || isInside(backupFolder, at));
-  return isInBackupFolder ? 'Enter a folder outside the backup folder.' : undefined;
+  return dialog.skippable(() => journey.addLocation(caller, config, known));
 }
 
 /** @throws `copies.noRclone`, `editor.noItems` */
@@ -118,57 +97,47 @@ export async function loadRemotes(machine: Machine): Promise<string[]> {
   });
 }
 
-/** Asks until an address passes a test, and returns its result. Undefined if the user cancels. */
+/** Asks until an address passes a test, and returns its result. Undefined if the user enters no address. */
 export async function askUntilItWorks<T>(
   services: Services,
   machine: Machine,
   wizard: LocationWizard,
   test: (address: string, options: CallOptions) => Promise<T>,
-  known?: string,
 ): Promise<T | undefined> {
-  const { log, ui } = services;
-  let address = known ?? (await wizard.ask());
-  while (address !== undefined) {
-    const typed = address;
-    const location = locationText(address);
-    try {
-      return await testWithKeys(services, machine, typed, wizard.keys, (options) =>
-        test(typed, options),
-      );
-    } catch (error) {
-      if (isCancellation(error)) throw error;
-      const info = toErrorInfo(error);
-      log.warn(`Location ${location}: ${info.code}: ${info.message}`);
-      const dialog = failureDialog('The test of the location failed.', info);
-      const answer = await ui.decide({ ...dialog, buttons: [CHANGE, TRY_AGAIN] });
-      if (answer === undefined) return undefined;
-      if (answer === CHANGE) address = await wizard.ask();
-    }
-  }
-  return undefined;
+  return (await findLocation(locationPrompts(services, machine, wizard), test))?.result;
 }
 
-/** Asks before unencrypted backups leave this machine. Returns whether to add the location. */
-async function confirmEncryption(
+function locationPrompts(
+  services: Services,
+  machine: Machine,
+  wizard: LocationWizard,
+): LocationPrompts {
+  return {
+    askAddress: () => wizard.ask(),
+    withKeys: (address, test) => testWithKeys(services, machine, address, wizard.keys, test),
+    async wantsRetry(address, error) {
+      services.log.warn(`Location ${locationText(address)}: ${error.code}: ${error.message}`);
+      const dialog = failureDialog('The test of the location failed.', error);
+      const answer = await services.ui.decide({ ...dialog, buttons: [CHANGE, TRY_AGAIN] });
+      return (answer ?? cancel()) === TRY_AGAIN;
+    },
+  };
+}
+
+function encryptionButton(
   services: Services,
   entry: ClusterEntry,
-  address: string,
-): Promise<boolean> {
-  const isOff = ({ config }: ClusterEntry) => config.encryption === 'none';
-  const hasPlainFiles = backupsInFolder(entry)
-    .flatMap(filesInFolder)
-    .some(({ manifest }) => manifest.encryption.kind === 'none');
-  if (!isRemote(address) || !(isOff(entry) || hasPlainFiles)) return true;
-  const answer = await services.ui.decide({
-    ...fitDialog(
-      `${isOff(entry) ? 'The' : 'Some'} backups of ${entry.config.name} are not encrypted.`,
-      [`Anyone who can read ${locationText(address)} can read the secrets in them.`],
-    ),
-    buttons: [ENCRYPT, UNENCRYPTED],
-  });
-  if (answer !== ENCRYPT) return answer === UNENCRYPTED;
-  await vscode.commands.executeCommand(commands.encryptBackups, { entry });
-  const isOn = services.store.entries.some((one) => one.key === entry.key && !isOff(one));
-  if (!isOn) void services.ui.info('The location was not added, because encryption is still off.');
-  return isOn;
+): NonNullable<CopyingCaller['encryption']> {
+  const current = () => services.store.entries.find(({ key }) => key === entry.key) ?? entry;
+  return {
+    async confirmOrOffer({ prompt, mustRead = [], accept }) {
+      const dialog = fitDialog(prompt, mustRead);
+      const answer = await services.ui.decide({ ...dialog, buttons: [ENCRYPT, accept] });
+      return (answer ?? cancel()) === accept || 'encrypt';
+    },
+    async run() {
+      await vscode.commands.executeCommand(commands.encryptBackups, { entry: current() });
+      return current().config;
+    },
+  };
 }

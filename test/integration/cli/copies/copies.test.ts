@@ -160,6 +160,16 @@ describe('Copies on the command line', function () {
     });
   });
 
+  it('warn a script of unencrypted backups for a bucket in --to, and are made', async () => {
+    const at = await place('plain', { encryption: 'none' });
+    await create(at);
+    const to = `s3://${s3.bucket}/plain?endpoint=${s3.endpoint}`;
+    const { code, out, err } = await at.run(['manage', 'copy', 'prod', '--to', to]);
+    assert.equal(code, 0, err);
+    assert.match(err, /not encrypted\. Anyone who can read s3:\/\/backups\/plain can read/);
+    assert.match(out, /1 backup copied/);
+  });
+
   it('never make a backup fail, and are made later by "copy"', async () => {
     const at = await place('four', { copies: [bucket] });
     const wrong = { AWS_ACCESS_KEY_ID: 'another' };

@@ -44,10 +44,12 @@ function typing(typed: string[], { env = {}, awaitsRestore = false, lacksKeys = 
     at === BUCKET
       ? Promise.resolve({ note: 'A note.' })
       : Promise.reject(new Error('No such bucket.'));
+  const resolveAddress = ({ address }: { address: string }) => Promise.resolve(address);
+  const clusterBackups = () => Promise.resolve({ backups: [] });
   const { signal } = new AbortController();
   const cli = {
     ...createCli({ ...terminal, columns: () => 80 }, services, {}, signal, []),
-    operations: () => Promise.resolve({ testLocation }),
+    operations: () => Promise.resolve({ testLocation, resolveAddress, clusterBackups }),
     configuration: () => Promise.resolve({ clusters: [cluster()] }),
   } as unknown as Cli;
   return { cli, shown: () => shown };

@@ -1,0 +1,49 @@
+import { addCopyLocation } from '../../core/config/edit';
+import { type ClusterConfig, resolveConfigPath } from '../../core/config/parse';
+import { isRemote, locationsOf, parseCopyAddress } from '../../core/copies/copyAddress';
+import { isInside, samePath } from '../../core/util/paths';
+import type { CallOptions } from '../../servers/workers/caller';
+import type { SetupCaller } from '../setup/caller';
+import { findLocation, type LocationPrompts } from './findLocation';
+import { type CopyingCaller, mayCopyTo } from './unencryptedCopies';
+
+export type LocationCaller = CopyingCaller & LocationPrompts & Pick<SetupCaller, 'changeConfig'>;
+
+/**
+ * Asks for a location, tests it, and writes it into the configuration. Returns its address, or undefined if the user
+ * wants none.
+ *
+ * @param known is tried first
+ */
+export async function addLocation(
+  caller: LocationCaller,
+  config: ClusterConfig,
+  known?: string,
+): Promise<string | undefined> {
+  const { dialog, machine } = caller;
+  const { name, file, backupFolder } = config;
+  const test = async (address: string, options: CallOptions) => {
+    const at = await machine.call('resolveAddress', { file, address });
+    return machine.call('testLocation', { backupFolder, cluster: name, at }, options);
+  };
+  const found = await findLocation(caller, test, known);
+  if (found === undefined) return undefined;
+  const { address, result } = found;
+  if (!(await mayCopyTo(caller, config, address, 'existingAndNew')))
+    return addLocation(caller, config);
+  await caller.changeConfig(file, (text) => addCopyLocation(text, name, address));
+  if (result.note !== undefined) dialog.note(result.note, 'warning');
+  return address;
+}
+
+/** Returns why an address can't be a new location of a cluster. */
+export function locationProblem(config: ClusterConfig, address: string): string | undefined {
+  const parsed = parseCopyAddress(address);
+  if (typeof parsed === 'string') return `${parsed}.`;
+  const { name, file, backupFolder } = config;
+  const at = isRemote(address) ? address : resolveConfigPath(file, address);
+  const isSame = (other: string) => (isRemote(at) ? other === at : samePath(other, at));
+  if (locationsOf(config).some(isSame)) return `${name} already has this location.`;
+  const isInBackupFolder = !isRemote(at) && (isSame(backupFolder) || isInside(backupFolder, at));
+  return isInBackupFolder ? 'Enter a folder outside the backup folder.' : undefined;
+}
