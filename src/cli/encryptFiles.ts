@@ -3,10 +3,9 @@ import { readKeyFile } from '../runtime/cluster/resolvedCluster';
 import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import type { ClusterConfig } from '../core/config/parse';
 import { fromErrorInfo } from '../core/errors';
-import type { LeftFile, Replacements } from '../core/operations/encrypt/encryptionTypes';
+import type { Replacements } from '../core/operations/encrypt/encryptionTypes';
 import type { DecryptionSecrets } from '../core/ports';
 import {
-  isReencryption,
   leftFileText,
   notFinishedText,
   REPLACEMENT_TEXT,
@@ -14,11 +13,12 @@ import {
   replacementsText,
   withSecretAdvice,
 } from '../sheets/encryption';
-import { counted } from '../text/figures';
+import * as journey from '../flows/encryption/encryptFiles';
 import type { Cli } from './cli';
+import { terminalCaller } from './init/terminalCaller';
 import { importWaitingFiles } from './lookup/clusterBackups';
 import { readSecretVariable } from './secrets';
-import { confirmByTyping, promptSecret } from './terminal/prompt';
+import { confirmByTyping } from './terminal/prompt';
 
 export interface EncryptOptions {
   passphraseEnv?: string;
@@ -39,7 +39,8 @@ export async function withPreviousSecrets(
   }
   if (passphraseEnv !== undefined) {
     const passphrase = readSecretVariable(cli, passphraseEnv, '--passphrase-env');
-    if (privateKey === undefined) addPreviousPassphrase(decryption, passphrase);
+    if (privateKey === undefined)
+      decryption.previousPassphrases = [...(decryption.previousPassphrases ?? []), passphrase];
     else decryption.keyPassphrase = passphrase;
   }
   return { ...cluster, decryption };
@@ -48,40 +49,44 @@ export async function withPreviousSecrets(
 /** Shows which files lack the configured encryption, and replaces them after a confirmation. */
 export async function encryptFiles(
   cli: Cli,
-  { name, policy }: ClusterConfig,
+  config: ClusterConfig,
   cluster: ResolvedCluster,
   { yes }: EncryptOptions,
 ): Promise<Replacements> {
   await importWaitingFiles(cli, cluster.backupFolder);
   const operations = await cli.operations();
-  const params = {
-    cluster,
-    targets: policy?.copies ?? [],
-    knownPassphrase: [...cli.typedSecrets.values()].includes(cluster.decryption.passphrase ?? ''),
+  const caller: journey.EncryptingCaller = {
+    ...terminalCaller(cli, config.file),
+    takesDefaults: yes,
+    plan: (params) => operations.planEncryption(params, cli.context),
+    apply: (params) => operations.applyEncryption(params, cli.context),
+    confirm: (proposal) => confirm(cli, proposal, yes),
   };
-  let plan = await operations.planEncryption(params, cli.context);
-  while (await askPreviousPassphrase(cli, cluster.decryption, plan.left))
-    plan = await operations.planEncryption(params, cli.context);
-  if (plan.files.length + plan.copies.length === 0) {
-    const result =
-      plan.isIndexOutdated || plan.hasRepositories
-        ? await operations.applyEncryption({ ...params, plan }, cli.context)
-        : plan;
-    if (result.left.length === 0)
-      cli.out.text(
-        `All backups of "${name}" in the backup folder, and their copies, have the configured encryption.\n`,
-      );
-    return result;
-  }
-  const verb = isReencryption(plan) ? 'Re-encrypt' : 'Encrypt';
+  const knownPassphrase = [...cli.typedSecrets.values()].includes(
+    cluster.decryption.passphrase ?? '',
+  );
+  const outcome = await journey.encryptFiles(caller, config, cluster, { knownPassphrase });
+  if (outcome.verb !== undefined)
+    cli.out.text(`${outcome.verb}ed: ${replacementsText(outcome)}.\n`);
+  else if (outcome.left.length === 0)
+    cli.out.text(
+      `All backups of "${config.name}" in the backup folder, and their copies, have the configured encryption.\n`,
+    );
+  return outcome;
+}
+
+async function confirm(
+  cli: Cli,
+  { plan, verb, neededSecret, warnings }: journey.Proposal,
+  yes: boolean | undefined,
+): Promise<void> {
   cli.out.sheet({ tables: [replacementsTable(plan)] });
-  for (const { message, next } of plan.warnings) cli.out.warn(`${message} ${next}`);
-  if (!yes) for (const one of plan.left) cli.out.warn(leftFileText(one));
+  for (const warning of warnings) cli.out.warn(warning);
+  if (yes) return;
+  for (const one of plan.left) cli.out.warn(leftFileText(one));
+  cli.out.note(neededSecret);
   const question = `${verb} ${replacementsText(plan)}? ${REPLACEMENT_TEXT} Type yes to confirm: `;
-  await confirmByTyping(cli, yes, question, 'yes');
-  const result = await operations.applyEncryption({ ...params, plan }, cli.context);
-  cli.out.text(`${verb}ed: ${replacementsText(result)}.\n`);
-  return result;
+  await confirmByTyping(cli, false, question, 'yes');
 }
 
 /**
@@ -111,23 +116,4 @@ export function reportEncryption(
     message: notFinishedText(document.cluster, left),
     next: 'Follow the steps above, then run this command again.',
   });
-}
-
-/** In a terminal, prompts for a passphrase while files need one. @returns whether one was added */
-async function askPreviousPassphrase(
-  cli: Cli,
-  decryption: DecryptionSecrets,
-  left: readonly LeftFile[],
-): Promise<boolean> {
-  const locked = left.filter(({ reason }) => reason === 'needsPassphrase').length;
-  if (locked === 0 || !cli.interactive) return false;
-  const question = `Previous passphrase for ${counted(locked, 'file')} (press Enter to skip): `;
-  const previous = await promptSecret(cli, question);
-  if (previous === undefined) return false;
-  addPreviousPassphrase(decryption, previous);
-  return true;
-}
-
-function addPreviousPassphrase(decryption: DecryptionSecrets, passphrase: string): void {
-  decryption.previousPassphrases = [...(decryption.previousPassphrases ?? []), passphrase];
 }

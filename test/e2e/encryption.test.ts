@@ -99,10 +99,10 @@ describe('A person who encrypts the backups of an existing cluster @repeatable',
 
   it('changes the passphrase, and keeps the backups as they are', async () => {
     await workbench.hideNotifications();
-    const question = workbench.question('Enter the new passphrase');
+    const question = workbench.question('Enter a new passphrase');
     await workbench.clusterPageButton(/^prod/, 'Change Passphrase…');
     await question.waitFor();
-    await enterTwice(SECOND, 'Enter the new passphrase');
+    await enterTwice(SECOND, 'Enter a new passphrase');
     await workbench.answerDialog('Not Now');
   });
 

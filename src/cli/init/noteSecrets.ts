@@ -2,10 +2,8 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { secretVariable } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
+import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
 import type { Cli } from '../cli';
-
-export const KEEP_PASSPHRASE =
-  'Keep the passphrase in a safe place: without it, nobody can open the backups.';
 
 /** Says where later commands get each secret, because none is stored. */
 export function noteSecrets(

@@ -20,7 +20,7 @@ import { readAgentSecrets, storeAgentSecrets } from '../../servers/agentSecrets'
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import { promptHidden, requireSystem, tryOnNewestBackup, variableOf } from '../secrets';
-import { KEEP_PASSPHRASE } from './noteSecrets';
+import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
 import { isAgentPod } from '../agent/startSchedules';
 import { capitalised } from '../../text/figures';
 import { programCall } from '../terminal/programCall';

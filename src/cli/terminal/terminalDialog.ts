@@ -72,8 +72,9 @@ async function askSecret(cli: Cli, line: string, { problemOf, unanswered }: Inpu
     const typed = await promptLine(cli.terminal, `${line}: `, options);
     if (!typed && unanswered !== undefined) throw unanswered;
     if (typed === undefined) cancel();
-    if (typed !== '') cli.out.maskSecret(typed);
     const problem = problemOf?.(typed);
+    // Masking a refused input, such as "a", would garble all later output.
+    if (problem === undefined && typed !== '') cli.out.maskSecret(typed);
     if (problem === undefined) return typed;
     show(cli, problem);
   }

@@ -1,15 +1,16 @@
 import * as vscode from 'vscode';
 import { previousValuesVariable } from '../../core/config/secrets';
 import type { SecretNeed } from '../../core/config/secrets';
+import { applicableEntries } from '../../core/model/sheet';
+import * as journey from '../../flows/encryption/changePassphrase';
 import { commands } from '../../ids';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
-import { askNewPassphrase } from '../secrets/askPassphrase';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
-import { setupUiFor } from '../ui/machineUi';
+import { editorDialog } from '../ui/editorDialog';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
@@ -45,18 +46,8 @@ export async function changePassphrase(
     return;
   }
   const { reference } = need;
-  const { secrets } = services.machines.of(entry);
-  const sharing = await clustersSharing(services, entry, need);
   if ('secret' in reference) {
-    const clusterNames = sharing.map((one) => one.entry.config.name).join(', ');
-    const value = await askNewPassphrase(
-      setupUiFor(ui, entry),
-      `Enter the new passphrase for backups of ${clusterNames}.`,
-      sharing.find((one) => one.need.rule)?.need.rule,
-    );
-    if (value === undefined) return;
-    for (const one of sharing) await secrets.store(one.need, value);
-    void ui.info(`New backups of ${clusterNames} use the new passphrase.`);
+    await changeStoredPassphrase(services, entry, need);
   } else {
     const { env } = reference;
     void ui.info({
@@ -68,6 +59,29 @@ export async function changePassphrase(
     // A passphrase from the environment has not changed yet.
     await encryptFiles(services, one, { knownPassphrase: 'secret' in reference });
   }
+}
+
+async function changeStoredPassphrase(services: Services, entry: ClusterEntry, need: SecretNeed) {
+  const { secrets } = services.machines.of(entry);
+  const sharing = await clustersSharing(services, entry, need);
+  const previous = (await secrets.stored.previous?.(need)) ?? [];
+  const caller: journey.PassphraseCaller = {
+    dialog: editorDialog(services.ui, 'Cluster Backup: Passphrase', entry),
+    known: applicableEntries([await secrets.stored(need), ...previous]),
+    async isLocked({ name: cluster, backupFolder }, [passphrase = '', ...previousPassphrases]) {
+      const decryption = { passphrase, previousPassphrases };
+      const newest = await secrets.tryPassphrase({ backupFolder, cluster }, decryption);
+      return newest?.opens === 'neither';
+    },
+    async store(passphrase, entered) {
+      for (const one of sharing) {
+        for (const value of entered) await secrets.acceptPrevious(one.need, value);
+        await secrets.store(one.need, passphrase);
+      }
+    },
+  };
+  const clusters = sharing.map((one) => ({ config: one.entry.config, rule: one.need.rule }));
+  await journey.changePassphrase(caller, clusters);
 }
 
 /** A stored secret of the same name is another one if it is in another configuration file, or has another value. */

@@ -1,18 +1,19 @@
 import { basename } from 'node:path';
-import { editConfig } from '../../core/config/edit';
-import type { EncryptionConfig } from '../../core/config/schema';
-import { passphraseSecretName, secretVariable } from '../../core/config/secrets';
+import { cancel } from '../../flows/dialog';
+import { askNewPassphrase } from '../../flows/encryption/askNewPassphrase';
+import * as journey from '../../flows/encryption/turnOnEncryption';
 import { commands } from '../../ids';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import { listText } from '../../text/figures';
 import { changeConfigText, configFileOf } from '../configText';
 import type { Machine } from '../machines/machine';
-import { askNewPassphrase, askPassphrase } from '../secrets/askPassphrase';
+import { askPassphrase } from '../secrets/askPassphrase';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
+import { editorDialog } from '../ui/editorDialog';
 import { askFilePath, setupUiFor } from '../ui/machineUi';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
@@ -73,78 +74,44 @@ export async function turnOnEncryption(
   entry: ClusterEntry,
   warn: (text: string) => void,
 ): Promise<ClusterEntry | undefined> {
-  const { name, policy } = entry.config;
-  const encryption = await askEncryption(services, entry, warn);
-  if (encryption === undefined) return undefined;
-  await changeConfigText(services, configFileOf(entry), (text) =>
-    editConfig(text, ['clusters', name, 'encryption'], encryption),
-  );
-  const changed = { ...entry, config: { ...entry.config, encryption } };
-  if (entry.server === undefined && passphraseNeedOf(changed) && policy?.schedules?.length) {
-    const variable = secretVariable(passphraseSecretName(name));
-    warn(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
-  }
-  return changed;
+  const machine = services.machines.of(entry);
+  const dialog = editorDialog(services.ui, TITLE, entry);
+  const caller: journey.TurningOnCaller = {
+    dialog: { ...dialog, note: warn },
+    changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
+    async providePassphrase(config) {
+      const need = passphraseNeedOf({ ...entry, config }) ?? cancel();
+      const passphrase = hasPassphraseBackups(entry)
+        ? await askPassphrase(setupUiFor(services.ui, entry), need, machine.secrets.tryPassphrase)
+        : await askNewPassphrase(dialog, config.name, need.rule);
+      await machine.secrets.store(need, passphrase ?? cancel(), warn);
+    },
+    reachesSchedules: entry.server !== undefined,
+    publicKeys: {
+      secretStore: entry.server ?? 'VS Code',
+      askFiles: () => askPublicKeys(services, machine),
+    },
+  };
+  const config = await dialog.skippable(() => journey.turnOnEncryption(caller, entry.config));
+  return config && { ...entry, config };
 }
 
-/** Returns the new value of `encryption`, or undefined if the user cancels. A passphrase is stored. */
-async function askEncryption(
-  services: Services,
-  entry: ClusterEntry,
-  warn: (text: string) => void,
-): Promise<EncryptionConfig | undefined> {
-  const machine = services.machines.of(entry);
-  const { secrets } = machine;
-  const ui = setupUiFor(services.ui, entry);
-  const { name } = entry.config;
-  const withPassphrase = {
-    icon: 'lock',
-    label: 'Passphrase',
-    detail: `${entry.server ?? 'VS Code'} stores it after you enter it. gpg --decrypt can also open the backups`,
-  };
-  const withKeys = {
-    icon: 'key',
-    label: 'OpenPGP public keys',
-    detail: 'Only the owners of the private keys can open the backups',
-  };
-  const picked = await ui.pick([withPassphrase, withKeys], {
-    title: TITLE,
-    placeHolder: `Select how to encrypt the backups of ${name}`,
-  });
-  if (picked === undefined) return undefined;
-  if (picked === withKeys) return askPublicKeys(services, machine);
-  const secret = passphraseSecretName(name);
-  const encryption = { passphrase: { secret } };
-  const need = passphraseNeedOf({ ...entry, config: { ...entry.config, encryption } });
-  if (need === undefined) return undefined;
-  // The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid.
-  const hasEncrypted = entry.backups.some(({ files }) =>
+/** The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid. */
+function hasPassphraseBackups({ backups }: ClusterEntry): boolean {
+  return backups.some(({ files }) =>
     files.some(({ manifest }) => manifest.encryption.kind === 'passphrase'),
   );
-  const passphrase = hasEncrypted
-    ? await askPassphrase(ui, need, secrets.tryPassphrase)
-    : await askNewPassphrase(
-        ui,
-        `Enter a new passphrase for backups of ${name}.`,
-        entry.definition.passphraseRule,
-      );
-  if (passphrase === undefined) return undefined;
-  await secrets.store(need, passphrase, warn);
-  return encryption;
 }
 
 /** @throws `openpgp.badKey`, `openpgp.keyExpired`, `config.unreadable` */
-async function askPublicKeys(
-  { ui }: Services,
-  machine: Machine,
-): Promise<EncryptionConfig | undefined> {
+async function askPublicKeys({ ui }: Services, machine: Machine): Promise<string[]> {
   const use = 'Use These Keys';
   const addMore = 'Add Another Key…';
   const paths = new Set<string>();
   for (;;) {
     const file = await askFilePath(ui, machine, `${TITLE}: Select a public key`);
     if (file !== undefined) paths.add(file);
-    if (paths.size === 0) return undefined;
+    if (paths.size === 0) cancel();
     const publicKeys = await Promise.all([...paths].map(machine.secrets.keyFile));
     await machine.call('tryPublicKeys', { publicKeys });
     const encryption = { kind: 'openpgp', publicKeys } as const;
@@ -160,6 +127,6 @@ async function askPublicKeys(
       ),
       buttons: [use, addMore],
     });
-    if (answer !== addMore) return answer === use ? { publicKeys: [...paths] } : undefined;
+    if (answer !== addMore) return answer === use ? [...paths] : cancel();
   }
 }

@@ -1,10 +1,9 @@
-import { isCancellation } from '../../core/errors';
-import type { LeftFile, Replacements } from '../../core/operations/encrypt/encryptionTypes';
-import { applicableEntries } from '../../core/model/sheet';
-import type { DecryptionSecrets } from '../../core/ports';
+import type { LeftFile } from '../../core/operations/encrypt/encryptionTypes';
+import { cancel } from '../../flows/dialog';
+import * as journey from '../../flows/encryption/encryptFiles';
+import { withServer } from '../../runtime/cluster/clusterEntry';
 import {
   copyLocationsText,
-  isReencryption,
   leftFileText,
   notFinishedText,
   replacementsText,
@@ -14,13 +13,12 @@ import { askDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { runOperation } from '../commands/runOperation';
+import { editorDialog } from '../ui/editorDialog';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
 import { commands } from '../../ids';
 import { counted } from '../../text/figures';
-import { offerNewRepository } from './newRepository';
 
-const ENTER_SECRET = 'Enter Previous Secret…';
 /** A dialog can't be scrolled. The log has all files. */
 const MAX_NAMED_FILES = 5;
 
@@ -41,70 +39,65 @@ export async function encryptFiles(
   entry: ClusterEntry,
   { knownPassphrase, warnings = [] }: EncryptOptions,
 ): Promise<boolean> {
-  const { ui } = services;
   const { config, definition } = entry;
-  const { name, policy } = config;
+  const { name } = config;
   // The cluster is not contacted, so its token is not needed.
   const withoutTokens = { ...definition, secretFields: [] };
   const cluster = await services.store.resolve(
     { ...entry, definition: withoutTokens },
     'storedOrPrompt',
   );
-  const params = { cluster, targets: policy?.copies ?? [], knownPassphrase };
-  const askedFor = new Set<string | undefined>();
-  for (;;) {
-    const testing = `Testing the encryption of the backups of ${name}`;
-    const plan = await runOperation(services, entry, testing, 'planEncryption', params);
-    if (plan.hasRepositories && askedFor.size === 0)
-      await offerNewRepository(services, entry, cluster);
-    const hasWork = plan.files.length + plan.copies.length > 0;
-    const apply = () =>
-      runOperation(services, entry, `Encrypting backups of ${name}`, 'applyEncryption', {
-        ...params,
-        plan,
-      });
-    if (!hasWork && (plan.isIndexOutdated || plan.hasRepositories))
-      plan.left = (await apply()).left;
-    if (!hasWork && plan.left.length === 0) return false;
+  const testing = `Testing the encryption of the backups of ${name}`;
+  const encrypting = `Encrypting backups of ${name}`;
+  // It is not the dialog of a server, which would say that a previous passphrase is stored there.
+  const dialog = editorDialog(services.ui, withServer(`Encrypt Backups of ${name}`, entry));
+  const unshown = [...warnings];
+  const caller: journey.EncryptingCaller = {
+    dialog,
+    machine: services.machines.of(entry),
+    plan: (params) => runOperation(services, entry, testing, 'planEncryption', params),
+    apply: (params) => runOperation(services, entry, encrypting, 'applyEncryption', params),
+    confirm: (proposal) =>
+      confirm(services, name, {
+        ...proposal,
+        warnings: [...proposal.warnings, ...unshown.splice(0)],
+      }),
+    askPrivateKey: (file) => askDecryption(services, entry, file, 'openpgp', false),
+  };
+  const outcome = await dialog.skippable(() =>
+    journey.encryptFiles(caller, config, cluster, { knownPassphrase }),
+  );
+  if (outcome !== undefined && outcome.verb === undefined && outcome.left.length === 0)
+    return false;
+  if (unshown.length > 0) dialog.note(unshown.join(' '), 'warning');
+  if (outcome !== undefined) showOutcome(services, entry, outcome);
+  return true;
+}
 
-    const verb = isReencryption(plan) ? 'Re-encrypt' : 'Encrypt';
-    const start = isReencryption(plan) ? 'Re-encrypt Backups' : 'Encrypt Existing Backups';
-    const locked = plan.left.find(({ reason }) => ['needsPassphrase', 'needsKey'].includes(reason));
-    const secret =
-      cluster.encryption.kind === 'openpgp' ? 'one of the private keys' : 'the current passphrase';
-    const answer = await ui.decide({
-      ...fitDialog(
-        hasWork
-          ? `Also ${verb.toLowerCase()} ${replacementsText(plan, 'existing backup')} of ${name}?`
-          : notFinishedText(name, plan.left),
-        [
-          hasWork && 'Each old file is deleted when its new file is complete.',
-          hasWork && `You need ${secret} to open the backups.`,
-          remarkOf(plan.left, plan.warnings.length + warnings.length),
-        ],
-        [
-          ...leftTexts(services, plan.left, `Select "${ENTER_SECRET}".`),
-          ...plan.warnings.map(({ message, next }) => `${message} ${next}`),
-          ...warnings,
-          plan.copies.length > 0 && `The copies are at ${copyLocationsText(plan.copies)}.`,
-          hasWork && 'The old IDs keep working.',
-        ],
-      ),
-      buttons: applicableEntries([hasWork && start, locked && ENTER_SECRET]),
-      leave: hasWork ? 'Not Now' : 'Close',
-    });
-    if (answer === start) await showResult(services, entry, verb, apply());
-    if (answer !== ENTER_SECRET || locked === undefined) return true;
-    const isRetry = askedFor.has(locked.file);
-    askedFor.add(locked.file);
-    cluster.decryption = await withPreviousSecret(
-      services,
-      entry,
-      cluster.decryption,
-      locked,
-      isRetry,
-    );
-  }
+async function confirm(
+  services: Services,
+  name: string,
+  { plan, verb, neededSecret, warnings }: journey.Proposal,
+): Promise<void> {
+  const answer = await services.ui.decide({
+    ...fitDialog(
+      `Also ${verb.toLowerCase()} ${replacementsText(plan, 'existing backup')} of ${name}?`,
+      [
+        'Each old file is deleted when its new file is complete.',
+        neededSecret,
+        remarkOf(plan.left, warnings.length),
+      ],
+      [
+        ...leftTexts(services, plan.left),
+        ...warnings,
+        plan.copies.length > 0 && `The copies are at ${copyLocationsText(plan.copies)}.`,
+        'The old IDs keep working.',
+      ],
+    ),
+    buttons: [verb === 'Encrypt' ? 'Encrypt Existing Backups' : 'Re-encrypt Backups'],
+    leave: 'Not Now',
+  });
+  if (answer === undefined) cancel();
 }
 
 function remarkOf(left: readonly LeftFile[], warnings: number): string | undefined {
@@ -112,61 +105,23 @@ function remarkOf(left: readonly LeftFile[], warnings: number): string | undefin
   return warnings > 0 ? `See Details for ${counted(warnings, 'warning')}.` : undefined;
 }
 
-/** Asks for the secret of a file. It is not stored, because no file needs it afterwards. */
-async function withPreviousSecret(
-  services: Services,
-  entry: ClusterEntry,
-  known: DecryptionSecrets,
-  { file = '', reason }: LeftFile,
-  isRetry: boolean,
-): Promise<DecryptionSecrets> {
-  const kind = reason === 'needsKey' ? 'openpgp' : 'passphrase';
-  const {
-    passphrase,
-    privateKeys = [],
-    ...rest
-  } = (await askDecryption(services, entry, file, kind, isRetry)) ?? {};
-  return {
-    ...known,
-    ...rest,
-    previousPassphrases: applicableEntries([...(known.previousPassphrases ?? []), passphrase]),
-    privateKeys: [...privateKeys, ...(known.privateKeys ?? [])],
-  };
-}
-
-async function showResult(
-  services: Services,
-  entry: ClusterEntry,
-  verb: string,
-  running: Promise<Replacements>,
-): Promise<void> {
+function showOutcome(services: Services, entry: ClusterEntry, outcome: journey.Outcome): void {
   const { ui } = services;
   const { name } = entry.config;
-  const again = ['Encrypt Backups…', commands.encryptBackups, { entry }] as const;
-  const result = await running.catch((error: unknown) => {
-    if (!isCancellation(error)) throw error;
-  });
-  if (result === undefined) {
-    const text = `Cancelled: some files of ${name} may still be unencrypted, or have the old encryption.`;
-    notify(ui.warn, text, again);
-    return;
-  }
-  const done = `${verb}ed ${replacementsText(result)} of ${name}.`;
-  if (result.left.length === 0) {
+  const { verb, left } = outcome;
+  const done = verb && `${verb}ed ${replacementsText(outcome)} of ${name}.`;
+  if (done !== undefined && left.length === 0) {
     notify(ui.info, done, ['Show Overview', commands.showOverview, { entry }]);
     return;
   }
-  const texts = leftTexts(
-    services,
-    result.left,
-    'To enter its secret, run "Encrypt Backups…" again.',
-  );
-  const notices = texts.map((title) => ({ tone: 'warning', title }) as const);
-  notify(ui.warn, { text: notFinishedText(name, result.left), more: done, notices }, again);
+  const notices = leftTexts(services, left).map((title) => ({ tone: 'warning', title }) as const);
+  const again = ['Encrypt Backups…', commands.encryptBackups, { entry }] as const;
+  notify(ui.warn, { text: notFinishedText(name, left), more: done, notices }, again);
 }
 
 /** Logs all files that are left, and returns the texts of the first. */
-function leftTexts({ log }: Services, left: readonly LeftFile[], secretAdvice: string): string[] {
+function leftTexts({ log }: Services, left: readonly LeftFile[]): string[] {
+  const secretAdvice = 'To enter its secret, run "Encrypt Backups…" again.';
   const advice = { needsPassphrase: secretAdvice, needsKey: secretAdvice };
   const texts = withSecretAdvice(left, advice).map(leftFileText);
   for (const text of texts) log.warn(text);

@@ -1,7 +1,7 @@
 import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
 import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
 import type { SecretNeed } from '../../core/config/secrets';
-import type { DecryptionSecrets, PassphraseRule } from '../../core/ports';
+import type { DecryptionSecrets } from '../../core/ports';
 import type { Ui } from '../ui/ui';
 
 /** Tries a passphrase on a cluster's newest encrypted backup. Returns undefined if there is none. */
@@ -60,21 +60,6 @@ export async function askPassphrase(
     const confirmed = await askConfirmation(ui, typed);
     if (confirmed !== MISMATCH) return confirmed;
     note = MISMATCH_NOTE;
-  }
-}
-
-/** Asks for a new passphrase, twice. */
-export async function askNewPassphrase(
-  ui: Ui,
-  prompt: string,
-  rule?: PassphraseRule,
-): Promise<string | undefined> {
-  const problemOf = (value: string) => newPassphraseProblem(value, rule);
-  for (let note = ''; ; note = MISMATCH_NOTE) {
-    const typed = await askOnce(ui, `${note}${prompt} ${rule?.advice ?? ''}`.trim(), problemOf);
-    if (!typed) return undefined;
-    const confirmed = await askConfirmation(ui, typed);
-    if (confirmed !== MISMATCH) return confirmed;
   }
 }
 

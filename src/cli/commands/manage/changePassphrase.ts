@@ -1,13 +1,8 @@
-import { configErrors } from '../../../core/config/configErrors';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { secretNeeds } from '../../../core/config/secretNeeds';
-import {
-  newPassphraseProblem,
-  previousValuesVariable,
-  type SecretNeed,
-} from '../../../core/config/secrets';
+import { newPassphraseProblem, previousValuesVariable } from '../../../core/config/secrets';
 import { coreErrors } from '../../../core/errors';
 import { applicableEntries } from '../../../core/model/sheet';
+import * as journey from '../../../flows/encryption/changePassphrase';
 import { findInstalledAgent } from '../../../host/environment/installedAgent';
 import { readSecretStore } from '../../../host/environment/secretStore';
 import { storedSecretsFile } from '../../../host/environment/userFolders';
@@ -18,17 +13,15 @@ import {
 import { loadedVariables } from '../../../runtime/secrets/loadedVariables';
 import { readAgentSecrets, storePassphrase } from '../../../servers/agentSecrets';
 import { restartServiceWhenIdle } from '../../../servers/agentService';
-import { listText } from '../../../text/figures';
 import { programFile } from '../../agent/programFile';
 import { isAgentPod } from '../../agent/startSchedules';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import type { EncryptOptions } from '../../encryptFiles';
-import { KEEP_PASSPHRASE } from '../../init/noteSecrets';
 import { clustersThatRefuse } from '../../init/serverSecrets';
 import { passphraseVariable } from '../../passphraseAdvice';
-import { promptHidden, readSecretVariable, requireSystem } from '../../secrets';
-import { programCall } from '../../terminal/programCall';
+import { readSecretVariable, requireSystem } from '../../secrets';
+import { terminalDialog } from '../../terminal/terminalDialog';
 
 /**
  * Stores a new passphrase together with the previous ones. Returns the clusters that use it.
@@ -50,43 +43,44 @@ export async function changePassphrase(
   const { store } = await readSecretStore(configFile);
   const otherFiles = store.configurations.filter((file) => file !== config.file);
   const elsewhere = await clustersUsing(cli, variable, otherFiles);
-  const names = listText([
-    ...clusters.map(({ name }) => `"${name}"`),
-    ...elsewhere.map(({ name, file }) => `"${name}" in ${file}`),
-  ]);
-  const rule = await ruleOf(cli, [...clusters, ...elsewhere]);
   const isLoaded = [variable, `${variable}_FILE`].some((name) => loadedVariables.has(name));
   const ofShell = isLoaded
     ? undefined
     : await readEnvironmentSecret(laptop?.variables ?? env, variable);
-  const value = cli.interactive
-    ? await askNewPassphrase(cli, names, rule)
-    : requireNewPassphrase(ofShell, variable, rule);
-  cli.out.maskSecret(value);
-
-  const previous = applicableEntries([
+  const given = cli.interactive ? undefined : requireGiven(cli, ofShell, variable);
+  const known = applicableEntries([
     passphraseEnv !== undefined && readSecretVariable(cli, passphraseEnv, '--passphrase-env'),
     ...(store.replaced[variable] ?? []),
   ]);
   for (const source of [store.variables, env]) {
     const current = await readEnvironmentSecret(source, variable);
-    previous.push(
-      ...applicableEntries([current]),
-      ...(await readPreviousSecrets(source, variable)),
-    );
+    known.push(...applicableEntries([current]), ...(await readPreviousSecrets(source, variable)));
   }
-  previous.push(...(await askMissingPassphrases(cli, clusters, [value, ...previous])));
-  await storePassphrase(configFile, { variable, value, previous, config: config.file });
-
-  // The rest of this command uses them too.
-  const previousName = previousValuesVariable(variable);
-  const stored = await readAgentSecrets(configFile);
-  Object.assign(env, { [variable]: value, [previousName]: stored[previousName] ?? '' });
-  cli.out.note(`New backups of ${names} use the new passphrase. ${KEEP_PASSPHRASE}`);
+  const caller: journey.PassphraseCaller = {
+    dialog: terminalDialog(cli),
+    given,
+    known,
+    isLocked: async (cluster, passphrases) =>
+      (await clustersThatRefuse(cli, { encrypts: [cluster] }, passphrases)).length > 0,
+    async store(value, entered) {
+      const previous = [...known, ...entered];
+      await storePassphrase(configFile, { variable, value, previous, config: config.file });
+      // The rest of this command uses them too.
+      const previousName = previousValuesVariable(variable);
+      const stored = await readAgentSecrets(configFile);
+      Object.assign(env, { [variable]: value, [previousName]: stored[previousName] ?? '' });
+    },
+  };
+  const sharing: journey.SharingCluster[] = [];
+  for (const cluster of [...clusters, ...elsewhere]) {
+    const { passphraseRule: rule } = await requireSystem(cli, cluster);
+    sharing.push({ config: cluster, rule, isInOtherFile: elsewhere.includes(cluster) });
+  }
+  await journey.changePassphrase(caller, sharing);
   cli.out.note(
     `It is stored with the previous ones in ${storedSecretsFile(configFile)}, which only you can read.`,
   );
-  if (ofShell !== undefined && ofShell !== value)
+  if (ofShell !== undefined && ofShell !== env[variable])
     cli.out.warn(
       `Your shell still has the previous passphrase. Unset ${variable}${env[`${variable}_FILE`] ? '_FILE' : ''}.`,
     );
@@ -122,61 +116,15 @@ function requireChangeable({ terminal }: Cli, config: ClusterConfig): string {
   return variable;
 }
 
-async function ruleOf(cli: Cli, clusters: ClusterConfig[]): Promise<SecretNeed['rule']> {
-  const needs: SecretNeed[] = [];
-  for (const cluster of clusters)
-    needs.push(...secretNeeds(cluster, await requireSystem(cli, cluster)));
-  return needs.find(({ rule }) => rule)?.rule;
-}
-
-async function ask(cli: Cli, question: string): Promise<string> {
-  const typed = await promptHidden(cli, question);
-  if (typed === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
-  return typed;
-}
-
-async function askNewPassphrase(cli: Cli, names: string, rule: SecretNeed['rule']) {
-  for (;;) {
-    const typed = await ask(cli, `New passphrase for backups of ${names}: `);
-    const problem = newPassphraseProblem(typed, rule);
-    if (problem === undefined && typed === (await ask(cli, 'Enter it again: '))) return typed;
-    cli.out.alert(problem ?? 'The passphrases did not match. Try again.');
-  }
-}
-
-function requireNewPassphrase(
-  value: string | undefined,
-  variable: string,
-  rule: SecretNeed['rule'],
-): string {
+function requireGiven({ out }: Cli, value: string | undefined, variable: string): string {
   if (value === undefined)
     throw cliErrors.variableMissing({
       message: 'No new passphrase was given.',
       next: `Run this command in a terminal, or set ${variable} on the machine that backs up.`,
     });
-  const problem = newPassphraseProblem(value, rule);
-  if (problem === undefined) return value;
-  throw configErrors.weakPassphrase({ message: `The new passphrase can't be used. ${problem}` });
-}
-
-/** The next backup is refused unless a known passphrase opens the newest one. */
-async function askMissingPassphrases(cli: Cli, clusters: ClusterConfig[], known: string[]) {
-  const added: string[] = [];
-  for (const cluster of clusters) {
-    let tried = known.concat(added);
-    while ((await clustersThatRefuse(cli, { encrypts: [cluster] }, tried)).length > 0) {
-      const message = `No known passphrase opens the newest backup of "${cluster.name}".`;
-      const typed = cli.interactive && (await ask(cli, `${message} Enter its passphrase: `));
-      if (!typed)
-        throw configErrors.otherPassphrase({
-          message: `${message} The passphrase was not changed.`,
-          next: `Name a variable with the previous passphrase with --passphrase-env. If it is lost, first run "${programCall()} backup ${cluster.name} --new-passphrase".`,
-        });
-      tried = [typed];
-    }
-    added.push(...tried.filter((value) => !known.includes(value)));
-  }
-  return added;
+  // Masking a refused one, such as "a", would garble the error.
+  if (newPassphraseProblem(value) === undefined) out.maskSecret(value);
+  return value;
 }
 
 async function reachSchedules(cli: Cli, file: string, variable: string): Promise<void> {

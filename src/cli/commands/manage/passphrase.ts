@@ -20,17 +20,10 @@ import { assertCanConfirm } from '../../terminal/prompt';
 import { resolveClusterSecrets } from '../../secrets';
 import type { Table } from '../../../core/model/sheet';
 import { ageText, counted } from '../../../text/figures';
-import { editConfig } from '../../../core/config/edit';
-import { encodeText } from '../../../core/config/textFile';
-import { readConfigText } from '../../../runtime/setup/configFiles';
-import { writeFileAtomic } from '../../../host/fs/retryingFs';
-import {
-  EXPOSED_TEXT,
-  NEW_REPOSITORY_TEXT,
-  newRepositoryAdvice,
-} from '../../../core/incremental/advice';
-import { askYesOrNo } from '../../terminal/questions';
-import { KEEP_PASSPHRASE } from '../../init/noteSecrets';
+import { KEEP_PASSPHRASE } from '../../../flows/encryption/askNewPassphrase';
+import { offerNewRepository, startNewRepository } from '../../../flows/encryption/newRepository';
+import { turnOnEncryption } from '../../../flows/encryption/turnOnEncryption';
+import { terminalCaller } from '../../init/terminalCaller';
 
 interface Options extends EncryptOptions {
   change?: boolean;
@@ -74,9 +67,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
         const encrypts = encryptAgain === true || encryptExisting === true;
         if (encrypts) assertCanConfirm(cli, yes, 'Encrypting backups');
         const before = requireCluster(await cli.configuration(), name);
-        const config = turnOn
-          ? { ...before, encryption: await turnOnEncryption(cli, before) }
-          : before;
+        const config = turnOn ? await turnOnPassphrase(cli, before) : before;
         const sharing = options.change
           ? await (await import('./changePassphrase')).changePassphrase(cli, config, options)
           : [];
@@ -85,7 +76,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
             `To re-encrypt the older backups, run "${programCall()} manage passphrase ${other.name} --encrypt-again${await configOption(cli, other)}".`,
           );
         for (const note of await gpgNotes(cli, config)) cli.out.note(note);
-        if (newRepository) await startNewRepository(cli, config);
+        if (newRepository) await startNewRepository(terminalCaller(cli, config.file), config);
         if (encrypts) await encryptBackups(cli, config, options);
         else if (turnOn === true || newRepository === true || options.change === true)
           cli.out.document({ cluster: name, backups: [], encryptedAgain: [] });
@@ -110,10 +101,7 @@ async function encryptBackups(cli: Cli, config: ClusterConfig, options: Options)
     cluster: name,
     backups: isTested ? await tryPassphrasesOnBackups(cli, cluster) : [],
   };
-  // Re-encrypting deletes the files that show this.
-  const isExposed = await hasExposedRepository(cli, cluster);
   const result = await encryptFiles(cli, config, cluster, options);
-  if (isExposed) await offerNewRepository(cli, config, options);
   reportEncryption(cli, document, result, {
     needsPassphrase: previousPassphraseAdvice(cli, config),
   });
@@ -139,32 +127,15 @@ async function showPassphrases(cli: Cli, config: ClusterConfig, options: Options
   cli.out.document({ cluster: name, backups: tried, encryptedAgain: [] });
   const unopened = tried.filter(({ opens }) => opens === 'neither');
   // A passphrase that opens nothing is probably mistyped, and not new.
-  if (unopened.length < tried.length && (await hasExposedRepository(cli, cluster)))
-    await offerNewRepository(cli, config, options);
+  if (unopened.length < tried.length) {
+    const caller = { ...terminalCaller(cli, config.file), takesDefaults: options.yes };
+    await offerNewRepository(caller, cluster);
+  }
   if (unopened.length === 0) return;
   throw configErrors.otherPassphrase({
     message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
     next: previousPassphraseAdvice(cli, config),
   });
-}
-
-async function hasExposedRepository(cli: Cli, cluster: ResolvedCluster): Promise<boolean> {
-  return (await cli.operations()).hasExposedRepository({ cluster }, cli.context);
-}
-
-async function offerNewRepository(
-  cli: Cli,
-  config: ClusterConfig,
-  { yes }: Options,
-): Promise<void> {
-  cli.out.alert(`${EXPOSED_TEXT} ${newRepositoryAdvice(config.name)} ${NEW_REPOSITORY_TEXT}`);
-  if (cli.interactive && !yes && (await askYesOrNo(cli, 'Start a new repository now?', 'no')))
-    await startNewRepository(cli, config);
-}
-
-async function startNewRepository(cli: Cli, { backupFolder, name }: ClusterConfig): Promise<void> {
-  await (await cli.operations()).retireRepositories({ backupFolder, cluster: name }, cli.context);
-  cli.out.note(`The next incremental backup of "${name}" starts a new repository.`);
 }
 
 function previousPassphraseAdvice(cli: Cli, config: ClusterConfig): string {
@@ -216,43 +187,31 @@ function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): Tab
   return { id: 'passphrases', title: '', noun: ['backup', 'backups'], columns, rows };
 }
 
-/**
- * Turns on passphrase encryption for a cluster in the configuration. Existing backups are not changed. Prints where the
- * passphrase is read from, because the file never contains it.
- *
- * @throws `config.unreadable`, `config.notWritten`
- */
-async function turnOnEncryption(
-  cli: Cli,
-  config: ClusterConfig,
-): Promise<ClusterConfig['encryption']> {
+/** Prints where the passphrase is read from, because the configuration never contains it. */
+async function turnOnPassphrase(cli: Cli, config: ClusterConfig): Promise<ClusterConfig> {
   const { name, file, encryption } = config;
   if (encryption !== 'none') {
     cli.out.note(`Backups of "${name}" are encrypted already.`);
-    return encryption;
+    return config;
   }
-  const secret = passphraseSecretName(name);
-  const reference = { passphrase: { secret } };
-  const variable = secretVariable(secret);
+  const variable = secretVariable(passphraseSecretName(name));
   const server = cli.terminal.laptop && (await import('../../init/serverSchedules'));
-  await server?.requireStoredPassphrase(cli, { ...config, encryption: reference }, variable);
-  const decoded = await readConfigText(file);
-  if (decoded === undefined) throw configErrors.unreadable({ message: `${file} can't be read.` });
-  const { text, encoding } = decoded;
-  const editedText = editConfig(text, ['clusters', name, 'encryption'], reference);
-  try {
-    await writeFileAtomic(file, encodeText({ text: editedText, encoding }));
-  } catch (cause) {
-    throw configErrors.notWritten({ message: `${file} could not be written.`, cause });
-  }
+  const encrypted = await turnOnEncryption(
+    {
+      ...terminalCaller(cli, file),
+      providePassphrase: async (changed) => server?.requireStoredPassphrase(cli, changed, variable),
+      reachesSchedules: server !== undefined,
+    },
+    config,
+  );
   if (server !== undefined) {
     cli.out.note(`New backups of "${name}" are encrypted. ${KEEP_PASSPHRASE}`);
     await server.renewServerSchedules(cli);
-    return reference;
+    return encrypted;
   }
   cli.out.note(
     `New backups of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
       'names. On a terminal, you are asked for it. Keep a copy in a safe place: without it, nobody can open the backups.',
   );
-  return reference;
+  return encrypted;
 }

@@ -50,7 +50,7 @@ describe('Passphrases in the editor @repeatable', () => {
     const ui = scriptedUi({ inputs: ['another passphrase', 'another passphrase'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.changePassphrase, { entry: entry() });
-    assert.match(ui.told.join(), /New backups of kept.* use the new passphrase/);
+    assert.match(ui.told.join(), /New backups of "kept" use the new passphrase/);
     assert.deepEqual(await decryption(), {
       passphrase: 'another passphrase',
       previousPassphrases: ['one passphrase'],
