@@ -2,15 +2,14 @@ import { changeConfigFile } from '../../runtime/setup/configFiles';
 import type { ClusterConfig } from '../../core/config/parse';
 import { folderRows } from '../../core/mountedFolders/folderRows';
 import type { FolderRow } from '../../core/mountedFolders/folderRows';
-import { withFolderChoice } from '../../core/mountedFolders/storeChoice';
-import { foldersText } from '../../core/mountedFolders/undecided';
 import type { FolderChoice, MountedFolders, SurveyedFolder } from '../../core/ports';
 import type { Table } from '../../core/model/sheet';
+import { decideFolders, type FolderCaller } from '../../flows/folders/decideFolders';
 import { printable } from '../../text/escape';
 import type { Cli } from '../cli';
 import { askText } from '../terminal/questions';
 import { resolveClusterSecrets } from '../secrets';
-import { programCall } from '../terminal/programCall';
+import { terminalDialog } from '../terminal/terminalDialog';
 
 /** Lists a cluster's mounted folders. That needs no passphrase. */
 export async function listFolders(cli: Cli, config: ClusterConfig): Promise<SurveyedFolder[]> {
@@ -47,39 +46,29 @@ export async function askAboutFolders(
   folders: MountedFolders,
   rows: readonly FolderRow[],
 ): Promise<FolderChoice> {
-  const choice = { include: [] as string[], exclude: [] as string[] };
-  const left = cli.interactive ? [] : [...rows];
-  for (const row of cli.interactive ? rows : []) {
-    const { path, size = 'size not known' } = row;
-    const question = `Back up ${printable(path)} (${size})? yes, no or later`;
-    const answer = await askText(cli, question, 'yes', (text) =>
-      /^(y|yes|n|no|l|later)$/i.test(text) ? undefined : 'Enter yes, no or later.',
-    );
-    if (/^y/i.test(answer)) choice.include.push(path);
-    else if (/^n/i.test(answer)) choice.exclude.push(folders.patternFor(path));
-    else left.push(row);
-  }
-  await storeFolderChoice(cli, config, folders, choice);
-  warnOfUndecided(cli, config, left);
-  return choice;
+  return (await decideFolders(folderCaller(cli), config, folders, rows)).choice;
 }
 
-/** @throws `config.badFolder`, `config.unreadable`, `config.notWritten` */
-export async function storeFolderChoice(
-  { out }: Cli,
-  config: ClusterConfig,
-  folders: MountedFolders,
-  choice: FolderChoice,
-): Promise<void> {
-  if (choice.include.length + choice.exclude.length === 0) return;
-  await changeConfigFile(config.file, (text) => withFolderChoice(text, config, folders, choice));
-  out.note(`Stored the choice in ${config.file}`);
-}
-
-export function warnOfUndecided({ out }: Cli, { name }: ClusterConfig, rows: readonly FolderRow[]) {
-  if (rows.length === 0) return;
-  out.alert(
-    `Backups of "${name}" lack ${foldersText(rows)} that you have not decided on. ` +
-      `Run "${programCall()} manage folders ${name}" in a terminal, or with --include PATH or --exclude PATTERN.`,
-  );
+export function folderCaller(cli: Cli): FolderCaller {
+  return {
+    dialog: terminalDialog(cli),
+    async changeConfig(file, change) {
+      await changeConfigFile(file, change);
+      cli.out.note(`Stored the choice in ${file}`);
+    },
+    async askFolders({ rows }) {
+      const wanted: FolderRow[] = [];
+      const unwanted: FolderRow[] = [];
+      for (const row of rows) {
+        const { path, size = 'size not known', isProposed } = row;
+        const question = `Back up ${printable(path)} (${size})? yes, no or later`;
+        const answer = await askText(cli, question, isProposed ? 'yes' : 'no', (text) =>
+          /^(y|yes|n|no|l|later)$/i.test(text) ? undefined : 'Enter yes, no or later.',
+        );
+        if (/^y/i.test(answer)) wanted.push(row);
+        if (/^n/i.test(answer)) unwanted.push(row);
+      }
+      return { wanted, unwanted };
+    },
+  };
 }

@@ -1,12 +1,13 @@
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { folderRows } from '../../core/mountedFolders/folderRows';
 import type { FolderRow } from '../../core/mountedFolders/folderRows';
-import { withFolderChoice } from '../../core/mountedFolders/storeChoice';
 import { mountedFoldersOf } from '../../core/operations/backup/surveyFolders';
+import { decideFolders, type FolderCaller } from '../../flows/folders/decideFolders';
 import { commands } from '../../ids';
 import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { editorDialog } from '../ui/editorDialog';
 import { notify } from '../ui/messages/notify';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
@@ -29,14 +30,14 @@ export async function chooseFolders(services: Services, argument?: ClusterArgume
   const title = `Choose Folders of ${name}`;
   const rows = await measure(services, entry, title);
   if (rows === undefined) return;
+  const status = entry.health.state === 'known' ? entry.health.status : undefined;
+  const unreached = unreachedNodesText('mounted folders', status);
   if (rows.length === 0) {
-    const status = entry.health.state === 'known' ? entry.health.status : undefined;
-    const text =
-      unreachedNodesText('mounted folders', status) ??
-      `${name} mounts no folders that can be backed up.`;
+    const text = unreached ?? `${name} mounts no folders that can be backed up.`;
     notify(services.ui.info, text, [BACK_UP.button, BACK_UP.command, { entry }]);
     return;
   }
+  if (unreached !== undefined) void services.ui.warn(unreached);
   const summary = await askAndStore(services, entry, title, rows);
   if (summary === undefined) return;
   const changed = { entry: currentEntry(services, entry) };
@@ -99,11 +100,13 @@ export async function askAndStore(
   rows: readonly FolderRow[],
 ): Promise<string | undefined> {
   const { config, definition } = entry;
+  const dialog = editorDialog(services.ui, title);
+  const caller: FolderCaller = {
+    dialog,
+    changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
+    askFolders: (question) => pickFolders(services.ui, title, question),
+  };
   const folders = mountedFoldersOf(definition);
-  const picked = await pickFolders(services.ui, title, { config, folders, rows });
-  if (picked === undefined) return undefined;
-  await changeConfigText(services, configFileOf(entry), (text) =>
-    withFolderChoice(text, config, folders, picked.choice),
-  );
-  return picked.summary;
+  const decided = await dialog.skippable(() => decideFolders(caller, config, folders, rows));
+  return decided?.summary;
 }

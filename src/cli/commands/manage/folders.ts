@@ -4,15 +4,15 @@ import type { ClusterConfig } from '../../../core/config/parse';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
 import { mountedFoldersOf } from '../../../core/operations/backup/surveyFolders';
 import type { MountedFolders, SurveyedFolder } from '../../../core/ports';
+import { storeFolderChoice, warnOfUndecided } from '../../../flows/folders/decideFolders';
 import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import {
   askAboutFolders,
+  folderCaller,
   foldersTable,
   listFolders,
-  storeFolderChoice,
   undecidedRows,
-  warnOfUndecided,
 } from '../../init/decideFolders';
 import { warnOfUnreachedNodes } from '../../init/warnOfUnreachedNodes';
 import { collectValues } from '../../options/restoreChoices';
@@ -50,7 +50,7 @@ export async function chooseFolders(
   const config = requireCluster(await cli.configuration(), name);
   const folders = mountedFoldersOf(await requireSystem(cli, config));
   if (include.length + exclude.length === 0) return listAndAsk(cli, config, folders);
-  await storeFolderChoice(cli, config, folders, { include, exclude });
+  await storeFolderChoice(folderCaller(cli), config, folders, { include, exclude });
   return showEffect(cli, config, include);
 }
 
@@ -77,7 +77,7 @@ async function showEffect(
     return;
   }
   await printFolders(cli, config, found);
-  warnOfUndecided(cli, config, undecidedRows(found));
+  warnOfUndecided(folderCaller(cli).dialog, config, undecidedRows(found));
   const unused = include.filter((path) => !found.some((one) => isAtOrBelow(one.path, path)));
   for (const path of unused) {
     cli.out.alert(`Nothing that can be backed up is mounted from ${path}. Check the path.`);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { folderRows } from '../../../../src/core/mountedFolders/folderRows';
 import type { SurveyedFolder } from '../../../../src/core/ports';
+import { decideFolders, type FolderCaller } from '../../../../src/flows/folders/decideFolders';
 import { swarmCapabilities } from '../../../../src/systems/docker/swarmCapabilities';
 import { pickFolders } from '../../../../src/vscode/clusters/pickFolders';
 import type { PickItem } from '../../../../src/vscode/ui/quickPickItems';
+import { cluster } from '../../cli/mocks';
 
 const common = { node: 'a', isFile: false, users: ['web'] };
 const media: SurveyedFolder = {
@@ -14,7 +16,7 @@ const media: SurveyedFolder = {
   size: { bytes: 10e9, isPartial: true },
 };
 const listed = {
-  config: { name: 'prod', connection: { folders: { exclude: ['/srv/old'] } }, backupFolder: '/b' },
+  config: cluster({ connection: { folders: { exclude: ['/srv/old'] } }, backupFolder: '/b' }),
   folders: swarmCapabilities.folders ?? assert.fail(),
   rows: folderRows([
     { ...common, path: '/srv/data [1]', state: 'included' },
@@ -40,7 +42,13 @@ async function pick(toggled: string[], pattern?: string) {
       return Promise.resolve(pattern);
     },
   };
-  return { result: await pickFolders(ui, 'Folders', listed), shown, validate };
+  const caller: FolderCaller = {
+    dialog: { canAsk: true, note: (text) => assert.fail(text), nextStep: () => assert.fail() },
+    changeConfig: () => Promise.resolve(),
+    askFolders: (question) => pickFolders(ui, 'Folders', question),
+  };
+  const result = await decideFolders(caller, listed.config, listed.folders, listed.rows);
+  return { result, shown, validate };
 }
 
 describe('The quick pick of folders', () => {
@@ -51,7 +59,7 @@ describe('The quick pick of folders', () => {
       ['media', '/mnt/media', 4],
     );
     assert.match(shown[0]?.detail ?? '', /^at least 12\.0 GB · undecided .* used by web on a, b$/);
-    assert.deepEqual(result?.choice, { include: ['/mnt/media'], exclude: [] });
+    assert.deepEqual(result.choice, { include: ['/mnt/media'], exclude: [] });
   });
 
   it('reverses decisions, and adds a pattern', async () => {
@@ -65,6 +73,6 @@ describe('The quick pick of folders', () => {
   });
 
   it('chooses nothing if the pattern is cancelled', async () => {
-    assert.equal((await pick(['Exclude by Pattern…'])).result, undefined);
+    await assert.rejects(pick(['Exclude by Pattern…']), { code: 'core.cancelled' });
   });
 });
