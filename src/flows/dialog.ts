@@ -5,7 +5,8 @@ import type { RunContext } from '../core/ports';
 
 /** The position of a question in a wizard. */
 export interface WizardStep {
-  step: number;
+  /** Absent in a summary and in the questions of its rows, which have no order. */
+  step?: number;
   canGoBack: boolean;
   /** The result of an earlier step. */
   note?: string;
@@ -38,6 +39,8 @@ export interface PickQuestion<T extends Choice> extends Question<T> {
   proposed?: string | undefined;
   /** In a terminal, Enter alone then selects nothing. */
   hasNoDefault?: boolean;
+  /** A terminal then shows the descriptions in a column. */
+  isTable?: boolean;
 }
 
 export interface InputQuestion extends Question<string> {

@@ -292,11 +292,10 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.pick('An address');
     await workbench.answer(at.machine.engine.host, { expect: 'Address' });
     await workbench.answerDialog('Add Again');
-    await workbench.pick('None');
-    await workbench.answer('second', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
-    await workbench.notification(/Found PostgreSQL/);
-    await workbench.screenshot('database-added');
+    assert.match(await workbench.summaryRow('Databases').innerText(), /PostgreSQL in/);
+    await workbench.screenshot('database-summary');
+    await workbench.addOnly('second');
+    await workbench.notification('Added second');
     assert.match(
       await readFile(configuration(), 'utf8'),
       /"second"[^]*"databases": true[^]*"rehearse"/,

@@ -34,12 +34,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     await workbench.pick('User and password');
     await workbench.answer(dcos.admin.user, { expect: 'Name of the user' });
     await workbench.answer(dcos.admin.password, { expect: 'stored as a secret' });
-    await workbench.pick('Passphrase');
-    await workbench.answer('correct horse battery', { expect: 'without it, nobody can open them' });
-    await workbench.answer('correct horse battery', { expect: 'passphrase again' });
-    await workbench.answer('prod', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
-    await workbench.skipProtection('prod');
+    await workbench.addOnly('prod', { passphrase: 'correct horse battery' });
     const told = await (await workbench.notification('Added prod')).innerText();
     assert.match(told, /version 2\.1\.0.*healthy/);
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');

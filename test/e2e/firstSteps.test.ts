@@ -42,8 +42,9 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.openView('Cluster Backup');
     await workbench.welcome().getByText('No cluster is configured yet').waitFor();
     const text = await workbench.welcome().innerText();
-    assert.match(text, /Add Cluster…/);
-    assert.match(text, /Recover from a Location…/);
+    const buttons = workbench.welcome().locator('.monaco-button');
+    assert.deepEqual(await buttons.allInnerTexts(), ['Add Cluster…']);
+    assert.match(text, /add a server[^]*recover from a location/);
     assert.match(text, /open the configuration/);
   });
 
@@ -58,10 +59,7 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.quickPickItem('No token').waitFor();
     assert.match((await workbench.quickPickItems())[0] ?? '', /No token/);
     await workbench.pick('No token');
-    await workbench.pick('None');
-    await workbench.answer('prod', { expect: 'name for the cluster' });
-    await workbench.pick('workspace');
-    await workbench.skipProtection('prod');
+    await workbench.addOnly('prod');
     const told = await (await workbench.notification('Added prod')).innerText();
     assert.match(told, new RegExp(`version ${consul.version}`));
     assert.match(told, /leader 127\.0\.0\.1/);
@@ -274,26 +272,11 @@ describe('A new user with a Consul cluster @repeatable', function () {
       .getByRole('button', { name: 'Back' })
       .click();
     await workbench.answer(guarded.address, { expect: 'Address' });
-    const finishWith = async (token: string, encrypt: () => Promise<void>) => {
-      await workbench.answer(token, { expect: 'The token is stored' });
-      await encrypt();
-      const name = workbench.question('name for the cluster').locator('input[type=text]');
-      assert.notEqual(await name.inputValue(), '');
-      await workbench.answer('guarded', { expect: 'name for the cluster' });
-      await workbench.pick('workspace');
-    };
-    await finishWith(reader, () => workbench.pick('None'));
+    await workbench.answer(reader, { expect: 'The token is stored' });
     assert.match(await workbench.dialogDetails(), /would refuse a backup.*acl = "write"/);
     await workbench.answerDialog('Change Settings');
-    await finishWith(MASTER_TOKEN, async () => {
-      await workbench.pick('Passphrase');
-      // Typed without a click, so each box must have the focus.
-      for (const prompt of ['Enter a passphrase', 'passphrase again']) {
-        await workbench.question(prompt).locator('input:focus').waitFor();
-        await workbench.page.keyboard.type('correct horse battery\n');
-      }
-    });
-    await workbench.skipProtection('guarded');
+    await workbench.answer(MASTER_TOKEN, { expect: 'The token is stored' });
+    await workbench.addOnly('guarded', { passphrase: 'correct horse battery' });
     await workbench.notification('Added guarded');
   });
 

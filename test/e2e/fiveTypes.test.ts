@@ -45,9 +45,7 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
     it('adds the cluster', async () => {
       await workbench.runCommand('Cluster Backup: Add Cluster…');
       await cluster.connect(workbench);
-      await workbench.answer('prod', { expect: 'name for the cluster' });
-      await workbench.pick('workspace');
-      await workbench.skipProtection('prod');
+      await workbench.addOnly('prod', cluster.added);
       await workbench.notification('Added prod');
       const row = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
       // Revealing the new row moves the focus, which would close a menu.

@@ -35,10 +35,7 @@ describe('A person with Kubernetes @repeatable', function () {
   it('adds the context of the kubeconfig', async () => {
     await workbench.runCommand('Cluster Backup: Add Cluster…');
     await workbench.pick('Kubernetes context test');
-    await workbench.pick('None');
-    await workbench.answer('prod', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
-    await workbench.skipProtection('prod');
+    await workbench.addOnly('prod');
     const told = await workbench.notification('Added prod');
     assert.doesNotMatch(await told.innerText(), /leader/);
     await workbench.hideNotifications();

@@ -48,7 +48,7 @@ describe('A user on a new machine @repeatable', function () {
 
   it('adds the cluster from a location, and reads its settings first', async () => {
     await workbench.openView('Cluster Backup');
-    await workbench.welcome().getByText('Recover from a Location…').click();
+    await workbench.welcome().getByText('recover from a location').click();
     await workbench.pick('Folder');
     await workbench.answer(join(folder.path, 'copies'), { expect: 'path of the folder' });
     await workbench.pick('workspace');

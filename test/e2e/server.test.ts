@@ -51,7 +51,7 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
   });
 
   it('gets a nightly, encrypted backup with a copy, in one login', async () => {
-    await workbench.welcome().getByText('Add Server…').click();
+    await workbench.welcome().getByText('add a server').click();
     await workbench.pick('web1');
     assert.match(await workbench.dialogText(), /Trust the host key[^]*SHA256:/);
     await workbench.screenshot('server-host-key');
@@ -64,16 +64,14 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
     await workbench.answerDialog('Install');
     await workbench.row(VIEW, /^No cluster yet/, 240_000);
     await workbench.pick(/docker\.sock/);
-    await workbench.pick('Passphrase');
-    await workbench.answer(PASSPHRASE, { expect: 'stored on the server web1' });
-    await workbench.answer(PASSPHRASE, { expect: 'passphrase again' });
+    await workbench.inSummary('Name', 120_000);
     await workbench.answer('shop', { expect: 'name for the cluster' });
-    await workbench.pick('Back Up Every Night');
-    await workbench.pick('Add Location');
+    await workbench.inSummary('Copy');
     await workbench.pick('On another disk');
     await workbench.answer(COPIES, { expect: 'path of the folder' });
-    await workbench.pick('Nobody');
-    await workbench.pick('Back Up Now');
+    await workbench.inSummary('Add and Back Up Now');
+    await workbench.answer(PASSPHRASE, { expect: 'stored on the server web1' });
+    await workbench.answer(PASSPHRASE, { expect: 'passphrase again' });
     await workbench.notification('web1 now runs the schedules with cron');
     await workbench.row(VIEW, { spoken: /^Cluster shop on web1, Restorable/ });
     assert.match(await server.run(`ls ${COPIES}/shop`), /\.gpg$/m);

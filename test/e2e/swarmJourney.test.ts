@@ -47,11 +47,9 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.pick('Docker Swarm');
     await workbench.pick('An address');
     await workbench.answer(shop.engine.host, { expect: 'Address' });
-    await workbench.pick('None');
-    await workbench.answer('prod', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
+    await workbench.inSummary('Folders');
     await workbench.pickMany([/films/]);
-    await workbench.skipProtection('prod');
+    await workbench.addOnly('prod');
     const told = await (await workbench.notification('Added prod')).innerText();
     assert.match(told, new RegExp(`version ${shop.engine.version()}`));
     assert.match(await readFile(configuration(), 'utf8'), /"prod"[^]*"exclude":[^]*films/);

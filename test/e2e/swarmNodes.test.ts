@@ -63,29 +63,25 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
     await workbench.runCommand('View: Close All Editors');
   });
 
-  it('adds the cluster with the default answers, and is asked once about its workers', async () => {
+  it('adds the cluster with its workers, which the summary names', async () => {
     await workbench.runCommand('Cluster Backup: Add Cluster…');
     await workbench.pick('Docker Swarm');
     await workbench.pick('An address');
     await workbench.answer(manager.host, { expect: 'Address' });
     await workbench.answerDialog('Add Again');
-    await workbench.pick('Passphrase');
-    await workbench.answer(PASSPHRASE, { expect: 'Enter a passphrase' });
-    await workbench.answer(PASSPHRASE, { expect: 'Enter the passphrase again' });
-    await workbench.answer('prod', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
-    const question = await workbench.dialogText();
-    for (const { hostname } of [lost, spare]) assert.ok(question.includes(hostname), question);
-    await workbench.screenshotsInThemes('nodes-question');
-    await workbench.answerDialog('Allow Relay');
-    await workbench.skipProtection('prod', SLOW_MS);
+    const row = workbench.summaryRow('Other nodes');
+    await row.waitFor({ timeout: SLOW_MS });
+    const shown = await row.innerText();
+    for (const { hostname } of [lost, spare]) assert.ok(shown.includes(hostname), shown);
+    assert.match(shown, /root access/);
+    await workbench.screenshotsInThemes('nodes-summary');
+    await workbench.addOnly('prod', { passphrase: PASSPHRASE });
     await workbench.notification('Added prod', SLOW_MS);
     assert.match(await configuration(), /"prod"[^]*"relay": true[^]*"secretValues": true/);
   });
 
   it('backs up the volume of a worker', async () => {
     await workbench.answerNotification('Added prod', 'Back Up Now');
-    await workbench.answerDialog('Allow');
     const told = await workbench.notification(/Backed up "?prod/, SLOW_MS);
     await told.getByRole('button', { name: /^Open/ }).click();
     await button('Find the files of orders').waitFor();

@@ -42,9 +42,7 @@ describe('A person with a project on Upsun @repeatable', function () {
       /^feature\/checkout/,
       /^feature\/old-idea/,
     ]);
-    await workbench.answer('shop', { expect: 'A name for the cluster' });
-    await workbench.pick('workspace');
-    await workbench.skipProtection('shop');
+    await workbench.addOnly('shop', { encrypts: false, schedules: false });
     const told = await workbench.notification('Added shop');
     assert.match(await told.innerText(), /Shop, region eu-2\.platform\.sh, healthy/);
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');

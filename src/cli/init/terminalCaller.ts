@@ -5,6 +5,7 @@ import { changeConfigFile, readConfigText } from '../../runtime/setup/configFile
 import type { Cli } from '../cli';
 import { createSecretLookup, rememberSecret } from '../secrets';
 import { terminalDialog } from '../terminal/terminalDialog';
+import { locationPrompts } from './locationPrompts';
 import { machineZone } from '../../core/time/timeZone';
 
 type Operation = (params: unknown, context: RunContext) => Promise<never>;
@@ -23,6 +24,7 @@ export function terminalCaller(cli: Cli, file: string, canAsk = cli.interactive)
     files: [{ label: file, file }],
     readConfig: async () => (await readConfigText(file))?.text ?? '',
     changeConfig: changeConfigFile,
+    locationPrompts: (config) => locationPrompts(cli, config),
     secrets: {
       stored: createSecretLookup(cli, false),
       storedOrPrompt: createSecretLookup(cli, true),

@@ -2,7 +2,7 @@ import { coreErrors } from '../../core/errors';
 import { printable } from '../../text/escape';
 import type { Cli } from '../cli';
 import { promptLine } from './prompt';
-import { wrapProse } from './textLayout';
+import { columnWidth, wrapProse, wrapText } from './textLayout';
 import type { Choice } from '../../flows/dialog';
 
 /** Prints a part of a question, also with --quiet. */
@@ -46,18 +46,27 @@ export async function askYesOrNo(
   return /^y/i.test(answer);
 }
 
-/** Shows a numbered list. @param proposed a label, or false for none; the default is the first */
+/**
+ * Shows a numbered list. The answer is a number or a label.
+ *
+ * @param proposed a label, or false for none; the default is the first
+ */
 export async function askChoice<T extends Choice>(
   cli: Cli,
   question: string,
   items: readonly T[],
   proposed?: string | false,
+  { isTable = false } = {},
 ): Promise<T> {
-  showChoices(cli, items);
+  if (isTable) showTable(cli, items);
+  else showChoices(cli, items);
   const position = items.findIndex(({ label }) => label === proposed) + 1 || 1;
   const number = proposed === false ? '' : String(position);
   for (;;) {
-    const chosen = items[Number(await askText(cli, question, number, () => undefined)) - 1];
+    const answer = await askText(cli, question, number, () => undefined);
+    const chosen =
+      items[Number(answer) - 1] ??
+      items.find(({ label }) => label.toLowerCase() === answer.toLowerCase());
     if (chosen !== undefined) return chosen;
     show(cli, `Enter a number from 1 to ${items.length}.`);
   }
@@ -82,5 +91,18 @@ function showChoices(cli: Cli, items: readonly Choice[]): void {
   for (const [at, { label, description, detail }] of items.entries()) {
     show(cli, `  ${at + 1}  ${label}${description ? ` (${description})` : ''}`);
     if (detail) show(cli, `     ${detail}`);
+  }
+}
+
+/** Shows the descriptions in a column, with the details below them. */
+function showTable({ out, terminal }: Cli, items: readonly Choice[]): void {
+  out.clearProgress();
+  const labels = items.flatMap(({ label, description }) => (description ? label : []));
+  const labelWidth = columnWidth(labels);
+  const width = terminal.hasWidth === true ? terminal.columns() : Infinity;
+  for (const [at, { label, description = '', detail = '' }] of items.entries()) {
+    const start = `${String(at + 1).padStart(3)}  ${label.padEnd(labelWidth)}  `;
+    const lines = wrapText(`${description}\n${detail}`, { width }, start);
+    terminal.stderr.write(`${lines.join('\n')}\n`);
   }
 }

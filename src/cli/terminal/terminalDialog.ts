@@ -19,6 +19,7 @@ export function terminalDialog(cli: Cli, canAsk = cli.interactive): SetupDialog 
         introduce(cli, question),
         question.choices,
         question.hasNoDefault ? false : question.proposed,
+        question,
       ),
     pickMany: (question) => askChoices(cli, introduce(cli, question), question.choices),
     input: async (question) => question.given ?? askInput(cli, question),

@@ -26,6 +26,13 @@ export function bytesOfSize(text: string): number {
   return Math.round(Number(number) * 1000 ** SIZE_UNITS.indexOf(unit));
 }
 
+const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
+const TIME_OF_DAY_ADVICE = 'Write the time like 02:30';
+
+export function timeOfDayProblem(text: string): string | undefined {
+  return TIME_OF_DAY.test(text) ? undefined : `${TIME_OF_DAY_ADVICE}.`;
+}
+
 /** When a cluster is backed up, how long backups are kept, how often they are verified, and who is notified. */
 export const policySchema = z
   .strictObject({
@@ -71,7 +78,7 @@ export const policySchema = z
       .describe('Time zone for days, weeks, months and years. Default: UTC.'),
     at: z
       .string()
-      .regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'Write the time like 02:30')
+      .regex(TIME_OF_DAY, TIME_OF_DAY_ADVICE)
       .optional()
       .describe('Time of day for schedules with an interval of a day or longer. Default: 00:00.'),
     jitter: interval

@@ -33,7 +33,7 @@ export function newPauseText(system: SystemDefinition): string {
   return `${pauseText(system)} To prevent that, set "pause": false.`;
 }
 
-function pauseText(system: SystemDefinition): string {
+export function pauseText(system: SystemDefinition): string {
   return hasClaims(system)
     ? 'Backups briefly block the writes of MySQL, MariaDB and MongoDB.'
     : 'Backups briefly pause databases such as MySQL, and containers that rewrite their files.';

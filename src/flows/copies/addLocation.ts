@@ -9,31 +9,34 @@ import { type CopyingCaller, mayCopyTo } from './unencryptedCopies';
 
 export type LocationCaller = CopyingCaller & LocationPrompts & Pick<SetupCaller, 'changeConfig'>;
 
-/**
- * Asks for a location, tests it, and writes it into the configuration. Returns its address, or undefined if the user
- * wants none.
- *
- * @param known is tried first
- */
+/** Asks for a location, tests it, and writes it into the configuration. Returns its address, or undefined if the user wants none. */
 export async function addLocation(
   caller: LocationCaller,
   config: ClusterConfig,
-  known?: string,
 ): Promise<string | undefined> {
-  const { dialog, machine } = caller;
-  const { name, file, backupFolder } = config;
-  const test = async (address: string, options: CallOptions) => {
-    const at = await machine.call('resolveAddress', { file, address });
-    return machine.call('testLocation', { backupFolder, cluster: name, at }, options);
-  };
-  const found = await findLocation(caller, test, known);
+  const { name, file } = config;
+  const found = await askTestedLocation(caller, config);
   if (found === undefined) return undefined;
   const { address, result } = found;
   if (!(await mayCopyTo(caller, config, address, 'existingAndNew')))
     return addLocation(caller, config);
   await caller.changeConfig(file, (text) => addCopyLocation(text, name, address));
-  if (result.note !== undefined) dialog.note(result.note, 'warning');
+  if (result.note !== undefined) caller.dialog.note(result.note, 'warning');
   return address;
+}
+
+/** Asks until copies can be written to a location, and changes no configuration. @param known is tried first */
+export function askTestedLocation(
+  caller: LocationPrompts & Pick<SetupCaller, 'machine'>,
+  { name, file, backupFolder }: ClusterConfig,
+  known?: string,
+) {
+  const { machine } = caller;
+  const test = async (address: string, options: CallOptions) => {
+    const at = await machine.call('resolveAddress', { file, address });
+    return machine.call('testLocation', { backupFolder, cluster: name, at }, options);
+  };
+  return findLocation(caller, test, known);
 }
 
 /** Returns why an address can't be a new location of a cluster. */

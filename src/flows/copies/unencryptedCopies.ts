@@ -35,9 +35,13 @@ export async function mayCopyTo(
   const finding = `${isOff ? 'The' : 'Some'} backups of ${config.name} are not encrypted.`;
   const risk = `Anyone who can read ${locationText(address)} can read the secrets in them.`;
   const question = { id: 'unencryptedCopies', accept: 'Copy Unencrypted', proposed: 'no' } as const;
-  if (encryption === undefined) {
+  if (!dialog.canAsk) {
     dialog.note(`${finding} ${risk}`, 'warning');
-    return !dialog.canAsk || dialog.confirm({ ...question, prompt: 'Copy them unencrypted?' });
+    return true;
+  }
+  if (encryption === undefined) {
+    const mustRead = [`${finding} ${risk}`];
+    return dialog.confirm({ ...question, prompt: 'Copy them unencrypted?', mustRead });
   }
   const answer = await encryption.confirmOrOffer({
     ...question,

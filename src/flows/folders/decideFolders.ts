@@ -42,8 +42,26 @@ export async function decideFolders(
   folders: MountedFolders,
   rows: readonly FolderRow[],
 ): Promise<{ choice: FolderChoice; summary: string }> {
-  const question: FolderQuestion = {
-    rows: rows.map((row) => ({ ...row, isProposed: row.state !== 'excluded' })),
+  const answers = caller.dialog.canAsk
+    ? await caller.askFolders(folderQuestion(config, folders, rows))
+    : { wanted: [], unwanted: [] };
+  const choice = choiceOf(folders, answers);
+  await storeFolderChoice(caller, config, folders, choice);
+  const answered = new Set([...answers.wanted, ...answers.unwanted].map(({ path }) => path));
+  const unanswered = rows.filter(({ path }) => !answered.has(path));
+  warnOfUndecided(caller.dialog, config, unanswered);
+  return { choice, summary: summaryOf(config, answers) };
+}
+
+/** @param isProposed whether Enter backs up a folder */
+export function folderQuestion(
+  config: ClusterConfig,
+  folders: MountedFolders,
+  rows: readonly FolderRow[],
+  isProposed = ({ state }: FolderRow) => state !== 'excluded',
+): FolderQuestion {
+  return {
+    rows: rows.map((row) => ({ ...row, isProposed: isProposed(row) })),
     problemOf(answers) {
       try {
         folders.edits(config, choiceOf(folders, answers));
@@ -53,15 +71,6 @@ export async function decideFolders(
       }
     },
   };
-  const answers = caller.dialog.canAsk
-    ? await caller.askFolders(question)
-    : { wanted: [], unwanted: [] };
-  const choice = choiceOf(folders, answers);
-  await storeFolderChoice(caller, config, folders, choice);
-  const answered = new Set([...answers.wanted, ...answers.unwanted].map(({ path }) => path));
-  const unanswered = rows.filter(({ path }) => !answered.has(path));
-  warnOfUndecided(caller.dialog, config, unanswered);
-  return { choice, summary: summaryOf(config, answers) };
 }
 
 /** @throws `config.badFolder`, `config.unreadable`, `config.notWritten` */
@@ -88,7 +97,8 @@ export function warnOfUndecided(
   dialog.note(`${lack} ${next}`, 'warning');
 }
 
-function choiceOf(
+/** Returns what differs from the states that the folders have. */
+export function choiceOf(
   folders: MountedFolders,
   { wanted, unwanted, pattern }: FolderAnswers,
 ): FolderChoice {

@@ -1,86 +1,54 @@
-import { configErrors } from '../../core/config/configErrors';
-import { addCluster as addToText } from '../../core/config/edit';
 import type { ClusterConfig } from '../../core/config/parse';
-import { relayOfferText } from '../../core/config/permissions';
-import { type ErrorInfo, isCancellation } from '../../core/errors';
-import type { ClusterStatus } from '../../core/model/model';
-import type { ListedDatabase, SurveyedFolder, SystemDefinition } from '../../core/ports';
+import { PERMISSIONS } from '../../core/config/permissions';
+import { applicableEntries } from '../../core/model/sheet';
+import type { SystemDefinition } from '../../core/ports';
 import { succeeds } from '../../core/util/catchErrors';
 import { defined } from '../../core/util/defined';
-import { isCredentialError } from '../../core/verdict/failureCause';
 import type { Connection } from '../../servers/workers/caller';
 import { systemById } from '../../systems/registry';
-import { cancel, type Choice } from '../dialog';
-import { askCluster, completeEntry } from './askCluster';
-import type { ClusterChoice, ClusterQuestions, NewCluster } from './askCluster';
-import { CREDENTIALS } from './askConnection';
-import { type SetupCaller, storeSecrets } from './caller';
-import { offerIncremental, offerRelay, rehearseWeekly } from './offers';
-import { whileAdded } from './protectCluster';
-import { survey } from './survey';
+import type { Choice } from '../dialog';
+import type { AddingCaller, ClusterChoice, NewCluster } from './addingCaller';
+import { type Connected, connectCluster, firstFile } from './connectCluster';
+import { completeData, dataRows } from './dataRows';
+import { connectionRow, encryptionRow, fileRow, nameRow, offersEncryption } from './entryRows';
+import { proposeData, withPassphrase } from './entryRows';
+import { relayedNodesText, statusOf } from './lookAtData';
+import { backUpAndStart, protectCluster, type Protection, whileAdded } from './protectCluster';
+import { completeLocation, protectionRows, withSharedSettings } from './protectionRows';
+import { saveProposal } from './saveProposal';
+import { reviewProposal } from './summary';
 import { Wizard } from './wizard';
-import { setupFailure } from './probeAddress';
 
-const CHANGE = 'Change Settings';
-const TRY_AGAIN = 'Try Again';
-const STOP = 'Stop Here';
-const ADD_ANYWAY = 'Add Anyway';
+const ADD_AND_BACK_UP = { label: 'Add and Back Up Now', backsUp: true };
+const ONLY_ADD = { label: 'Add without a Backup', backsUp: false };
 
-/** A cluster with an error was added although its test had failed. */
-export type TestResult = { status: ClusterStatus | undefined } | { error: ErrorInfo };
+const HEALTH = { healthy: 'healthy', degraded: 'degraded', noLeader: 'no leader' };
 
-export interface AddingCaller extends SetupCaller, ClusterQuestions {
-  found: readonly ClusterChoice[];
-  systems: readonly SystemDefinition[];
-  /** Tests the connection and the typed secrets, of which it may correct the passphrase. */
-  test(config: ClusterConfig, cluster: NewCluster): Promise<ClusterStatus | undefined>;
-  showAdded(config: ClusterConfig, system: SystemDefinition): void;
-  /** Asks about the undecided folders, and stores the choice. */
-  decideFolders(config: ClusterConfig, folders: readonly SurveyedFolder[]): Promise<unknown>;
-  showDatabases(config: ClusterConfig, databases: FoundDatabases): void;
-  /** Offered before the clusters that were found. */
-  unfinished: readonly ClusterConfig[];
-}
-
-export interface FoundDatabases {
-  found: readonly ListedDatabase[];
-  system: SystemDefinition;
-  setsRehearsal: boolean;
-}
-
-interface AddedCluster {
+interface Unfinished {
   config: ClusterConfig;
   system: SystemDefinition;
-  /** Absent if the user has selected an unfinished cluster. */
-  tested?: TestResult;
-  folders?: readonly SurveyedFolder[] | undefined;
-  databases?: readonly ListedDatabase[] | undefined;
 }
 
-/** Asks for a cluster, tests it, writes it to the configuration, and asks about its data. `protectCluster` follows. */
-export async function addCluster(caller: AddingCaller): Promise<AddedCluster> {
-  const { dialog } = caller;
-  const answers = await askUntilTested(caller);
-  if ('config' in answers) return answers;
-  const { cluster, tested } = answers;
-  const { name, file, system, entry } = cluster;
-  const nodes = 'status' in tested ? relayOfferText(system, entry, tested.status) : undefined;
-  if (nodes !== undefined) entry['relay'] = await offerRelay(dialog, nodes);
-  const config = await parseAsAdded(caller, cluster);
-  await storeSecrets(caller, config, system, cluster.secrets);
-  await caller.changeConfig(file, (text) => addToText(text, name, completeEntry(cluster)));
+/** Connects to a cluster, shows all that is proposed in one summary, writes that, and makes the first backup. */
+export async function addCluster(caller: AddingCaller, protection: Protection): Promise<void> {
+  const wizard = new Wizard(caller.dialog);
+  const connected = await connectCluster(caller, wizard, () => chooseCluster(caller, wizard));
+  if ('other' in connected) {
+    const { config, system } = connected.other;
+    return whileAdded(config, () => protectCluster(caller, protection, config, system));
+  }
+  const proposed = await propose(caller, connected);
+  const { proposal, backsUp } = caller.dialog.canAsk
+    ? await review(caller, proposed)
+    : { proposal: proposed, backsUp: false };
+  const config = await saveProposal(caller, proposal);
+  const { name, backupFolder } = config;
   // If this fails, the first backup is also compared with the copies of other machines.
-  await succeeds(
-    caller.machine.call('recordNewCluster', { name, backupFolder: config.backupFolder }),
+  await succeeds(caller.machine.call('recordNewCluster', { name, backupFolder }));
+  await caller.showAdded(config, proposal, { backsUp });
+  await whileAdded(config, () =>
+    backUpAndStart(caller, protection, config, proposal.system, { backsUp }),
   );
-  caller.showAdded(config, system);
-
-  if ('error' in tested) return { config, system, tested };
-  return {
-    ...(await whileAdded(config, () => protectData(caller, config, system))),
-    system,
-    tested,
-  };
 }
 
 /** Lists the clusters that are set up on a machine and not configured yet. @param only the ID of a cluster type */
@@ -99,35 +67,11 @@ export async function findClusters(
   });
 }
 
-async function askUntilTested(
-  caller: AddingCaller,
-): Promise<AddedCluster | { cluster: NewCluster; tested: TestResult }> {
-  const wizard = new Wizard(caller.dialog);
-  const failed = new Set<ClusterChoice>();
-  for (;;) {
-    const answers = await wizard.run(async () => {
-      const chosen = await chooseCluster(caller, wizard);
-      if ('config' in chosen) return chosen;
-      const hasFailed = await wizard.step('settings', () => Promise.resolve(failed.has(chosen)));
-      return { chosen, cluster: await askCluster(caller, wizard, chosen, hasFailed) };
-    });
-    if ('config' in answers) return answers;
-    const { chosen, cluster } = answers;
-    const { tested, way } = await testWithRetries(caller, cluster);
-    if (way !== CHANGE || !('error' in tested)) return { cluster, tested };
-    const isRefused = isCredentialError(tested.error.code, cluster.system);
-    if (isRefused && wizard.rewindTo(CREDENTIALS)) continue;
-    failed.add(chosen);
-    wizard.rewindTo('settings');
-  }
-}
-
 function chooseCluster({ unfinished, found, systems, given }: AddingCaller, wizard: Wizard) {
   const toFinish = unfinished.flatMap((config) => {
     const system = systems.find(({ id }) => id === config.system);
-    return system
-      ? { icon: 'debug-continue', label: `Finish the Setup of ${config.name}`, config, system }
-      : [];
+    const label = `Finish the Setup of ${config.name}`;
+    return system ? { icon: 'debug-continue', label, other: { config, system } } : [];
   });
   const types = systems.map((system) => ({
     label: system.title,
@@ -135,7 +79,11 @@ function chooseCluster({ unfinished, found, systems, given }: AddingCaller, wiza
     system,
     fields: {},
   }));
-  const choices: (ClusterChoice | (Choice & AddedCluster))[] = [...toFinish, ...found, ...types];
+  const choices: (ClusterChoice | (Choice & { other: Unfinished }))[] = [
+    ...toFinish,
+    ...found,
+    ...types,
+  ];
   const isFound = choices.length > types.length;
   return wizard.step('cluster', (dialog) =>
     dialog.pick({
@@ -148,75 +96,58 @@ function chooseCluster({ unfinished, found, systems, given }: AddingCaller, wiza
   );
 }
 
-async function testWithRetries(
+/** A script gets no schedule, copy or recipient. It gets the relay, because its backups would lack the other nodes. */
+async function propose(
   caller: AddingCaller,
-  cluster: NewCluster,
-): Promise<{ tested: TestResult; way?: string }> {
-  const { dialog } = caller;
-  for (;;) {
-    try {
-      const config = await parseAsAdded(caller, cluster);
-      await confirmPublicKeys(caller, cluster);
-      return { tested: { status: await caller.test(config, cluster) } };
-    } catch (thrown) {
-      if (!dialog.canAsk || isCancellation(thrown)) throw thrown;
-      const error = setupFailure(thrown);
-      const title = `The connection test for ${cluster.name} failed.`;
-      const needsNewLogin = cluster.system.newLoginErrors?.includes(error.code);
-      const ways = needsNewLogin ? [STOP, CHANGE] : [CHANGE, TRY_AGAIN];
-      const way = await dialog.afterFailure(title, error, [...ways, ADD_ANYWAY]);
-      if (way === STOP) cancel();
-      if (way !== TRY_AGAIN) return { tested: { error }, way };
-    }
+  { name, connection, tested }: Connected,
+): Promise<NewCluster> {
+  const { dialog, given, timeZone } = caller;
+  const { system } = connection;
+  const encryptsByDefault =
+    system.format !== undefined && (given?.encrypt ?? offersEncryption(system));
+  const entry = { connection, encryptsByDefault };
+  const cluster = { name, file: firstFile(caller), system, entry, tested, seen: {} };
+  if (dialog.canAsk) {
+    const withData = await proposeData(caller, cluster);
+    return withSharedSettings(caller, { ...withData, schedule: { timeZone } });
   }
-}
-
-async function confirmPublicKeys({ dialog, machine, secrets }: SetupCaller, { entry }: NewCluster) {
-  const { publicKeys: files } = (entry.encryption ?? {}) as { publicKeys?: string[] };
-  if (files === undefined) return;
-  const publicKeys = await Promise.all(files.map((file) => secrets.keyFile(file)));
-  const encryption = { kind: 'openpgp' as const, publicKeys };
-  const warnings = await machine.call('encryptionWarnings', { encryption });
-  if (warnings.length === 0) return;
-  const mustRead = warnings.map(({ message, next }) => `${message} ${next}`);
-  const question = { id: 'keyWarnings', prompt: 'Use this key?', mustRead, accept: ADD_ANYWAY };
-  if (!(await dialog.confirm({ ...question, proposed: 'no' }))) cancel();
-}
-
-/** The cluster stays added if the user skips a part. Its verdict then names what is not protected. */
-async function protectData(caller: AddingCaller, added: ClusterConfig, system: SystemDefinition) {
-  const { dialog } = caller;
-  const current = async () => parseCluster(caller, added, await caller.readConfig(added.file));
-  const folders = await survey(caller, 'surveyFolders', added, system);
-  if (folders?.length) await dialog.skippable(() => caller.decideFolders(added, folders));
-  await offerIncremental(caller, await current(), system);
-  const config = await current();
-  const databases = await survey(caller, 'listDatabases', config, system);
-  if (databases?.length) {
-    const setsRehearsal = await rehearseWeekly(caller, config);
-    caller.showDatabases(config, { found: databases, system, setsRehearsal });
+  const nodes = relayedNodesText(cluster);
+  if (nodes !== undefined) {
+    const relayed = `They are backed up through a relay. ${PERMISSIONS.relay.effect}`;
+    const decline = 'To turn it off, set "relay": false in the configuration.';
+    dialog.note(`${nodes} ${relayed} ${decline}`, 'important');
   }
-  return { config: await current(), folders, databases };
+  return proposeData(caller, cluster);
 }
 
-/** Returns the cluster as it will be read from its file, with the settings that it inherits there. */
-async function parseAsAdded(caller: SetupCaller, cluster: NewCluster): Promise<ClusterConfig> {
-  const before = await caller.readConfig(cluster.file);
-  return parseCluster(caller, cluster, addToText(before, cluster.name, completeEntry(cluster)));
+function review(caller: AddingCaller, proposed: NewCluster) {
+  return reviewProposal<NewCluster>(
+    caller,
+    {
+      heading: (cluster) => ({ title: cluster.name, note: testText(cluster) }),
+      acceptances: ({ tested }) => ('error' in tested ? [ONLY_ADD] : [ADD_AND_BACK_UP, ONLY_ADD]),
+      rows: (cluster, config) => [
+        ...dataRows(caller, cluster, config),
+        offersEncryption(cluster.system) && encryptionRow(caller, cluster, config),
+        ...protectionRows(caller, cluster, config),
+        nameRow(caller, cluster),
+        connectionRow(caller, cluster, config),
+        caller.files.length > 1 && fileRow(caller, cluster),
+      ],
+      async complete(cluster) {
+        const located = await completeLocation(caller, cluster);
+        if (!located.isComplete) return located;
+        return completeData(caller, await withPassphrase(caller, located.proposal));
+      },
+    },
+    proposed,
+  );
 }
 
-/** @throws `config.invalid` */
-async function parseCluster(
-  { machine }: SetupCaller,
-  { name, file }: Pick<ClusterConfig, 'name' | 'file'>,
-  text: string,
-): Promise<ClusterConfig> {
-  const { clusters, problems } = await machine.call('parseConfiguration', { file, text });
-  const config = clusters.find((cluster) => cluster.name === name);
-  if (config !== undefined) return config;
-  const own = problems.filter(({ cluster = name }) => cluster === name);
-  throw configErrors.invalid({
-    message: `These settings are not valid: ${own.map(({ message }) => message).join(' ')}`,
-    next: 'Correct the settings. Nothing was written.',
-  });
+function testText(cluster: NewCluster): string {
+  const { system, tested } = cluster;
+  if ('error' in tested) return `${system.title}, the connection test failed`;
+  const { version, health } = statusOf(cluster) ?? {};
+  const product = applicableEntries([system.title, version]).join(' ');
+  return health === undefined ? product : `${product}, ${HEALTH[health]}`;
 }

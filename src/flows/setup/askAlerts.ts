@@ -29,10 +29,13 @@ const SKIP = 'Skip';
 /** A type, the recipient of another cluster, or neither to end the journey. */
 type RecipientChoice = Choice & Partial<RecipientType> & { hook?: Hook };
 
-interface Draft {
+/** A recipient that is not in the configuration yet. */
+export interface NewRecipient {
   hook: Hook;
-  /** They are only in memory until the test has arrived. */
-  typed: Map<SecretReference, string>;
+  /** They are only in memory until the recipient is added. */
+  typed?: ReadonlyMap<SecretReference, string>;
+  /** It is proposed because another cluster has it. */
+  isShared?: boolean;
 }
 
 /**
@@ -56,9 +59,10 @@ export async function offerAlerts(caller: SetupCaller, cluster: ClusterConfig): 
       const end = tellsSomebody(config.policy)
         ? { icon: 'check', label: 'Done', description: 'nobody else' }
         : { icon: 'bell-slash', label: 'Nobody', description: 'you can add a recipient later' };
-      const hook = await offerRecipient(caller, config, [...known, end, ...RECIPIENT_TYPES]);
-      if (hook === undefined) return;
-      tried.push(hook);
+      const answer = await askNewRecipient(caller, config, [...known, end, ...RECIPIENT_TYPES]);
+      if ('ended' in answer) return;
+      if (answer.hasArrived) await save(caller, config, answer.recipient);
+      tried.push(answer.recipient.hook);
     }
   });
   const { name, policy } = (await readClusters(caller, cluster)).config;
@@ -84,9 +88,9 @@ async function readClusters(caller: SetupCaller, { name, file }: ClusterConfig) 
 }
 
 /** Each cluster needs its own heartbeat, and a command may be written for its cluster. So neither is proposed. */
-function knownRecipients(clusters: readonly ClusterConfig[], except: readonly Hook[]) {
+export function knownRecipients(clusters: readonly ClusterConfig[], except: readonly Hook[]) {
   const seen = [...except];
-  const choices: RecipientChoice[] = [];
+  const choices: (Choice & { hook: Hook })[] = [];
   for (const { name, policy } of clusters) {
     for (const hook of policy?.notices ?? []) {
       if ('command' in hook || seen.some((other) => isDeepStrictEqual(other, hook))) continue;
@@ -97,16 +101,16 @@ function knownRecipients(clusters: readonly ClusterConfig[], except: readonly Ho
   return choices;
 }
 
-/** Returns the recipient that was added or skipped, or undefined if the user wants no more. */
-async function offerRecipient(
+/** Asks for a recipient, and sends a test. `ended` is the label of a choice that is no recipient. */
+export async function askNewRecipient(
   caller: SetupCaller,
   config: ClusterConfig,
   choices: readonly RecipientChoice[],
-): Promise<Hook | undefined> {
+): Promise<{ recipient: NewRecipient; hasArrived: boolean } | { ended: string }> {
   const wizard = new Wizard(caller.dialog);
   for (;;) {
     const draft = await wizard.run(() => askDraft(caller, config, wizard, choices));
-    if (draft === undefined) return undefined;
+    if ('ended' in draft) return draft;
     // Enter alone must get past the broken recipient of another cluster.
     const isKnown = choices.some(({ hook }) => hook === draft.hook);
     const ways = isKnown ? [SKIP, TRY_AGAIN] : [CHANGE, TRY_AGAIN, SKIP];
@@ -115,8 +119,7 @@ async function offerRecipient(
       if (way === ENTER_CA) draft.hook = await withCaFile(caller, draft.hook);
       way = await sendTest(caller, config, draft, ways);
     }
-    if (way === KEEP) await save(caller, config, draft);
-    if (way !== CHANGE) return draft.hook;
+    if (way !== CHANGE) return { recipient: draft, hasArrived: way === KEEP };
     wizard.rewindTo('settings');
   }
 }
@@ -126,14 +129,14 @@ async function askDraft(
   config: ClusterConfig,
   wizard: Wizard,
   choices: readonly RecipientChoice[],
-): Promise<Draft | undefined> {
+): Promise<NewRecipient | { ended: string }> {
   const who = tellsSomebody(config.policy) ? 'who else' : 'who';
   const prompt = `Select ${who} is told if backups of ${config.name} stop`;
   const { label, hook, ask } = await wizard.step('alerts', (dialog) =>
     dialog.pick({ id: 'alerts', prompt, choices }),
   );
-  const typed: Draft['typed'] = new Map();
-  if (ask === undefined) return hook && { hook, typed };
+  const typed = new Map<SecretReference, string>();
+  if (ask === undefined) return hook === undefined ? { ended: label } : { hook, typed };
   // A correction starts here.
   await wizard.step('settings', () => Promise.resolve());
   const asked = await ask({
@@ -182,13 +185,13 @@ function needsOf(hook: Hook, { name, file }: ClusterConfig): SecretNeed[] {
 async function sendTest(
   { dialog, machine, secrets: { stored } }: SetupCaller,
   config: ClusterConfig,
-  { hook, typed }: Draft,
+  { hook, typed }: NewRecipient,
   ways: readonly string[],
 ): Promise<string> {
   try {
     const secrets: { need: SecretNeed; value: string | undefined }[] = [];
     for (const need of needsOf(hook, config))
-      secrets.push({ need, value: typed.get(need.reference) ?? (await stored(need)) });
+      secrets.push({ need, value: typed?.get(need.reference) ?? (await stored(need)) });
     await dialog.wait('Sending a test', (signal) =>
       machine.call('testRecipient', { config, hook, secrets }, { signal }),
     );
@@ -215,14 +218,23 @@ async function sendTest(
   return ways.includes(CHANGE) ? CHANGE : SKIP;
 }
 
-/** The secrets come first, because running schedules use a recipient as soon as the file changes. */
-async function save(caller: SetupCaller, config: ClusterConfig, { hook, typed }: Draft) {
+export async function storeRecipientSecrets(
+  caller: SetupCaller,
+  config: ClusterConfig,
+  { hook, typed }: NewRecipient,
+): Promise<void> {
   for (const need of needsOf(hook, config)) {
-    const value = typed.get(need.reference);
+    const value = typed?.get(need.reference);
     if (value === undefined || !('secret' in need.reference)) continue;
     await caller.secrets.store(need, value);
     await giveToSchedules(caller, config, need.reference.secret, value);
   }
+}
+
+/** The secrets come first, because running schedules use a recipient as soon as the file changes. */
+async function save(caller: SetupCaller, config: ClusterConfig, recipient: NewRecipient) {
+  const { hook } = recipient;
+  await storeRecipientSecrets(caller, config, recipient);
   await caller.changeConfig(config.file, (text) => addRecipient(text, config.name, hook));
   caller.dialog.note(
     'heartbeat' in hook

@@ -1,26 +1,25 @@
 import { newPassphraseProblem } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
-import type { StepDialog, Wizard } from './wizard';
+import type { Dialog } from '../dialog';
+import { ROW_STEP } from './summary';
 
 export type EncryptionAnswer =
   { kind: 'none' } | { kind: 'key'; file: string } | { kind: 'passphrase'; typed?: string };
 
 const title = 'Encryption';
 
-/** @param store who stores a passphrase, if that is certain */
+/** Asks for the kind of encryption. A passphrase is typed later, when the summary is accepted. */
 export async function askEncryption(
-  wizard: Wizard,
+  dialog: Dialog,
   system: SystemDefinition,
-  store: string | undefined,
 ): Promise<EncryptionAnswer> {
-  const noun = system.capabilities.exports?.plural.toLowerCase() ?? 'backups';
-  const stored = store === undefined ? '' : `${store} stores it after you enter it. `;
+  const noun = nounOf(system);
   const choices = [
     {
       kind: 'passphrase',
       icon: 'lock',
       label: 'Passphrase',
-      detail: `${stored}gpg --decrypt can also open the ${noun}`,
+      detail: `gpg --decrypt can also open the ${noun}`,
     },
     {
       kind: 'key',
@@ -35,41 +34,40 @@ export async function askEncryption(
       detail: 'Anyone who can read the files can read the secrets in them',
     },
   ] as const;
-  const prompt = `Select how to encrypt the ${noun}`;
-  const inline = 'Backups contain secrets. Encrypt them with';
-  return wizard.step('encryption', async (dialog): Promise<EncryptionAnswer> => {
-    const { kind } = await dialog.pick({ id: 'encryption', title, prompt, inline, choices });
-    if (kind === 'key') {
-      const question = { id: 'publicKey', title: 'Public Key', prompt: 'Select the public key' };
-      return { kind, file: await dialog.input({ ...question, kind: 'file' }) };
-    }
-    if (kind === 'none') return { kind };
-    return { kind, typed: await askTwice(dialog, system, noun, wizard.previousAnswer('repeated')) };
+  const { kind } = await dialog.pick({
+    id: 'encryption',
+    title,
+    prompt: `Select how to encrypt the ${noun}`,
+    inline: 'Backups contain secrets. Encrypt them with',
+    step: ROW_STEP,
+    choices,
   });
+  if (kind !== 'key') return { kind };
+  const question = { id: 'publicKey', title: 'Public Key', prompt: 'Select the public key' };
+  return { kind, file: await dialog.input({ ...question, kind: 'file', step: ROW_STEP }) };
 }
 
-/** @param repeated the passphrase that was already typed twice, before the user went back */
-async function askTwice(
-  dialog: StepDialog,
+/** @param store who stores the passphrase, if that is certain */
+export async function askPassphraseTwice(
+  dialog: Dialog,
   system: SystemDefinition,
-  noun: string,
-  repeated: string | undefined,
+  store: string | undefined,
 ): Promise<string> {
   const { passphraseRule: rule } = system;
+  const noun = nounOf(system);
+  const keep = store === undefined ? 'Keep a copy' : `${store} stores it, but keep a copy`;
+  const question = { kind: 'secret', title, step: ROW_STEP } as const;
   const typed = await dialog.input({
+    ...question,
     id: 'passphrase',
-    kind: 'secret',
-    title,
     prompt:
-      `Enter a passphrase for the ${noun}. Keep a copy in a safe place: without it, nobody can open them. ${rule?.advice ?? ''}`.trim(),
+      `Enter a passphrase for the ${noun}. ${keep} in a safe place: without it, nobody can open them. ${rule?.advice ?? ''}`.trim(),
     inline: `Passphrase for the ${noun}`,
     problemOf: (value) => newPassphraseProblem(value, rule),
   });
-  if (typed === repeated) return typed;
   const again = await dialog.input({
+    ...question,
     id: 'repeated',
-    kind: 'secret',
-    title,
     prompt: 'Enter the passphrase again.',
     inline: 'Enter the new passphrase again',
     problemOf: (value) =>
@@ -77,5 +75,9 @@ async function askTwice(
         ? undefined
         : 'The passphrases do not match. To start again, leave this empty.',
   });
-  return again || askTwice(dialog, system, noun, undefined);
+  return again || askPassphraseTwice(dialog, system, store);
+}
+
+function nounOf({ capabilities }: SystemDefinition): string {
+  return capabilities.exports?.plural.toLowerCase() ?? 'backups';
 }

@@ -2,8 +2,10 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import type { KeySource, SystemDefinition } from '../../core/ports';
+import { defined } from '../../core/util/defined';
 import type { Connection } from '../../servers/workers/caller';
-import type { Choice, Dialog, SetupDialog } from '../dialog';
+import type { LocationPrompts } from '../copies/findLocation';
+import type { Choice, Dialog, SetupDialog, WizardStep } from '../dialog';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -24,6 +26,7 @@ export interface SetupCaller {
   files: readonly TargetFile[];
   readConfig(file: string): Promise<string>;
   changeConfig(file: string, change: (text: string) => string | Promise<string>): Promise<void>;
+  locationPrompts(config: ClusterConfig): LocationPrompts;
   secrets: {
     stored: SecretLookup;
     storedOrPrompt: SecretLookup;
@@ -46,12 +49,17 @@ export async function readClusters(caller: SetupCaller, file: string) {
   return (await caller.machine.call('parseConfiguration', { file, text })).clusters;
 }
 
-export async function askFile(dialog: Pick<Dialog, 'pick'>, files: readonly TargetFile[]) {
+export async function askFile(
+  dialog: Pick<Dialog, 'pick'>,
+  files: readonly TargetFile[],
+  step?: WizardStep,
+) {
   const { file } = await dialog.pick({
     id: 'file',
     title: 'Configuration File',
     prompt: 'Select where to save the settings of the cluster',
     choices: files,
+    ...defined({ step }),
     given: files.length === 1 ? files[0] : undefined,
   });
   return file;

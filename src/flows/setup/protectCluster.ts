@@ -1,21 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { advise, commandPart, terminalCommand } from '../../core/advice';
-import { isHostedMode } from '../../core/backups/hostedPolicy';
 import type { ClusterConfig } from '../../core/config/parse';
-import { locationsOf } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, rewordError } from '../../core/errors';
 import type { SystemDefinition } from '../../core/ports';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
-import { readClusters, type SetupCaller } from './caller';
-import { NOT_NOW, offerKnownLocation, offerSchedule } from './offers';
+import type { SetupCaller } from './caller';
+import type { Proposal } from './proposal';
+import { completeLocation, protectionRows, withSharedSettings } from './protectionRows';
+import { saveProposal } from './saveProposal';
+import { reviewProposal } from './summary';
 import { readSetupState } from './setupState';
-import { isStored, type StoredBackup } from '../../core/backups/backup';
+import { type Backup, isStored, type StoredBackup } from '../../core/backups/backup';
 import { succeeds } from '../../core/util/catchErrors';
 import { contentsSummaryText } from '../../text/terminal';
-import type { Dialog, SetupDialog } from '../dialog';
-import { tellsSomebody } from '../../core/config/tellsSomebody';
-import { offerAlerts } from './askAlerts';
+import type { Dialog } from '../dialog';
 
 /** An older backup does not show that the present settings work. */
 const RECENT_MS = 86_400_000;
@@ -26,17 +25,18 @@ export interface SetupOutcome {
   mayStart: boolean;
 }
 
-/** How a caller performs each step at the end of a set-up. */
+/** How a caller performs the steps after the summary. */
 export interface Protection {
-  /** @param known a location that the user has already accepted */
-  addLocation(config: ClusterConfig, known: string | undefined): Promise<unknown>;
   backUp(config: ClusterConfig): Promise<unknown>;
   /** Starts the schedules, or says what is left to do. */
   startSchedules?: ((config: ClusterConfig, outcome: SetupOutcome) => Promise<void>) | undefined;
 }
 
+const SAVE_AND_BACK_UP = { label: 'Save and Back Up Now', backsUp: true };
+const ONLY_SAVE = { label: 'Save without a Backup', backsUp: false };
+
 /**
- * The end of each set-up. It offers only what the cluster lacks, so it can be run again.
+ * Finishes the set-up of a cluster that is in the configuration. It proposes only what that lacks, so it can be run again.
  *
  * @throws `core.backupBlocked` if the cluster waits for its restore
  */
@@ -46,50 +46,71 @@ export async function protectCluster(
   added: ClusterConfig,
   system: SystemDefinition,
 ): Promise<void> {
-  const { dialog } = caller;
-  const { name } = added;
-  if (!dialog.canAsk)
-    return protection.startSchedules?.(added, { isBackedUp: false, mayStart: false });
-  const before = await readState(caller, added, system);
-  if (before.awaitsRestore) {
+  const { name, file } = added;
+  if (!caller.dialog.canAsk)
+    return backUpAndStart(caller, protection, added, system, { backsUp: false });
+  const { awaitsRestore, needsStart, newest } = await readState(caller, added, system);
+  if (awaitsRestore) {
     throw coreErrors.backupBlocked({
       message: `"${name}" was added from a location, and is not restored yet.`,
       next: advise`Restore it. If it already has its data, run ${commandPart('backUp', name)} once.`,
     });
   }
-  const config = await offerSettings(caller, protection, added, system);
-  const isRecent = Date.now() - (before.newest?.created ?? 0) < RECENT_MS;
-  const backsUp =
-    !isRecent &&
-    (await dialog.either({
-      id: 'firstBackup',
-      prompt: `Back up "${name}" now?`,
-      yes: { icon: 'play', label: 'Back Up Now' },
-      no: NOT_NOW,
-      proposed: 'yes',
-    }));
-  const wasRunning = Boolean(added.policy?.schedules?.length) && !before.needsStart;
+  const isRecent = Date.now() - (newest?.created ?? 0) < RECENT_MS;
+  const schedule = { timeZone: caller.timeZone };
+  const { proposal, backsUp } = await reviewProposal<Proposal>(
+    caller,
+    {
+      heading: () => ({ title: name }),
+      acceptances: () => (isRecent ? [ONLY_SAVE, SAVE_AND_BACK_UP] : [SAVE_AND_BACK_UP, ONLY_SAVE]),
+      rows: (shown, config) => protectionRows(caller, shown, config),
+      complete: (accepted) => completeLocation(caller, accepted),
+    },
+    await withSharedSettings(caller, { name, file, system, schedule }),
+  );
+  const config = await saveProposal(caller, proposal);
+  const wasRunning = Boolean(added.policy?.schedules?.length) && !needsStart;
   const wasComplete = wasRunning && isRecent && isDeepStrictEqual(config.policy, added.policy);
-  let backup = isRecent ? before.newest : undefined;
+  const steps = wasComplete ? { ...protection, startSchedules: undefined } : protection;
+  const recent = isRecent ? newest : undefined;
+  await backUpAndStart(caller, steps, config, system, { backsUp, recent });
+}
+
+/** The end of each set-up. @param recent a backup which shows that the present settings work */
+export async function backUpAndStart(
+  caller: SetupCaller,
+  protection: Protection,
+  config: ClusterConfig,
+  system: SystemDefinition,
+  { backsUp, recent }: { backsUp: boolean; recent?: Backup | undefined },
+): Promise<void> {
+  const { dialog } = caller;
+  let backup = recent;
   try {
-    if (backsUp) {
-      await protection.backUp(config);
-      const { newest } = await readState(caller, config, system);
-      // The editor shows a failure itself, and throws nothing.
-      if (newest?.id !== before.newest?.id) backup = newest;
-      // If this fails, the schedule only makes one more backup.
-      if (backup)
-        await succeeds(
-          caller.machine.call('countAsScheduled', { config, created: backup.created }),
-        );
-    }
+    if (backsUp) backup = (await makeFirstBackup(caller, protection, config, system)) ?? recent;
   } finally {
     // The cluster is added, even if its first backup fails.
     const isBackedUp = backup !== undefined;
-    if (!wasComplete)
-      await protection.startSchedules?.(config, { isBackedUp, mayStart: isBackedUp || !backsUp });
+    const mayStart = dialog.canAsk && (isBackedUp || !backsUp);
+    await protection.startSchedules?.(config, { isBackedUp, mayStart });
   }
   if (backup !== undefined && isStored(backup)) noteContents(dialog, backup, system);
+}
+
+/** Returns undefined if no backup was made: the editor shows a failure itself, and throws nothing. */
+async function makeFirstBackup(
+  caller: SetupCaller,
+  protection: Protection,
+  config: ClusterConfig,
+  system: SystemDefinition,
+): Promise<Backup | undefined> {
+  const before = await readState(caller, config, system);
+  await protection.backUp(config);
+  const { newest } = await readState(caller, config, system);
+  if (newest === undefined || newest.id === before.newest?.id) return undefined;
+  // If this fails, the schedule only makes one more backup.
+  await succeeds(caller.machine.call('countAsScheduled', { config, created: newest.created }));
+  return newest;
 }
 
 function noteContents(
@@ -115,29 +136,6 @@ export async function whileAdded<T>({ name }: ClusterConfig, steps: () => Promis
       next: advise`"${name}" stays added. To finish its setup, run ${command}.`,
     }));
   }
-}
-
-/** Returns the cluster with its new settings. */
-async function offerSettings(
-  caller: SetupCaller,
-  protection: Protection,
-  added: ClusterConfig,
-  system: SystemDefinition,
-): Promise<ClusterConfig> {
-  const current = async () =>
-    (await readClusters(caller, added.file)).find(({ name }) => name === added.name) ?? added;
-  await offerSchedule(caller, added, system);
-  const config = await current();
-  const canCopy = !isHostedMode({ definition: system }, config.policy?.mode);
-  if (canCopy && locationsOf(config).length === 0)
-    await protection.addLocation(config, await offerKnownLocation(caller, config));
-  // Only scheduled backups tell anybody.
-  if (config.policy?.schedules?.length && !tellsSomebody(config.policy)) {
-    // Escape skips the rest, as at the other questions.
-    const dialog: SetupDialog = { ...caller.dialog, skippable: (part) => part() };
-    await offerAlerts({ ...caller, dialog }, config);
-  }
-  return current();
 }
 
 async function readState(

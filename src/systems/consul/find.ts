@@ -18,6 +18,8 @@ export function findConsul(env: Environment, probe?: ServerProbe): Promise<Found
       addressVariable: 'CONSUL_HTTP_ADDR',
       port: 8500,
       tlsVariables: TLS_VARIABLES,
+      tokenVariable: 'CONSUL_HTTP_TOKEN',
+      tokenFileVariable: 'CONSUL_HTTP_TOKEN_FILE',
       toUrl,
     },
     env,

@@ -55,7 +55,13 @@ export const nomad: SystemDefinition = {
   setup,
   find: async (env) =>
     (await import('../shared/raft/find')).findServer(
-      { product: 'nomad', addressVariable: 'NOMAD_ADDR', port: 4646, tlsVariables: TLS_VARIABLES },
+      {
+        product: 'nomad',
+        addressVariable: 'NOMAD_ADDR',
+        port: 4646,
+        tlsVariables: TLS_VARIABLES,
+        tokenVariable: 'NOMAD_TOKEN',
+      },
       env,
     ),
   secretBinding(connection) {

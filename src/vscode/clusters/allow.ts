@@ -8,7 +8,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { notify } from '../ui/messages/notify';
 import { currentEntry } from './chooseFolders';
-import { askPermission } from '../../flows/setup/offers';
+import { askPermission } from '../../flows/setup/askPermission';
 import { editorDialog } from '../ui/editorDialog';
 
 /** *Allow Relay…* and *Store Values of Secrets…*: asks, and sets the field in the configuration. */

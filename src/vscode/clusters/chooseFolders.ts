@@ -93,7 +93,7 @@ async function measure(
 }
 
 /** @returns a sentence about the result, or undefined if the user cancels */
-export async function askAndStore(
+async function askAndStore(
   services: Services,
   entry: ClusterEntry,
   title: string,

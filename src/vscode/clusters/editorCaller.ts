@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { isInside } from '../../core/util/paths';
 import type { SetupCaller, TargetFile } from '../../flows/setup/caller';
 import { changeConfigText, readConfigText } from '../configText';
+import { newLocationPrompts } from '../copies/addLocation';
 import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -33,6 +34,7 @@ export async function editorCaller(
     files: await targetFiles(machine),
     readConfig: (file) => readConfigText(services, { server, file }),
     changeConfig: (file, change) => changeConfigText(services, { server, file }, change),
+    locationPrompts: (config) => newLocationPrompts(services, machine, config),
   };
 }
 

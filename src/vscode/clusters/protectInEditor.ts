@@ -1,49 +1,38 @@
 import * as vscode from 'vscode';
-import { cancel } from '../../flows/dialog';
-import { NOT_NOW } from '../../flows/setup/offers';
 import { type Protection, protectCluster } from '../../flows/setup/protectCluster';
 import { commands } from '../../ids';
-import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
-import { askAndAddLocation } from '../copies/addLocation';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { Machine } from '../machines/machine';
 import { startServerSchedules } from '../schedules/serverSchedules';
 import type { Services } from '../services';
 import { areSchedulesEnabled } from '../settings';
 import { currentEntry } from './chooseFolders';
-import { editorCaller } from './editorCaller';
+import { editorCaller, withAddedEntry } from './editorCaller';
 import { setUpSchedules } from '../schedules/setUpSchedules';
 
-/** Offers what a cluster lacks. Escape skips the rest, which the tree then offers. Returns whether a backup was started. */
-export async function protectInEditor(services: Services, added: ClusterEntry): Promise<boolean> {
-  const { machines } = services;
-  const caller = await editorCaller(services, machines.of(added), `Protect ${entryTitle(added)}`);
-  const entry = () => currentEntry(services, added);
-  const wantsLocation = () =>
-    caller.dialog.either({
-      id: 'location',
-      prompt: 'Copy each backup to another location?',
-      yes: { icon: 'cloud', label: 'Add Location…', description: 'a folder, a bucket or rclone' },
-      no: NOT_NOW,
-      proposed: 'yes',
-    });
-  let hasBackedUp = false;
-  const protection: Protection = {
-    async addLocation(_config, known) {
-      if (known === undefined && !(await wantsLocation())) return;
-      if ((await askAndAddLocation(services, entry(), known)) === undefined) cancel();
-    },
-    async backUp() {
-      hasBackedUp = true;
-      await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
-    },
-    async startSchedules({ policy }, { mayStart }) {
-      if (!mayStart || !policy?.schedules?.length || areSchedulesEnabled(added)) return;
-      if (added.server === undefined)
-        await setUpSchedules(services, { entry: entry() }, { mayStop: false });
-      else await startServerSchedules(services, machines.serverNamed(added.server));
-    },
-  };
+/** Shows the summary of what a cluster lacks. */
+export async function protectInEditor(services: Services, added: ClusterEntry): Promise<void> {
+  const machine = services.machines.of(added);
+  const caller = await editorCaller(services, machine, 'Finish Setup');
+  const { config, definition } = currentEntry(services, added);
   await caller.dialog.skippable(() =>
-    protectCluster(caller, protection, entry().config, added.definition),
+    protectCluster(caller, editorProtection(services, machine), config, definition),
   );
-  return hasBackedUp;
+}
+
+export function editorProtection(services: Services, machine: Machine): Protection {
+  const withEntry = withAddedEntry(services, machine);
+  return {
+    backUp: (config) =>
+      withEntry(config, (entry) =>
+        vscode.commands.executeCommand(commands.createBackup, { entry }),
+      ),
+    startSchedules: (config, { mayStart }) =>
+      withEntry(config, async (entry) => {
+        if (!mayStart || !config.policy?.schedules?.length || areSchedulesEnabled(entry)) return;
+        if (entry.server === undefined)
+          await setUpSchedules(services, { entry }, { mayStop: false });
+        else await startServerSchedules(services, services.machines.serverNamed(entry.server));
+      }),
+  };
 }

@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import * as journey from '../../flows/copies/addLocation';
 import { findLocation, type LocationPrompts } from '../../flows/copies/findLocation';
@@ -62,29 +63,36 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   );
 }
 
-/** Returns the address that was added, or undefined if the user cancels. @param known is tried first, with the stored keys */
-export function askAndAddLocation(
-  services: Services,
-  entry: ClusterEntry,
-  known?: string,
-): Promise<string | undefined> {
+/** Returns the address that was added, or undefined if the user cancels. */
+function askAndAddLocation(services: Services, entry: ClusterEntry): Promise<string | undefined> {
   const machine = services.machines.of(entry);
   const { config } = entry;
-  const title = `Add Location for Copies of ${config.name}`;
-  const dialog = editorDialog(services.ui, title, entry);
-  const wizard = new LocationWizard(setupUiFor(services.ui, entry), {
-    title,
-    problemOf: (address) => journey.locationProblem(config, address),
-    loadRemotes: () => loadRemotes(machine),
-  });
+  const dialog = editorDialog(services.ui, titleFor(config), entry);
   const caller: journey.LocationCaller = {
-    ...locationPrompts(services, machine, wizard),
+    ...newLocationPrompts(services, machine, config),
     dialog,
     machine,
     changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
     encryption: encryptionButton(services, entry),
   };
-  return dialog.skippable(() => journey.addLocation(caller, config, known));
+  return dialog.skippable(() => journey.addLocation(caller, config));
+}
+
+function titleFor({ name }: ClusterConfig): string {
+  return `Add Location for Copies of ${name}`;
+}
+
+export function newLocationPrompts(
+  services: Services,
+  machine: Machine,
+  config: ClusterConfig,
+): LocationPrompts {
+  const wizard = new LocationWizard(setupUiFor(services.ui, machine), {
+    title: titleFor(config),
+    problemOf: (address) => journey.locationProblem(config, address),
+    loadRemotes: () => loadRemotes(machine),
+  });
+  return locationPrompts(services, machine, wizard);
 }
 
 /** @throws `copies.noRclone`, `editor.noItems` */

@@ -47,6 +47,16 @@ export async function askApproval(
   return allowed;
 }
 
+/** Records that the user has allowed, on another screen, what a backup of the whole cluster does. */
+export async function approve(
+  { context }: Pick<ApprovalServices, 'context'>,
+  cluster: ResolvedCluster,
+) {
+  const sensitive = sensitiveAccessOf(cluster, undefined);
+  if (sensitive !== undefined)
+    await context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
+}
+
 /**
  * Checks the approval of a scheduled backup, which can't prompt.
  *

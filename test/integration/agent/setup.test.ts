@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { PageReader } from '../cli/support/pageReader';
+import { inSummary } from '../cli/support/setupAnswers';
 import type { Answer } from '../cli/support/onTerminal';
 import { type MockHeartbeats, startMockHeartbeats } from '../../mocks/heartbeat';
 import * as z from 'zod';
@@ -143,11 +144,12 @@ describe('"agent setup" with a stand-in for crontab', function () {
       const taken = 'CLUSTER_BACKUP_SECRET_CANCELLED_SLACK';
       await reader.type(`${taken}=other cluster-backup agent secrets ${taken}`);
       const answers: Answer[] = [
-        [/Location for copies.*: /, ''],
-        [/who is told/, '4'],
+        inSummary('alerts'),
+        [/who is told.*: /, 'slack'],
         [/incoming webhook/, `${heartbeats.origin}/chat`],
         [/arrive\?/, ''],
-        [/who else/, '\x03'],
+        inSummary('save without a backup'),
+        [/Start the schedule.*: /, '\x03'],
       ];
       await reader.type(`exec cluster-backup init cancelled ${OPTION}`, answers, 130);
       assert.match(await readFile(inHome(SECRETS), 'utf8'), /_SLACK2": ".*\/chat"/);

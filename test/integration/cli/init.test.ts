@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { startConsul } from '../../programs/consul/server';
@@ -19,7 +19,16 @@ import { waitFor } from '../../programs/wait';
 import { shellWord } from '../../../src/text/escape';
 import { isolatedEnvironment } from '../../support/machines/isolation';
 import { CLI } from './support/cliWorkspace';
-import { TELL_NOBODY, copiesAt, encryptedWith, firstBackup, nightly } from './support/setupAnswers';
+import {
+  ACCEPT,
+  acceptWith,
+  copiesAt,
+  inSummary,
+  named,
+  NO_SCHEDULE,
+  ONLY_ADD,
+  UNENCRYPTED,
+} from './support/setupAnswers';
 
 const TOKEN = 'f0f0f0f0-0000-4000-8000-000000000001';
 const PASSPHRASE = 'a passphrase for tests';
@@ -105,13 +114,12 @@ describe('init, on a machine without an outside connection', function () {
     const { code, text } = await run(['init'], { ENGINE_SOCKET: engine.socket }, [
       [/1 {2}Consul at http.*\s+2 {2}Docker at unix:[^]*Select a cluster \[1\]: /, '99'],
       [/Enter a number from 1 to \d+[^]*: /, '2'],
-      [/3 {2}None[^]*Encrypt them with \[1\]: /, '3'],
+      ...UNENCRYPTED,
+      [/Encryption +none: anyone[^]*change it \[1\]: /, 'Name'],
       [/Name for the cluster \[docker\]: /, 'my docker'],
       [/Use up to 63 letters[^]*: /, ''],
-      nightly(),
-      copiesAt('nas'),
-      TELL_NOBODY,
-      firstBackup(),
+      ...copiesAt('nas'),
+      ACCEPT,
       [/Start the schedule.*: /, 'no'],
     ]);
     assert.equal(code, 0, text);
@@ -141,20 +149,16 @@ describe('init, on a machine without an outside connection', function () {
     const { code, text } = await run(['init'], {}, [
       [/Select a cluster \[1\]: /, ''],
       [/other ways to log in\): /, 'a wrong token'],
-      [/Encrypt them.*: /, ''],
+      [/\[consul\.[^]*1 {2}Change Settings[^]*continue \[1\]: /, ''],
+      [/other ways to log in\): /, TOKEN],
+      ...named('prod'),
+      ...NO_SCHEDULE,
+      ACCEPT,
       [/Passphrase for .*: /, 'a mistyped passphrase'],
       [/again: /, PASSPHRASE],
       [/do not match[^]*again: /, ''],
-      [/Passphrase for .*: /, 'another passphrase'],
-      [/again: /, 'another passphrase'],
-      [/Name for the cluster \[\w+\]: /, 'prod'],
-      [/\[consul\.[^]*1 {2}Change Settings[^]*continue \[1\]: /, ''],
-      [/other ways to log in\): /, TOKEN],
-      ...encryptedWith(PASSPHRASE),
-      [/Name for the cluster \[prod\]: /, ''],
-      nightly('no'),
-      copiesAt(''),
-      firstBackup(),
+      [/Passphrase for .*: /, PASSPHRASE],
+      [/again: /, PASSPHRASE],
     ]);
     assert.equal(code, 0, text);
     assert.match(text, /Backed up "prod"[^]*\.snap\.gpg[^]*CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE/);
@@ -168,6 +172,42 @@ describe('init, on a machine without an outside connection', function () {
       },
     });
     assert.match((await run(['list'])).text, /prod .* passphrase +ok/);
+  });
+
+  it('backs up a found Consul in four steps, and keeps the token that has worked', async () => {
+    const steps: Answer[] = [[/Select a cluster \[1\]: /, ''], ...acceptWith(PASSPHRASE)];
+    assert.equal(steps.length, 4);
+    const { code, text } = await run(['init'], { CONSUL_HTTP_TOKEN: TOKEN }, [
+      ...steps,
+      [/Backed up "dc1"[^]*Start the schedule.*: /, 'no'],
+    ]);
+    assert.equal(code, 0, text);
+    assert.equal(text.match(/nobody is told/gi)?.length, 1, text);
+    assert.deepEqual(await clusters(), {
+      dc1: {
+        system: 'consul',
+        address: ADDRESS,
+        token: { env: 'CONSUL_HTTP_TOKEN' },
+        encryption: { passphrase: { secret: 'dc1.passphrase' } },
+        policy: { at: '02:00', schedules: [{ interval: '1d', count: 14 }] },
+      },
+    });
+  });
+
+  it('leaves no file if the summary is not accepted', async () => {
+    const files = () => readdir(home.HOME ?? '', { recursive: true });
+    const before = await files();
+    const { code } = await run(['init', '--system', 'docker'], { ENGINE_SOCKET: engine.socket }, [
+      [/Select a cluster \[1\]: /, ''],
+      ...named('shop'),
+      inSummary('\x03'),
+    ]);
+    assert.equal(code, 130);
+    const added = (await files()).filter((path) => !before.includes(path));
+    assert.deepEqual(
+      added.filter((path) => !path.startsWith('.cache')),
+      [],
+    );
   });
 
   it('shows the error of a mistyped port in one piece, and advises no restore', async () => {
@@ -188,31 +228,30 @@ describe('init, on a machine without an outside connection', function () {
       [/No new cluster was found[^]*Address \[.*: /, ''],
       [/other ways to log in\): /, TOKEN],
       [/already added as "old".*\[no\]: /, 'yes'],
-      nightly('no'),
-      [/Copy the backups to[^]*\[yes\]: /, ''],
-      firstBackup('no'),
+      ...ONLY_ADD,
     ]);
     const token = { secret: 'new.token' };
     assert.deepEqual((await clusters())['new'], { ...old, address: ADDRESS, token });
   });
 
-  it('keeps the cluster after Ctrl-C, and then asks only for what it lacks', async () => {
+  it('keeps the cluster after Ctrl-C, and then proposes only what it lacks', async () => {
     const env = { ENGINE_SOCKET: engine.socket };
     const stopped = await run(['init', 'shop', '--no-encrypt', '--system', 'docker'], env, [
       [/Select a cluster \[1\]: /, ''],
-      nightly('no'),
-      copiesAt('nas'),
-      firstBackup('\x03'),
+      ...copiesAt('nas'),
+      inSummary('add without a backup'),
+      [/Start the schedule.*: /, '\x03'],
     ]);
     assert.equal(stopped.code, 130);
     assert.match(stopped.text, /"shop" stays added[^]*"cluster-backup init shop"/);
     const finished = await run(['init'], env, [
       [/1 {2}Finish the Setup of shop[^]*\[1\]: /, ''],
-      nightly('no'),
-      firstBackup(),
+      ACCEPT,
+      [/Start the schedule.*: /, 'no'],
     ]);
     assert.match(finished.text, /Backed up "shop"[^]*was copied to/);
-    const again = await run(['init', 'shop'], env, [nightly('no')]);
+    const again = await run(['init', 'shop'], env, [ACCEPT, [/Start the schedule.*: /, 'no']]);
+    assert.doesNotMatch(again.text, /Backed up/);
     assert.equal(again.code, 0, again.text);
   });
 
@@ -223,7 +262,7 @@ describe('init, on a machine without an outside connection', function () {
     };
     await run(['init', 'shop', '--system', 'docker'], env, [
       [/Select a cluster \[1\]: /, ''],
-      ...encryptedWith(PASSPHRASE),
+      ...acceptWith(PASSPHRASE),
       [/already has another\s+passphrase[^]*\[1\]: /, '\x03'],
     ]);
     assert.equal(existsSync(file), false);

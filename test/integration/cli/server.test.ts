@@ -7,7 +7,7 @@ import { COPIES, type RunningServer, startServer } from '../../programs/server/s
 import { followExample } from '../../support/examples';
 import { printedIn } from '../../support/printedCommands';
 import { onLaptop, type Reaction } from './support/onLaptop';
-import { TELL_NOBODY, copiesAt, encryptedWith, firstBackup, nightly } from './support/setupAnswers';
+import { ACCEPT, acceptWith, copiesAt, named } from './support/setupAnswers';
 
 const PASSPHRASE = 'seven green lamps on a wet roof';
 const VALUE = randomBytes(200_000);
@@ -47,13 +47,9 @@ describe('The command line on a laptop, with Consul on a server', () => {
     const shown = await run(init, [
       [/Install Cluster Backup[^]*Install\?/, ''],
       [/Select a cluster/, ''],
-      [/1 {2}No token[^]*Login \[/, ''],
-      ...encryptedWith(PASSPHRASE),
-      [/Name for the cluster/, 'prod'],
-      nightly(),
-      copiesAt(COPIES),
-      TELL_NOBODY,
-      firstBackup(),
+      ...named('prod'),
+      ...copiesAt(COPIES),
+      ...acceptWith(PASSPHRASE),
     ]);
     assert.ok(!shown.includes(PASSPHRASE));
     assert.equal(server.link.logins, 1);
@@ -104,8 +100,7 @@ describe('The command line on a laptop, with Consul on a server', () => {
       [/Add "prod"/, ''],
       [/Show the plan/, ''],
       [/to confirm/, 'prod'],
-      TELL_NOBODY,
-      firstBackup(),
+      ACCEPT,
     ]);
     assert.ok(await hasKey(next));
     assert.match(await next.run('crontab -l'), /agent/);

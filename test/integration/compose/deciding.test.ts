@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { ComposeMachine } from './support/composeMachine';
-import { copiesAt, firstBackup } from '../cli/support/setupAnswers';
+import { ONLY_ADD } from '../cli/support/setupAnswers';
 
 const SHOP = `services:
   web:
@@ -87,15 +87,16 @@ describe('Deciding on mounted folders in the command line', () => {
   it('asks in a terminal until each folder is decided', async () => {
     const line = `cluster-backup ${init()} && cluster-backup manage folders shop && cluster-backup manage folders shop`;
     const { code, text } = await onTerminal(at, line, [
-      [/leave out the values of secrets[^]*Back up \S+films .*\[yes\]: /i, 'no'],
+      [/Folders +3 folders backed up[^]*values of secrets[^]*change it \[1\]: /, 'folders'],
+      [/Back up \S+films .*\[yes\]: /, 'no'],
       [/Back up \S+photos \(2\.0\d MB\).*\[yes\]: /, 'later'],
-      [/lack 1 folder[^]*every night[^]*\[yes\]: /, 'no'],
-      copiesAt(''),
-      firstBackup('no'),
+      [/Back up \S+ .*\[yes\]: /, ''],
+      ...ONLY_ADD,
       [/Back up \S+photos .*\[yes\]: /, ''],
     ]);
     assert.equal(code, 0, text);
-    assert.equal(text.match(/yes, no or later/g)?.length, 3, text);
+    assert.match(text.replace(/\s+/g, ' '), /1 folder left out and 1 folder not backed up/);
+    assert.equal(text.match(/yes, no or later/g)?.length, 4, text);
     const states = statesIn(await at.json(['folders', 'shop']));
     assert.deepEqual(states, ['excluded', 'included', 'included']);
   });

@@ -13,13 +13,7 @@ import { printedIn } from '../../support/printedCommands';
 import { callsIn, sectionOf } from '../cli/support/docsCommands';
 import type { Answer } from '../cli/support/onTerminal';
 import { PageReader, blocksOf } from '../cli/support/pageReader';
-import {
-  TELL_NOBODY,
-  copiesAt,
-  encryptedWith,
-  firstBackup,
-  nightly,
-} from '../cli/support/setupAnswers';
+import { ACCEPT, acceptWith, copiesAt, inSummary, named } from '../cli/support/setupAnswers';
 
 const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
 const CONFIRM: Answer = [/to confirm: /, 'shop'];
@@ -30,10 +24,8 @@ const KEYS: Answer[] = [
 ];
 const firstAnswers = (location: string): Answer[] => [
   [/Select a cluster.*: /, ''],
-  ...encryptedWith(TYPED_PASSPHRASE),
-  [/Name for the cluster.*: /, 'shop'],
-  nightly(),
-  copiesAt(location),
+  ...named('shop'),
+  ...copiesAt(location),
 ];
 const NEW_PASSPHRASE: Answer[] = [
   [/Passphrase for .*: /, TYPED_PASSPHRASE],
@@ -87,8 +79,7 @@ describe('The README and the pages to copy from, with their commands as printed'
     const answers: Answer[] = [
       ...firstAnswers(location),
       ...KEYS,
-      TELL_NOBODY,
-      firstBackup(),
+      ...acceptWith(TYPED_PASSPHRASE),
       [/Start the schedule.*: /, 'no'],
     ];
     await followExample(
@@ -128,8 +119,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Access key ID for .*: /, ADMIN_KEYS.id],
       [/Secret access key: /, 'a wrong key'],
       ...KEYS,
-      TELL_NOBODY,
-      firstBackup(),
+      ...acceptWith(TYPED_PASSPHRASE),
       [/Backed up "shop"[^]*was copied to[^]*Start the schedule.*: /, ''],
     ]);
     assert.doesNotMatch(asked, /Nothing runs/);
@@ -172,8 +162,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
-      TELL_NOBODY,
-      firstBackup('no'),
+      inSummary('save without a backup'),
       [/Start the schedule.*: /, 'no'],
       [/Passphrase for .*: /, TYPED_PASSPHRASE],
       [/again: /, 'a typo'],
@@ -228,8 +217,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Show the plan.*: /, ''],
       [/Restore the project to .*: /, '~/moved'],
       CONFIRM,
-      TELL_NOBODY,
-      firstBackup(),
+      ACCEPT,
       [/Backed up "shop"[^]*Start the schedule.*: /, ''],
     ]);
     assert.doesNotMatch(shown, /Nothing runs/);

@@ -9,7 +9,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { IncrementalSite, NEVER } from './support/incrementalSite';
 import { previousValuesVariable } from '../../../src/core/config/secrets';
-import { UNPROTECTED } from '../cli/support/setupAnswers';
+import { ONLY_ADD } from '../cli/support/setupAnswers';
 
 const OLD = 'the first passphrase';
 const NEW = 'the second passphrase';
@@ -65,8 +65,9 @@ describe('An incremental cluster on the command line @repeatable', () => {
     const { text } = await onTerminal(
       at,
       `cluster-backup init prod --encrypt ${address.join(' ')}`,
-      [[/Make incremental/, ''], ...UNPROTECTED],
+      ONLY_ADD,
     );
+    assert.match(text, /Large data +in incremental backups/);
     assert.match(await readFile(at.config, 'utf8'), /"incremental": true/, text);
   });
 

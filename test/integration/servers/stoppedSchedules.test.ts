@@ -2,12 +2,9 @@ import assert from 'node:assert/strict';
 import { type Laptop, startLaptop } from '../../programs/server/laptop';
 import { type RunningServer, startServer } from '../../programs/server/server';
 import { onLaptop, type Reaction } from '../cli/support/onLaptop';
+import { ACCEPT, acceptWith } from '../cli/support/setupAnswers';
 
 const PASSPHRASE = 'seven green lamps';
-const NOTHING_ELSE: Reaction[] = [
-  [/Location for copies/, ''],
-  [/who is told/, ''],
-];
 
 /** Each test continues where the previous one ended. */
 describe('A server whose setup or cron has stopped', () => {
@@ -30,11 +27,8 @@ describe('A server whose setup or cron has stopped', () => {
 
   it('keeps the passphrase of a cancelled setup', async () => {
     await run('init prod --system consul --set address=http://127.0.0.1:8500', 130, [
-      [/Encrypt them/, ''],
-      [/Passphrase for/, PASSPHRASE],
-      [/again/, PASSPHRASE],
-      [/every night/, ''],
-      [/Location for copies/, () => '\x03'],
+      ...acceptWith(PASSPHRASE),
+      [/Added "prod"/, () => '\x03'],
     ]);
     assert.ok((await server.run('cat .config/cluster-backup/secrets.json')).includes(PASSPHRASE));
   });
@@ -43,7 +37,7 @@ describe('A server whose setup or cron has stopped', () => {
     await run('agent setup');
     await server.run('crontab -r');
     assert.match(await run('status', 4), /Nothing runs the schedules/);
-    assert.match(await run('init prod', 0, NOTHING_ELSE), /now runs the schedules/);
+    assert.match(await run('init prod', 0, [ACCEPT]), /now runs the schedules/);
   });
 
   it('stays restorable if something else runs that line', async () => {

@@ -9,7 +9,7 @@ import { ADMIN_KEYS } from '../../programs/storage/s3Server';
 import { waitFor } from '../../programs/wait';
 import { startShop } from '../../support/machines/connectedServer';
 import { onLaptop, type Reaction } from '../cli/support/onLaptop';
-import { copiesAt, encryptedWith, firstBackup, nightly } from '../cli/support/setupAnswers';
+import { ACCEPT, acceptWith, copiesAt, inSummary } from '../cli/support/setupAnswers';
 
 const PASSPHRASE = 'seven green lamps on a wet roof';
 const DISK = '.local/share';
@@ -64,13 +64,15 @@ describe('Two servers with one bucket and the default answers', function () {
   }
 
   const recipientsOf = ({ name }: RunningServer): Reaction[] => [
-    [/who is told.*: /, '2'],
+    inSummary('alerts'),
+    [/who is told.*: /, 'heartbeat'],
     [/push address.*: /, `${heartbeats.origin}/${name}`],
     [/arrive\?/, ''],
-    [/who else.*: /, '3'],
+    inSummary('alerts'),
+    [/who else.*: /, 'mail'],
     [/send to/, 'ops@example.com'],
     [/Enter the SMTP server/, `127.0.0.1:${smtp.port}`],
-    ...enterAt(/the user/, /sender/, /arrive\?/, /who else.*: /),
+    ...enterAt(/the user/, /sender/, /arrive\?/),
   ];
 
   before(async () => {
@@ -95,13 +97,10 @@ describe('Two servers with one bucket and the default answers', function () {
     for (const server of [web1, web2]) {
       const shown = await run(`init --server ${server.address}`, [
         ...enterAt(/Install\?/, /Select a cluster/),
-        ...encryptedWith(PASSPHRASE),
-        [/Name for the cluster/, ''],
-        nightly(),
-        copiesAt(`s3://${minio.bucket}/all?endpoint=${minio.endpoint}`),
+        ...copiesAt(`s3://${minio.bucket}/all?endpoint=${minio.endpoint}`),
         ...BUCKET_KEYS,
         ...recipientsOf(server),
-        firstBackup(),
+        ...acceptWith(PASSPHRASE),
       ]);
       assert.match(shown, /contains .*1 volume/);
       await server.runCrontab();
@@ -152,7 +151,7 @@ describe('Two servers with one bucket and the default answers', function () {
       ...enterAt(/Add "docker"/, /Show the plan/, /Restore the project to .*: /),
       [/to confirm: /, 'docker'],
       ...recipientsOf(web3),
-      firstBackup(),
+      ACCEPT,
     ]);
     assert.equal(await web3.run('docker exec shop-web-1 cat /files/owner'), 'web1\n');
     assert.match(await run('--server web3 status'), /Restorable/);

@@ -5,13 +5,15 @@ import { startConsul } from '../../programs/consul/server';
 import { startEngine } from '../../programs/docker/engine';
 import { startShop } from '../swarm/shopWindow';
 import { startDcosWithBackups } from './dcosWindow';
+import type { Added } from './questions';
 import type { Workbench, WorkbenchOptions } from './workbench';
 
 /** What differs between the cluster types, in a journey that has the same steps for all. */
 export interface JourneyCluster {
   window?: WorkbenchOptions;
-  /** Answers the questions of Add Cluster, up to the name. */
+  /** Answers the questions of Add Cluster, up to the summary. */
   connect(workbench: Workbench): Promise<void>;
+  added?: Added;
   /** The row to back up. Default: the cluster's. */
   row?: RegExp;
   /** A backup asks first, because it disturbs the cluster. */
@@ -36,7 +38,6 @@ async function consulCluster(): Promise<JourneyCluster> {
       await workbench.pick('HashiCorp Consul');
       await workbench.answer(consul.address, { expect: 'Address' });
       await workbench.pick('No token');
-      await workbench.pick('None');
     },
     kept: UNTIL_DELETED,
     damage: () => consul.request('PUT', '/v1/kv/mode', { body: 'bad' }),
@@ -55,7 +56,6 @@ async function swarmCluster(): Promise<JourneyCluster> {
       await workbench.pick('Docker Swarm');
       await workbench.pick('An address');
       await workbench.answer(host, { expect: 'Address' });
-      await workbench.pick('None');
     },
     kept: UNTIL_DELETED,
     backedUpRow: /^prodSecret without its value/,
@@ -78,10 +78,8 @@ async function ucpMock(): Promise<JourneyCluster> {
       await workbench.pick('An address');
       await workbench.answer(engine.host, { expect: 'Address' });
       await workbench.pick('Only backups to the backup folder');
-      await workbench.pick('Passphrase');
-      await workbench.answer(PASSPHRASE, { expect: 'without it, nobody can open them' });
-      await workbench.answer(PASSPHRASE, { expect: 'passphrase again' });
     },
+    added: { passphrase: PASSPHRASE },
     kept: UNTIL_DELETED,
     stop: () => engine.stop(),
   };
@@ -100,7 +98,6 @@ async function dcosMock(): Promise<JourneyCluster> {
       await workbench.pick('User and password');
       await workbench.answer(dcos.admin.user, { expect: 'Name of the user' });
       await workbench.answer(dcos.admin.password, { expect: 'stored as a secret' });
-      await workbench.pick('None');
     },
     warns: true,
     kept: UNTIL_DELETED,
@@ -130,6 +127,7 @@ async function upsunMock(): Promise<JourneyCluster> {
       await workbench.pick('Shop');
       await workbench.pickMany([]);
     },
+    added: { encrypts: false, schedules: false },
     row: /^main\d/,
     warns: true,
     kept: /Until 2 more manual backups are made/,

@@ -3,6 +3,16 @@ import type { Locator, Page } from 'playwright-core';
 import { waitFor } from '../../programs/wait';
 import { dialogBreach, notificationBreach } from './textRules';
 
+const MAX_SUMMARY_ROWS = 20;
+
+export interface Added {
+  /** Without it, encryption is turned off. */
+  passphrase?: string;
+  /** False for a cluster type whose summary has no such row. */
+  encrypts?: boolean;
+  schedules?: boolean;
+}
+
 /** Drives a window's quick picks, input boxes, dialogs and notifications. */
 export class Questions {
   /** Whether the dialog on screen was opened by Details, and so may be long. */
@@ -44,14 +54,44 @@ export class Questions {
     });
   }
 
-  /** Presses Escape at the first offer for a new cluster. A platform with recent backups gets no offer. */
-  async skipProtection(name: string, timeout = 60_000): Promise<void> {
-    const offer = this.quickInput().filter({ hasText: `Protect ${name}` });
-    await offer
-      .or(this.notificationToast(`Added ${name}`))
-      .first()
-      .waitFor({ timeout });
-    if (await offer.isVisible()) await offer.locator('input[type=text]').press('Escape');
+  /** A row of a set-up's summary. */
+  summaryRow(label: string): Locator {
+    const name = this.page.locator('.label-name', { hasText: new RegExp(`^\\s*${label}$`) });
+    const summary = this.quickInput().filter({ has: this.page.getByPlaceholder('to accept') });
+    return summary.locator('.monaco-list-row').filter({ has: name });
+  }
+
+  /** Selects a row of a set-up's summary with the keyboard, because a long list has to scroll to it. */
+  async inSummary(label: string, timeout = 60_000): Promise<void> {
+    const input = this.quickInput().getByPlaceholder('to accept');
+    await input.waitFor({ timeout });
+    const focused = this.quickInput().locator('.monaco-list-row.focused .label-name').first();
+    for (let row = 0; (await focused.innerText()).trim() !== label; row++) {
+      assert.ok(row < MAX_SUMMARY_ROWS, `The summary has no row "${label}".`);
+      await input.press('ArrowDown');
+    }
+    await input.press('Enter');
+    await input.waitFor({ state: 'hidden' });
+  }
+
+  /** Adds the cluster of a summary to the workspace, without a schedule and without a backup. */
+  async addOnly(name: string, { passphrase, encrypts = true, schedules = true }: Added = {}) {
+    await this.inSummary('Name');
+    await this.answer(name, { expect: 'name for the cluster' });
+    await this.inSummary('Saved in');
+    await this.pick('only while this folder is open');
+    if (schedules) {
+      await this.inSummary('Schedule');
+      await this.pick('back up only by hand');
+    }
+    if (encrypts && passphrase === undefined) {
+      await this.inSummary('Encryption');
+      await this.pick('Anyone who can read the files');
+    }
+    await this.inSummary('Add without a Backup');
+    if (passphrase === undefined) return;
+    await this.answer(passphrase, { expect: 'without it, nobody can open them' });
+    await this.answer(passphrase, { expect: 'passphrase again' });
   }
 
   /** Replaces the text of the quick pick on screen. */

@@ -9,7 +9,6 @@ import { loadConfiguration } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
 import { requireSystem } from '../../secrets';
 import { programCall } from '../../terminal/programCall';
-import { offerLocation } from '../../init/offerLocation';
 import { isScheduled, noteSchedules } from '../../init/noteSchedules';
 import { KEEP_PASSPHRASE } from '../../../flows/encryption/askNewPassphrase';
 import { noteSecrets } from '../../init/noteSecrets';
@@ -19,17 +18,10 @@ import type { Protection, SetupOutcome } from '../../../flows/setup/protectClust
 
 export function terminalProtection(cli: Cli): Protection {
   return {
-    async addLocation(config, known) {
-      await offerLocation(cli, config, known);
-      const { clusters } = await withCurrentConfiguration(cli).configuration();
-      await keepSecretsOnServer(
-        cli,
-        clusters.filter(({ name }) => name === config.name),
-      );
-    },
-    async backUp({ name }) {
+    async backUp(config) {
+      await keepSecretsOnServer(cli, [config]);
       const current = withCurrentConfiguration(cli);
-      const made = await backUpCluster(current, name, {});
+      const made = await backUpCluster(current, config.name, {});
       if (made !== undefined) await copyNewBackups(current, [made]);
     },
     startSchedules: (config, outcome) =>

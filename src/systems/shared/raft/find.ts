@@ -24,6 +24,8 @@ export interface ServerSearch {
   /** The product's default port. */
   port: number;
   tlsVariables: TlsVariables;
+  tokenVariable: string;
+  tokenFileVariable?: string;
   /** For a tool that accepts more than URLs. It may throw. */
   toUrl?: (address: string) => string;
 }
@@ -51,10 +53,22 @@ export async function findServer(
     const from = named ? addressVariable : 'running on this machine';
     const tls = address.startsWith('https:') ? tlsFieldsFrom(search.tlsVariables, env) : {};
     const label = `${PRODUCT_TITLES[product]} at ${address}`;
-    const explicit = Object.keys(tls).length > 0 && { explicitFields: { address, ...tls } };
+    const settings = { ...tls, ...tokenFieldsFrom(search, env) };
+    const explicit = Object.keys(settings).length > 0 && {
+      explicitFields: { address, ...settings },
+    };
     return [{ label, from, fields: { address }, ...explicit }];
   }
   return [];
+}
+
+/** Without a reference, the environment's token would be dropped as soon as the cluster has a second address. */
+function tokenFieldsFrom({ tokenVariable, tokenFileVariable }: ServerSearch, env: Environment) {
+  const file = tokenFileVariable && env[tokenFileVariable];
+  return {
+    ...(env[tokenVariable] && { token: { env: tokenVariable } }),
+    ...(file && { tokenFile: resolve(file) }),
+  };
 }
 
 /** Cron and the agent lack the shell's variables. Skipping verification is never made permanent. */

@@ -22,7 +22,6 @@ import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import type { Answers } from '../../../support/editor/hostServices';
 import {
-  ESCAPE,
   activatedServices,
   scriptedUi,
   configure,
@@ -657,6 +656,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
 
   describe('in Add Cluster', () => {
     const steps = { picks: ['Upsun', 'Upsun', 'variable UPSUN_CLI_TOKEN'] };
+    const NAME_AND_ADD = ['Name', 'Saved in', /^\$\(folder\)/, 'Add without a Backup'];
     // These clusters have the real platform's address, which a test must not contact.
     beforeEach(() => {
       fakes.clusterBackups = () => ({ backups: [], vanished: [], unknown: [] });
@@ -672,7 +672,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
         return (of[field] ?? []).map((value) => ({ value, label: `The ${value}` }));
       };
       const ui = await run(commands.addCluster, {
-        picks: [...steps.picks, 'The globex', 'The p2', /^\$\(folder\)/, ESCAPE],
+        picks: [...steps.picks, 'The globex', 'The p2', ...NAME_AND_ADD],
         ticks: [['The main', 'The dev']],
         inputs: ['', 'added'],
       });
@@ -701,7 +701,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
 
     it('do not ask to select among one environment', async () => {
       fakes.setupOptions = () => [{ label: 'Only', value: 'only' }];
-      const picks = [...steps.picks, 'Only', 'Only', /^\$\(folder\)/, ESCAPE];
+      const picks = [...steps.picks, 'Only', 'Only', ...NAME_AND_ADD];
       const ui = await run(commands.addCluster, { picks, inputs: ['', 'single'] });
       assert.match(ui.told.join(), /Added single/);
       assert.doesNotMatch(ui.asked.join(), /Environments/);
@@ -721,8 +721,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
           'Skip',
           'Enter Manually',
           'Enter Manually',
-          /^\$\(folder\)/,
-          ESCAPE,
+          ...NAME_AND_ADD,
         ],
         inputs: ['', 'p9', 'main, dev', 'typed'],
       });

@@ -29,6 +29,11 @@ interface Row {
 /** The command line has one file, that of --config. */
 const FILE: Row = { editor: [/Configuration File|where to save/, { pick: /workspace/ }] };
 
+const inSummary = (label: string): Row => ({
+  editor: [/Add Cluster: \w+$/, { pick: label }],
+  terminal: [/Press Enter to accept/, label],
+});
+
 describe('A set-up in the editor and in a terminal', function () {
   this.timeout(180_000);
   let services: Services;
@@ -99,14 +104,15 @@ describe('A set-up in the editor and in a terminal', function () {
       // --system answers this.
       { editor: [/^Add Cluster$/, { pick: 'HashiCorp Consul' }] },
       ...connection(),
-      { editor: [/Encryption/, { pick: 'Passphrase' }], terminal: [/Encrypt them/, ''] },
+      inSummary('Name'),
+      { editor: [/Name/, { input: name }], terminal: [/Name for the cluster/, name] },
+      { editor: [/^Add Cluster: n+$/, { pick: 'Saved in' }] },
+      FILE,
+      inSummary('Schedule'),
+      { editor: [/Schedule/, { pick: 'None' }], terminal: [/backups are made/, 'None'] },
+      inSummary('Add without a Backup'),
       { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/Passphrase for/, PASSPHRASE] },
       { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
-      { editor: [/Name/, { input: name }], terminal: [/Name for the cluster/, name] },
-      FILE,
-      { editor: [/every night/, { pick: 'Not Now' }], terminal: [/every night/, 'no'] },
-      { editor: [/another location/, { pick: 'Not Now' }], terminal: [/Location for copies/, ''] },
-      { editor: [/now\?/, { pick: 'Not Now' }], terminal: [/now\?/, 'no'] },
     ];
     const added = await inEditor(commands.addCluster, rows);
     assert.equal(services.store.entries[0]?.config.name, name);

@@ -22,6 +22,11 @@ interface Row {
 
 const HOST: Row = { editor: [/^Add Server$/, { pick: 'web1' }], terminal: [/Select a server/, ''] };
 
+const inSummary = (label: string): Row => ({
+  editor: [/Add Cluster: \w+$/, { pick: label }],
+  terminal: [/Press Enter to accept/, label],
+});
+
 /** Each caller has its own laptop and server. Each test continues where the previous one ended. */
 describe('Adding a server in the editor and in a terminal', function () {
   this.timeout(240_000);
@@ -86,18 +91,15 @@ describe('Adding a server in the editor and in a terminal', function () {
       HOST,
       { editor: [/^Install/, {}], terminal: [/Install\?/, ''] },
       { editor: [/Add Cluster$/, { pick: /^\$\(search\)/ }], terminal: [/Select a cluster/, ''] },
-      { editor: [/Login/, { pick: 'No token' }], terminal: [/Login \[/, ''] },
-      { editor: [/Encryption/, { pick: 'Passphrase' }], terminal: [/Encrypt them/, ''] },
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/Passphrase for/, PASSPHRASE] },
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
+      inSummary('Name'),
       { editor: [/Name/, { input: 'prod' }], terminal: [/Name for the cluster/, 'prod'] },
-      { editor: [/every night/, { pick: 'Back Up Every Night' }], terminal: [/every night/, ''] },
+      inSummary('Copy'),
       // In a terminal, the address shows the type of the location.
-      { editor: [/another location/, { pick: 'Add Location' }] },
       { editor: [/Location/, { pick: 'Folder' }] },
       { editor: [/Location/, { input: COPIES }], terminal: [/Location for copies/, COPIES] },
-      { editor: [/Protect prod/, { pick: 'Nobody' }], terminal: [/who is told/, ''] },
-      { editor: [/now\?/, { pick: 'Back Up Now' }], terminal: [/now\?/, ''] },
+      inSummary('Add and Back Up Now'),
+      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/Passphrase for/, PASSPHRASE] },
+      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
     ];
     const expectedLogins = servers.map(({ link }) => link.logins + 1);
     await inEditor(rows, { confirm: true });

@@ -11,7 +11,6 @@ import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { Manifest } from '../../../../src/core/model/model';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
-  ESCAPE,
   activatedServices,
   scriptedUi,
   configure,
@@ -20,6 +19,15 @@ import {
   workspaceFolder,
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
+
+/** Names the cluster of a summary, and adds it to the workspace without encryption, schedule or backup. */
+const NAME_AND_ADD = [
+  ['Name'],
+  ['Encryption', 'None'],
+  ['Schedule', 'None'],
+  ['Saved in', /workspace/],
+  ['Add without a Backup'],
+].flat();
 
 describe('Clusters in the editor @repeatable', function () {
   this.timeout(180_000);
@@ -79,7 +87,7 @@ describe('Clusters in the editor @repeatable', function () {
 
   it('are added with a token that goes to the secret storage and never to the file', async () => {
     const ui = scriptedUi({
-      picks: ['Consul', 'Enter a token', 'None', /workspace/, ESCAPE],
+      picks: ['Consul', 'Enter a token', ...NAME_AND_ADD],
       inputs: [consul.address, 'the-token-itself', 'added'],
     });
     services.ui = ui;
@@ -110,7 +118,7 @@ describe('Clusters in the editor @repeatable', function () {
   it('are tested as soon as the address is entered, and keep the typed address for a retry', async () => {
     const prefilled: unknown[] = [];
     const ui = scriptedUi({
-      picks: ['HashiCorp Consul', 'No token', 'None', /workspace/, ESCAPE],
+      picks: ['HashiCorp Consul', 'No token', ...NAME_AND_ADD],
       decisions: ['Change Address'],
       inputs: ['unix:///nobody/consul.sock', consul.address, 'tried'],
     });
@@ -217,7 +225,7 @@ describe('Clusters in the editor @repeatable', function () {
       await storeSecret(...secret);
     };
     services.ui = scriptedUi({
-      picks: ['Consul', 'Enter a token', 'None', /workspace/, ESCAPE],
+      picks: ['Consul', 'Enter a token', ...NAME_AND_ADD],
       inputs: [consul.address, 'a-token', 'fresh'],
     });
     try {

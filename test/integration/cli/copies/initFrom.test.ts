@@ -15,7 +15,7 @@ import { ensureGpg } from '../../../programs/tools/gpg';
 import { CliWorkspace } from '../support/cliWorkspace';
 import { onTerminal } from '../support/onTerminal';
 import type { Answer } from '../support/onTerminal';
-import { firstBackup, nightly } from '../support/setupAnswers';
+import { ACCEPT, NO_SCHEDULE } from '../support/setupAnswers';
 
 const PASSPHRASE = 'correct horse battery';
 const ENCRYPTED = { encryption: { passphrase: { env: 'PASSPHRASE' } } };
@@ -355,8 +355,8 @@ describe('init --from', function () {
       [/Add "prod" to/, 'y'],
       [/Show the plan.*: /, 'y'],
       [/to confirm: /, 'prod'],
-      nightly('no'),
-      firstBackup(),
+      ...NO_SCHEDULE,
+      ACCEPT,
     ]);
     assert.equal(code, 0, text);
     assert.match(text, /Backed up "prod"[^]*was copied to/);
@@ -375,8 +375,8 @@ describe('init --from', function () {
     const { code, text } = await onTerminal(at, line, [
       showPlan,
       [/to confirm: /, 'prod'],
-      nightly('no'),
-      firstBackup(),
+      ...NO_SCHEDULE,
+      ACCEPT,
     ]);
     assert.equal(code, 0, text);
     assert.match(text, /Restored "prod"[^]*Backed up "prod"/);

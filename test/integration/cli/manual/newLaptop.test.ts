@@ -7,13 +7,7 @@ import { startLaptop } from '../../../programs/server/laptop';
 import { startServer } from '../../../programs/server/server';
 import { followExample } from '../../../support/examples';
 import { PageReader, blocksOf } from '../support/pageReader';
-import {
-  TELL_NOBODY,
-  copiesAt,
-  encryptedWith,
-  firstBackup,
-  nightly,
-} from '../support/setupAnswers';
+import { acceptWith, copiesAt } from '../support/setupAnswers';
 
 async function commandsBelow(title: string, values: Record<string, string> = {}): Promise<string> {
   return (await blocksOf('docs/new-laptop.md', values, title))('sh').join('');
@@ -35,14 +29,7 @@ describe('The page "Move to a new laptop"', function () {
     const share = join(folder.path, 'share');
     await oldLaptop.type(
       `cluster-backup init prod --system consul --set address=${consul.address}`,
-      [
-        ...encryptedWith('seven green lamps'),
-        nightly(),
-        copiesAt(share),
-        TELL_NOBODY,
-        firstBackup(),
-        [/Start the schedule[^]*: /, ''],
-      ],
+      [...copiesAt(share), ...acceptWith('seven green lamps'), [/Start the schedule[^]*: /, '']],
     );
     const crontab = () => readFile(join(oldLaptop.folder, 'crontab'), 'utf8');
     assert.match(await crontab(), /^[^#\n]+ agent /m);

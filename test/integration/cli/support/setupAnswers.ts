@@ -1,15 +1,29 @@
 type Answer = [question: RegExp, typed: string];
 
-export const firstBackup = (typed = ''): Answer => [/Back up "\S+" now\?.*: /, typed];
-export const nightly = (typed = ''): Answer => [/every night[^]*\[yes\]: /, typed];
-export const TELL_NOBODY: Answer = [/who is told.*: /, ''];
-export const copiesAt = (typed: string): Answer => [/Location for copies.*: /, typed];
+/** Selects a row of a set-up's summary by its label. Enter alone accepts the summary. */
+export const inSummary = (label = ''): Answer => [/1 {2}(Add|Save) [^]*change it \[1\]: /, label];
 
-export const encryptedWith = (passphrase: string): Answer[] => [
-  [/Encrypt them.*: /, ''],
+export const ACCEPT = inSummary();
+
+export const named = (name: string): Answer[] => [
+  inSummary('name'),
+  [/Name for the cluster.*: /, name],
+];
+
+export const copiesAt = (location: string): Answer[] => [
+  inSummary('copy'),
+  [/Location for copies.*: /, location],
+];
+
+export const NO_SCHEDULE: Answer[] = [inSummary('schedule'), [/backups are made.*: /, 'none']];
+
+export const UNENCRYPTED: Answer[] = [inSummary('encryption'), [/Encrypt them.*: /, 'none']];
+
+export const acceptWith = (passphrase: string): Answer[] => [
+  ACCEPT,
   [/Passphrase for the .*: /, passphrase],
   [/again: /, passphrase],
 ];
 
-/** Declines all that is offered to a new cluster. */
-export const UNPROTECTED = [nightly('no'), copiesAt(''), firstBackup('no')];
+/** Adds a new cluster without a schedule and without a backup. */
+export const ONLY_ADD = [...NO_SCHEDULE, inSummary('add without a backup')];

@@ -10,6 +10,7 @@ import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
 import { onTerminal } from '../../cli/support/onTerminal';
+import { ONLY_ADD } from '../../cli/support/setupAnswers';
 import { startAgent } from '../../agent/support/runningAgent';
 import { createService, inVolume } from '../support/adapterFixture';
 
@@ -112,12 +113,13 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     assert.match(await run('status own', 4), /includes them, so back up again/);
   });
 
-  it('asks about the relay in a terminal, and stores the answer', async () => {
+  it('proposes the relay in a terminal, and stores a refusal', async () => {
     await configure('asked');
     const init = `cluster-backup init own --no-encrypt --system swarm --set host=${manager.host}`;
     await onTerminal(at, init, [
-      [/Other nodes: [^]*through a relay\?/, 'no'],
-      [/Added "own"[^]*\?/, '\x03'],
+      [/Other nodes +the volumes[^]*root\s+access[^]*change it \[1\]: /, 'other nodes'],
+      [/through a relay\? \[1\]: /, 'no'],
+      ...ONLY_ADD,
     ]);
     assert.match(await run('backup own', 4), /manage allow own relay/);
   });

@@ -5,9 +5,9 @@ import { PassThrough } from 'node:stream';
 import { createCli } from '../../../../src/cli/cli';
 import type { Cli } from '../../../../src/cli/cli';
 import { terminalCaller } from '../../../../src/cli/init/terminalCaller';
-import { offerSchedule } from '../../../../src/flows/setup/offers';
+import { addLocation } from '../../../../src/flows/copies/addLocation';
+import type { ClusterConfig } from '../../../../src/core/config/parse';
 import { recover } from '../../../../src/flows/setup/recover';
-import { offerLocation } from '../../../../src/cli/init/offerLocation';
 import { noteSecrets } from '../../../../src/cli/init/noteSecrets';
 import type { Services } from '../../../../src/cli/services';
 import { askForFolders } from '../../../../src/cli/terminal/folderQuestions';
@@ -17,8 +17,7 @@ import { blocker, info } from '../../../../src/core/model/planLines';
 import { runInit } from '../../../../src/cli/commands/init/runInit';
 import { consul } from '../../../../src/systems/consul/definition';
 import { temporaryFolder } from '../../../programs/folders';
-import { cluster, NOW, platform } from '../mocks';
-import type { Laptop } from '../../../../src/cli/terminal/laptop';
+import { cluster, NOW } from '../mocks';
 
 const BUCKET = 's3://backups/shop';
 const VARIABLE = 'CLUSTER_BACKUP_SECRET_PW';
@@ -55,6 +54,11 @@ function typing(typed: string[], { env = {}, awaitsRestore = false, lacksKeys = 
   return { cli, shown: () => shown };
 }
 
+function offerLocation(cli: Cli, config: ClusterConfig) {
+  const caller = terminalCaller(cli, config.file);
+  return addLocation({ ...caller, ...caller.locationPrompts(config) }, config);
+}
+
 describe('The questions of init', () => {
   const encryption = { passphrase: { secret: 'pw' } };
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -72,32 +76,6 @@ describe('The questions of init', () => {
     const cli = { ...typing([]).cli, interactive: false };
     await assert.rejects(runInit(cli, 'c', {}), /need a terminal\.$/);
     await assert.rejects(runInit({ ...cli, argv: ['--json'] }, 'c', {}), /with --json/);
-  });
-
-  it('add a nightly schedule, but not if the platform makes the backups', async () => {
-    await offerSchedule(terminalCaller(typing([]).cli, file), cluster({ file }), platform);
-    await offerSchedule(terminalCaller(typing(['']).cli, file), cluster({ file }), consul);
-    const schedules = [{ interval: '1d', count: 14 }];
-    assert.deepEqual(await entry(), { policy: { retries: 1, at: '02:00', schedules } });
-  });
-
-  it('give a new schedule the zone of the laptop, unless the policy has one', async () => {
-    const offer = async (policy: { timeZone?: string }) => {
-      const { cli } = typing([]);
-      const questions: string[] = [];
-      const prompt = (question: string) => {
-        questions.push(question);
-        return Promise.resolve('');
-      };
-      const laptop = { timeZone: 'America/Los_Angeles', prompt } as unknown as Laptop;
-      const caller = terminalCaller({ ...cli, terminal: { ...cli.terminal, laptop } }, file);
-      await offerSchedule(caller, cluster({ file, policy }), consul);
-      return questions.join();
-    };
-    assert.match(await offer({ timeZone: 'Asia/Tokyo' }), /02:00 Asia\/Tokyo/);
-    assert.doesNotMatch(await readFile(file, 'utf8'), /timeZone/);
-    assert.match(await offer({}), /02:00 America\/Los_Angeles/);
-    assert.match(await readFile(file, 'utf8'), /"timeZone": "America\/Los_Angeles"/);
   });
 
   it('add only a location that passes its test', async () => {

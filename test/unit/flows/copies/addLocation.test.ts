@@ -43,9 +43,9 @@ function mockCaller(script: Answer[] | undefined, kinds: string[] = []) {
 }
 
 describe('Adding a location', () => {
-  it('tries the known address first, and saves only one that passes its test', async () => {
-    const { caller, tested, saved } = mockCaller([true, false, BUCKET]);
-    assert.equal(await addLocation(caller, encrypted, 's3://missing'), BUCKET);
+  it('saves only an address that passes its test', async () => {
+    const { caller, tested, saved } = mockCaller(['s3://missing', true, false, BUCKET]);
+    assert.equal(await addLocation(caller, encrypted), BUCKET);
     assert.deepEqual(tested, ['s3://missing', 's3://missing', BUCKET]);
     assert.deepEqual(saved(), { copies: [BUCKET] });
   });
@@ -60,7 +60,7 @@ describe('Adding a location', () => {
     const { caller, shown, saved } = mockCaller([BUCKET, false, '']);
     assert.equal(await addLocation(caller, cluster()), undefined);
     assert.deepEqual(shown.slice(1), [
-      `warning: The backups of prod are not encrypted. ${RISK}`,
+      `The backups of prod are not encrypted. ${RISK}`,
       'Copy them unencrypted?',
       'Address',
     ]);

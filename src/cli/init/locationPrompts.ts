@@ -1,23 +1,18 @@
 import type { ClusterConfig } from '../../core/config/parse';
-import { locationText, parseCopyAddress } from '../../core/copies/copyAddress';
+import { parseCopyAddress } from '../../core/copies/copyAddress';
 import { expandHome } from '../../core/util/home';
-import { addLocation, type LocationCaller, locationProblem } from '../../flows/copies/addLocation';
+import { locationProblem } from '../../flows/copies/addLocation';
+import type { LocationPrompts } from '../../flows/copies/findLocation';
 import { withBucketKeys } from '../bucketKeys';
 import type { Cli } from '../cli';
 import { askText } from '../terminal/questions';
 import { absolutePath } from '../terminal/terminal';
 import { serverOption } from '../terminal/programCall';
-import { terminalCaller } from './terminalCaller';
 
-/** Asks for a location until one is added, or the user wants none. @param known is tried first */
-export async function offerLocation(
-  cli: Cli,
-  config: ClusterConfig,
-  known?: string,
-): Promise<void> {
+/** Asks for a location in one line. */
+export function locationPrompts(cli: Cli, config: ClusterConfig): LocationPrompts {
   let hasExamples = false;
-  const caller: LocationCaller = {
-    ...terminalCaller(cli, config.file),
+  return {
     askAddress() {
       if (!hasExamples) printExamples(cli);
       hasExamples = true;
@@ -29,12 +24,6 @@ export async function offerLocation(
       return Promise.resolve(false);
     },
   };
-  const address = await addLocation(caller, config, known);
-  cli.out.note(
-    address === undefined
-      ? `To add a location later, set "copies" in ${config.file}`
-      : `New backups will be copied to ${locationText(address)}.`,
-  );
 }
 
 function printExamples({ out }: Cli): void {

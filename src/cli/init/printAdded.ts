@@ -1,0 +1,66 @@
+import { dumpsObstacle } from '../../core/config/databases';
+import type { ClusterConfig } from '../../core/config/parse';
+import { largeDataText, turnOnAdvice } from '../../core/incremental/advice';
+import { isPauseOn, newPauseText } from '../../core/protection/allowPause';
+import { warnOfUndecided } from '../../flows/folders/decideFolders';
+import type { NewCluster } from '../../flows/setup/addingCaller';
+import { leftOutWithoutEncryption } from '../../flows/setup/entryRows';
+import type { Cli } from '../cli';
+import { programCall } from '../terminal/programCall';
+import { terminalDialog } from '../terminal/terminalDialog';
+import { foldersTable, undecidedRows } from './decideFolders';
+import { printDatabases } from './printDatabases';
+
+/** Says that a cluster was added. A script has seen no summary, so it is also told what is protected. */
+export async function printAdded(cli: Cli, config: ClusterConfig, added: NewCluster) {
+  const { out } = cli;
+  const { name, file, system, backupFolder } = config;
+  out.text(`Added "${name}" to ${file}\n`);
+  if (added.system.format !== undefined) out.note(`Its backups are stored in ${backupFolder}`);
+  if (!cli.interactive) {
+    printSettings(cli, config, added);
+    printFolders(cli, config, added);
+    await adviseIncremental(cli, config, added);
+    printFoundDatabases(cli, config, added);
+  }
+  const { folders, databases } = added.seen;
+  out.document({ file, cluster: name, system, vault: backupFolder, folders, databases });
+}
+
+function printSettings({ out }: Cli, config: ClusterConfig, { system }: NewCluster): void {
+  const leftOut = config.encryption === 'none' ? leftOutWithoutEncryption(system) : undefined;
+  if (leftOut !== undefined) {
+    out.note(leftOut);
+    out.note(`  To turn it on, run "${programCall()} manage passphrase ${config.name} --turn-on".`);
+  }
+  if (system.capabilities.databases && isPauseOn(config)) out.note(newPauseText(system));
+}
+
+function printFolders(cli: Cli, config: ClusterConfig, { seen: { folders = [] } }: NewCluster) {
+  if (folders.length === 0) return;
+  cli.out.sheet({ tables: [foldersTable(folders)] });
+  warnOfUndecided(terminalDialog(cli), config, undecidedRows(folders));
+}
+
+async function adviseIncremental(cli: Cli, { name, encryption }: ClusterConfig, added: NewCluster) {
+  const { bytes = 0 } = added.seen;
+  const operations = await cli.operations();
+  const proposal = await operations.proposeIncremental({ name, encryption, bytes }, cli.context);
+  if (proposal === undefined) return;
+  const dialog = terminalDialog(cli);
+  const missing = proposal.missing.map((lack) => ({ ...lack, next: dialog.nextStep(lack) }));
+  const advice = `${largeDataText(bytes)} ${turnOnAdvice({ missing })}`;
+  cli.out.note(`Incremental backups would save space for ${name}. ${advice}`);
+}
+
+function printFoundDatabases(cli: Cli, config: ClusterConfig, added: NewCluster): void {
+  const { databases = [] } = added.seen;
+  if (databases.length === 0) return;
+  printDatabases(cli, databases);
+  const obstacle = dumpsObstacle(config, added.system);
+  if (obstacle !== undefined) cli.out.alert(obstacle);
+  if (!added.entry.rehearsesWeekly) return;
+  cli.out.note(
+    `Added "policy.rehearse" to ${config.file}: while the agent runs, it rehearses a restore each week.`,
+  );
+}

@@ -1,0 +1,142 @@
+// All that a set-up would write. Nothing is written before the user accepts the summary.
+import { configErrors } from '../../core/config/configErrors';
+import { newClusterFields, withWeeklyRehearsal } from '../../core/config/databases';
+import { addCluster, addCopyLocation, addRecipient } from '../../core/config/edit';
+import { editConfig, editList } from '../../core/config/edit';
+import { readPolicy } from '../../core/config/editPolicy';
+import type { ClusterConfig } from '../../core/config/parse';
+import { passphraseSecretName } from '../../core/config/secrets';
+import { nodeAt, parseJsonc } from '../../core/config/textFile';
+import type { ListEdit, SystemDefinition } from '../../core/ports';
+import { zoneForNewSchedule } from '../../core/schedule/newScheduleZone';
+import { defined } from '../../core/util/defined';
+import { mayBecomeNightly, withNightlySchedule } from '../../runtime/setup/nightlySchedule';
+import type { NewRecipient } from './askAlerts';
+import type { EncryptionAnswer } from './askEncryption';
+import type { SetupCaller, TypedSecrets } from './caller';
+import { connectionFields, type Draft } from './draft';
+
+/** The entry of a cluster that is not in the configuration yet. */
+export interface NewEntry {
+  connection: Draft;
+  /** Without it, the file's encryption applies, or else a passphrase if `encryptsByDefault`. */
+  encryption?: EncryptionAnswer;
+  encryptsByDefault: boolean;
+  relay?: boolean | undefined;
+  pause?: boolean;
+  /** It has no effect without a passphrase, which restic needs. */
+  incremental?: boolean | undefined;
+  rehearsesWeekly?: boolean | undefined;
+  folderEdits?: readonly ListEdit[];
+}
+
+export interface ProposedLocation {
+  address: string;
+  /** False for the location of another cluster, until the summary is accepted. */
+  isTested: boolean;
+  warning?: string | undefined;
+}
+
+export interface Proposal {
+  name: string;
+  file: string;
+  system: SystemDefinition;
+  entry?: NewEntry;
+  /** A nightly schedule, unless the cluster has a schedule. `at` applies to either. */
+  schedule?: { timeZone: string; at?: string } | undefined;
+  location?: ProposedLocation | undefined;
+  recipients?: readonly NewRecipient[];
+}
+
+export type NewProposal = Proposal & { entry: NewEntry };
+
+/** Returns the text of a configuration with a proposal. */
+export function withProposal(before: string, proposal: Proposal): string {
+  const { name, entry, location, recipients = [] } = proposal;
+  let text = entry === undefined ? before : withEntry(before, { ...proposal, entry });
+  text = withSchedule(text, proposal);
+  if (entry?.rehearsesWeekly) text = withWeeklyRehearsal(text, name);
+  if (location !== undefined) text = addCopyLocation(text, name, location.address);
+  for (const { hook } of recipients) text = addRecipient(text, name, hook);
+  return text;
+}
+
+/**
+ * Returns the cluster as it will be read from its file, with the settings that it inherits there.
+ *
+ * @throws `config.invalid`
+ */
+export async function readProposed(
+  caller: SetupCaller,
+  proposal: Proposal,
+): Promise<ClusterConfig> {
+  const { name, file } = proposal;
+  const text = withProposal(await caller.readConfig(file), proposal);
+  const { clusters, problems } = await caller.machine.call('parseConfiguration', { file, text });
+  const config = clusters.find((cluster) => cluster.name === name);
+  if (config !== undefined) return config;
+  const own = problems.filter(({ cluster = name }) => cluster === name);
+  throw configErrors.invalid({
+    message: `These settings are not valid: ${own.map(({ message }) => message).join(' ')}`,
+    next: 'Correct the settings. Nothing was written.',
+  });
+}
+
+export function typedSecretsOf({ entry }: Proposal): TypedSecrets {
+  const typed = entry?.encryption?.kind === 'passphrase' ? entry.encryption.typed : undefined;
+  return { ...entry?.connection.secrets, ...defined({ 'encryption.passphrase': typed }) };
+}
+
+/** Returns the encryption that the entry sets, or undefined if it sets none. @param text the file without the entry */
+export function ownEncryption(text: string, entry: NewEntry): EncryptionAnswer | undefined {
+  const isInherited = sharedField(text, ['encryption'])?.type === 'object';
+  if (entry.encryption?.kind === 'none' && !isInherited) return undefined;
+  if (entry.encryption !== undefined) return entry.encryption;
+  return entry.encryptsByDefault && !isInherited ? { kind: 'passphrase' } : undefined;
+}
+
+function withEntry(before: string, { name, system, entry }: NewProposal): string {
+  const { connection, relay, pause, folderEdits = [] } = entry;
+  const encryption = ownEncryption(before, entry);
+  const hasPassphrase =
+    encryption === undefined
+      ? sharedField(before, ['encryption', 'passphrase']) !== undefined
+      : encryption.kind === 'passphrase';
+  const given = connectionFields(name, connection);
+  // A flag may have set such a field.
+  const defaults = Object.entries(newClusterFields(system)).filter(([field]) => !(field in given));
+  const fields = {
+    system: system.id,
+    ...given,
+    ...defined({ encryption: encryption && encryptionField(name, encryption) }),
+    ...Object.fromEntries(defaults),
+    ...defined({ relay, pause }),
+    ...(entry.incremental && hasPassphrase && { incremental: true }),
+  };
+  return folderEdits
+    .map((edit) => ({ ...edit, path: ['clusters', name, ...edit.path] }))
+    .reduce(editList, addCluster(before, name, fields));
+}
+
+function encryptionField(name: string, answer: EncryptionAnswer): unknown {
+  if (answer.kind === 'none') return 'none';
+  if (answer.kind === 'key') return { publicKeys: [answer.file] };
+  return { passphrase: { secret: passphraseSecretName(name) } };
+}
+
+/** Returns a field that a file sets for all its clusters. */
+function sharedField(text: string, path: string[]) {
+  const { tree } = parseJsonc(text);
+  return tree && nodeAt(tree, path);
+}
+
+function withSchedule(before: string, { name, system, schedule }: Proposal): string {
+  if (schedule === undefined) return before;
+  const { own, inherited } = readPolicy(before, name);
+  const policy = { ...inherited, ...own };
+  const text = mayBecomeNightly(policy, system)
+    ? withNightlySchedule(before, name, zoneForNewSchedule(policy, schedule.timeZone))
+    : before;
+  if (schedule.at === undefined) return text;
+  return editConfig(text, ['clusters', name, 'policy', 'at'], schedule.at);
+}

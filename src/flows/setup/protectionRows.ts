@@ -1,0 +1,224 @@
+// The rows of a summary that apply to new and to existing clusters: the schedule, the copy and the alerts.
+import { isHostedMode } from '../../core/backups/hostedPolicy';
+import { formerRecipients } from '../../core/config/formerRecipients';
+import { hookName } from '../../core/config/hookName';
+import type { ClusterConfig } from '../../core/config/parse';
+import { timeOfDayProblem } from '../../core/config/policy';
+import { tellsSomebody } from '../../core/config/tellsSomebody';
+import { isRemote, locationsOf, locationText } from '../../core/copies/copyAddress';
+import { writableLocations } from '../../core/copies/copyAddress';
+import { applicableEntries } from '../../core/model/sheet';
+import { mayBecomeNightly, NIGHTLY } from '../../runtime/setup/nightlySchedule';
+import { scheduleText } from '../../sheets/scheduleRecord';
+import { counted, listText, truncatedListText } from '../../text/figures';
+import { askTestedLocation } from '../copies/addLocation';
+import { mayCopyTo } from '../copies/unencryptedCopies';
+import { askNewRecipient, knownRecipients, type NewRecipient } from './askAlerts';
+import { RECIPIENT_TYPES } from './askRecipient';
+import { readClusters, type SetupCaller } from './caller';
+import { type Proposal, readProposed, withProposal } from './proposal';
+import { ROW_STEP, type SummaryRow } from './summary';
+
+export function protectionRows<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  config: ClusterConfig,
+): SummaryRow<P>[] {
+  const isScheduled = Boolean(config.policy?.schedules?.length);
+  return applicableEntries([
+    (isScheduled || mayBecomeNightly(config.policy ?? {}, proposal.system)) &&
+      scheduleRow(caller, proposal, config),
+    canCopy(proposal, config) && copyRow(caller, proposal, config),
+    // Only scheduled backups tell anybody.
+    isScheduled && alertsRow(caller, proposal, config),
+  ]);
+}
+
+/** Proposes the location and the recipients of the file's other clusters, if the cluster has none. */
+export async function withSharedSettings<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+): Promise<P> {
+  const entered = {
+    ...proposal,
+    location: proposal.location?.isTested ? proposal.location : undefined,
+    recipients: proposal.recipients?.filter(({ isShared }) => !isShared) ?? [],
+  };
+  const config = await readProposed(caller, entered);
+  const clusters = await readClusters(caller, proposal.file);
+  const [address] = clusters.flatMap(({ policy }) => writableLocations(policy?.copies));
+  const lacksCopy = canCopy(proposal, config) && locationsOf(config).length === 0;
+  // Enter alone sends no unencrypted backups to a bucket.
+  const isSafe = address !== undefined && (config.encryption !== 'none' || !isRemote(address.to));
+  const lacksAlerts = Boolean(config.policy?.schedules?.length) && !tellsSomebody(config.policy);
+  const shared = knownRecipients(clusters, []).map(({ hook }) => ({ hook, isShared: true }));
+  return {
+    ...entered,
+    ...(lacksCopy && isSafe && { location: { address: address.to, isTested: false } }),
+    ...(lacksAlerts && { recipients: shared }),
+  };
+}
+
+/** Tests a location that was only proposed, and asks before unencrypted backups leave the machine. */
+export async function completeLocation<P extends Proposal>(caller: SetupCaller, proposal: P) {
+  const { location } = proposal;
+  if (location === undefined) return { proposal, isComplete: true };
+  const tested = location.isTested
+    ? proposal
+    : await withTestedLocation(caller, proposal, location.address);
+  if (tested.location?.address !== location.address) return { proposal: tested, isComplete: false };
+  const config = await readProposed(caller, tested);
+  const isAllowed = await mayCopyTo(caller, config, location.address, 'existingAndNew');
+  return { proposal: tested, isComplete: isAllowed };
+}
+
+function canCopy({ system }: Proposal, { policy }: ClusterConfig): boolean {
+  return !isHostedMode({ definition: system }, policy?.mode);
+}
+
+function scheduleRow<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  { policy }: ClusterConfig,
+): SummaryRow<P> {
+  const when = scheduleText(policy);
+  const kept = policy?.schedules?.reduce((sum, { count }) => sum + count, 0) ?? 0;
+  return {
+    label: 'Schedule',
+    icon: 'calendar',
+    value:
+      when === undefined
+        ? 'none: backups are only made by hand'
+        : `${when}, keeps up to ${counted(kept, 'backup')}`,
+    isLacking: when === undefined,
+    change: () => askSchedule(caller, proposal, policy?.at ?? NIGHTLY.at),
+  };
+}
+
+async function askSchedule<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  presentTime: string,
+): Promise<P> {
+  const { dialog, timeZone } = caller;
+  const unscheduled = { ...proposal, schedule: undefined, recipients: [] };
+  const { policy } = await readProposed(caller, unscheduled);
+  const question = { title: 'Schedule', step: ROW_STEP };
+  if (!policy?.schedules?.length) {
+    const nightly = { icon: 'calendar', label: 'Every night' };
+    const none = { icon: 'circle-slash', label: 'None', description: 'back up only by hand' };
+    const prompt = 'Select when backups are made';
+    const choices = [nightly, none];
+    const chosen = await dialog.pick({
+      ...question,
+      id: 'schedule',
+      prompt,
+      inline: prompt,
+      choices,
+    });
+    if (chosen === none) return unscheduled;
+  }
+  const at = await dialog.input({
+    ...question,
+    id: 'at',
+    prompt: 'Enter the time of day. Choose one outside of the busy hours.',
+    inline: 'Time of day',
+    proposed: presentTime,
+    problemOf: timeOfDayProblem,
+  });
+  return { ...proposal, schedule: { timeZone, at } };
+}
+
+function copyRow<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  config: ClusterConfig,
+): SummaryRow<P> {
+  const { location } = proposal;
+  const locations = locationsOf(config).map(locationText);
+  return {
+    label: 'Copy',
+    icon: 'cloud',
+    value: listText(locations) || 'none: if the backup folder is lost, so are the backups',
+    details: [location?.warning],
+    isLacking: locations.length === 0,
+    async change() {
+      if (location === undefined) return withTestedLocation(caller, proposal);
+      const other = { icon: 'edit', label: 'Another location' };
+      const none = { icon: 'circle-slash', label: 'None' };
+      const prompt = `Select what replaces ${locationText(location.address)}`;
+      const question = { id: 'copy', title: 'Copy', prompt, inline: prompt, step: ROW_STEP };
+      const chosen = await caller.dialog.pick({ ...question, choices: [other, none] });
+      if (chosen === none) return { ...proposal, location: undefined };
+      const changed = await withTestedLocation(caller, proposal);
+      return changed.location === undefined ? proposal : changed;
+    },
+  };
+}
+
+/** @param known is tried first */
+async function withTestedLocation<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  known?: string,
+): Promise<P> {
+  const without = { ...proposal, location: undefined };
+  const config = await readProposed(caller, without);
+  const prompts = caller.locationPrompts(config);
+  const found = await askTestedLocation({ ...prompts, machine: caller.machine }, config, known);
+  if (found === undefined) return without;
+  const location = { address: found.address, isTested: true, warning: found.result.note };
+  return { ...proposal, location };
+}
+
+function alertsRow<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  config: ClusterConfig,
+): SummaryRow<P> {
+  const { policy = {}, off } = config;
+  const { notices = [], heartbeat } = policy;
+  const told = applicableEntries([...notices.map(hookName), heartbeat && 'a heartbeat']);
+  // They are only named, because whoever can write to the location may have changed them.
+  const former = truncatedListText(formerRecipients(off, policy));
+  return {
+    label: 'Alerts',
+    icon: 'bell',
+    value: tellsSomebody(policy)
+      ? `to ${listText(told) || 'a hook after each backup'}`
+      : 'nobody is told if backups stop',
+    details: [
+      former !== '' && `Off since the recovery: ${former}. Add again those that you trust.`,
+    ],
+    isLacking: !tellsSomebody(policy),
+    change: () => askAlerts(caller, proposal, config),
+  };
+}
+
+async function askAlerts<P extends Proposal>(
+  caller: SetupCaller,
+  proposal: P,
+  config: ClusterConfig,
+): Promise<P> {
+  const { file, recipients = [] } = proposal;
+  const keep = { icon: 'check', label: tellsSomebody(config.policy) ? 'Nobody else' : 'Nobody' };
+  const removalLabel = ({ hook }: NewRecipient) => `Do not tell ${hookName(hook)}`;
+  const removals = recipients.map((recipient) => ({
+    icon: 'bell-slash',
+    label: removalLabel(recipient),
+  }));
+  const known = knownRecipients(await readClusters(caller, file), config.policy?.notices ?? []);
+  // A new secret must not get the name of another one of this proposal.
+  const readConfig = async () => withProposal(await caller.readConfig(file), proposal);
+  const choices = [keep, ...known, ...RECIPIENT_TYPES, ...removals];
+  const answer = await askNewRecipient({ ...caller, readConfig }, config, choices);
+  if ('ended' in answer) {
+    const others = recipients.filter((recipient) => removalLabel(recipient) !== answer.ended);
+    return { ...proposal, recipients: others };
+  }
+  if (!answer.hasArrived) return proposal;
+  const isReplaced = ({ hook }: NewRecipient) =>
+    'heartbeat' in hook && 'heartbeat' in answer.recipient.hook;
+  const kept = recipients.filter((recipient) => !isReplaced(recipient));
+  return { ...proposal, recipients: [...kept, answer.recipient] };
+}
