@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/model/sheet';
-import { cancel, type Dialog, type Question } from '../../../src/flows/dialog';
+import type { Dialog, Question } from '../../../src/flows/dialog';
 import type { Connection } from '../../../src/servers/workers/caller';
 
-export const ESCAPE = Symbol('Escape');
-
 /** A text to type, the label of a choice, or yes or no. */
-export type Answer = string | boolean | typeof ESCAPE;
+export type Answer = string | boolean;
 
 /** Answers in order, and adds all that the user sees to `shown`. Without answers, it is a script. */
 export function scriptedDialog(script?: readonly Answer[]) {
@@ -14,8 +12,7 @@ export function scriptedDialog(script?: readonly Answer[]) {
   const shown: string[] = [];
   const answerTo = ({ prompt }: Pick<Question<unknown>, 'prompt'>) => {
     shown.push(prompt);
-    const answer = answers.shift() ?? assert.fail(`Nobody foresaw "${prompt}"`);
-    return answer === ESCAPE ? cancel() : answer;
+    return answers.shift() ?? assert.fail(`Nobody foresaw "${prompt}"`);
   };
   const dialog: Dialog = {
     canAsk: script !== undefined,
