@@ -3,11 +3,11 @@ import { type ClusterConfig, resolveConfigPath } from '../../core/config/parse';
 import { isRemote, locationsOf, parseCopyAddress } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
 import type { CallOptions } from '../../servers/workers/caller';
-import type { SetupCaller } from '../setup/caller';
+import type { ConfigWriter } from '../configWriter';
 import { findLocation, type LocationPrompts } from './findLocation';
 import { type CopyingCaller, mayCopyTo } from './unencryptedCopies';
 
-export type LocationCaller = CopyingCaller & LocationPrompts & Pick<SetupCaller, 'changeConfig'>;
+export type LocationCaller = CopyingCaller & LocationPrompts & ConfigWriter;
 
 /** Asks for a location, tests it, and writes it into the configuration. Returns its address, or undefined if the user wants none. */
 export async function addLocation(
@@ -27,7 +27,7 @@ export async function addLocation(
 
 /** Asks until copies can be written to a location, and changes no configuration. @param known is tried first */
 export function askTestedLocation(
-  caller: LocationPrompts & Pick<SetupCaller, 'machine'>,
+  caller: LocationPrompts & Pick<CopyingCaller, 'machine'>,
   { name, file, backupFolder }: ClusterConfig,
   known?: string,
 ) {

@@ -2,9 +2,9 @@ import { editConfig } from '../../core/config/edit';
 import type { ClusterConfig } from '../../core/config/parse';
 import { passphraseSecretName, secretVariable } from '../../core/config/secrets';
 import type { Dialog } from '../dialog';
-import type { SetupCaller } from '../setup/caller';
+import type { ConfigWriter } from '../configWriter';
 
-export interface TurningOnCaller extends Pick<SetupCaller, 'changeConfig'> {
+export interface TurningOnCaller extends ConfigWriter {
   dialog: Dialog;
   /** Obtains the passphrase to which a cluster will refer, and stores it if the caller has a store. */
   providePassphrase(encrypted: ClusterConfig): Promise<void>;

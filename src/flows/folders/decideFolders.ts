@@ -6,7 +6,7 @@ import { withFolderChoice } from '../../core/mountedFolders/storeChoice';
 import { foldersText } from '../../core/mountedFolders/undecided';
 import type { FolderChoice, MountedFolders } from '../../core/ports';
 import type { SetupDialog } from '../dialog';
-import type { SetupCaller } from '../setup/caller';
+import type { ConfigWriter } from '../configWriter';
 
 /** A folder that is in neither list stays as it is. */
 export interface FolderAnswers {
@@ -25,7 +25,7 @@ export interface FolderQuestion {
 
 type FolderDialog = Pick<SetupDialog, 'canAsk' | 'note' | 'nextStep'>;
 
-export interface FolderCaller extends Pick<SetupCaller, 'changeConfig'> {
+export interface FolderCaller extends ConfigWriter {
   dialog: FolderDialog;
   /** Asks in one list, or folder by folder. */
   askFolders(question: FolderQuestion): Promise<FolderAnswers>;
@@ -75,7 +75,7 @@ export function folderQuestion(
 
 /** @throws `config.badFolder`, `config.unreadable`, `config.notWritten` */
 export async function storeFolderChoice(
-  caller: Pick<FolderCaller, 'changeConfig'>,
+  caller: ConfigWriter,
   config: ClusterConfig,
   folders: MountedFolders,
   choice: FolderChoice,

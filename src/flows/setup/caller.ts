@@ -4,6 +4,7 @@ import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import type { KeySource, SystemDefinition } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import type { Connection } from '../../servers/workers/caller';
+import type { ConfigWriter } from '../configWriter';
 import type { LocationPrompts } from '../copies/findLocation';
 import type { Choice, Dialog, SetupDialog, WizardStep } from '../dialog';
 
@@ -17,7 +18,7 @@ export interface TargetFile extends Choice {
 }
 
 /** What the editor and the command line supply for a set-up on one machine. */
-export interface SetupCaller {
+export interface SetupCaller extends ConfigWriter {
   dialog: SetupDialog;
   machine: Connection;
   /** That of the person who answers, also if `machine` is a server. */
@@ -25,7 +26,6 @@ export interface SetupCaller {
   /** The configuration files that a cluster can be added to. */
   files: readonly TargetFile[];
   readConfig(file: string): Promise<string>;
-  changeConfig(file: string, change: (text: string) => string | Promise<string>): Promise<void>;
   locationPrompts(config: ClusterConfig): LocationPrompts;
   secrets: {
     stored: SecretLookup;
