@@ -41,7 +41,7 @@ describe('A user who protects a new cluster @repeatable', function () {
     const steps = [
       () => accept(`Consul at ${found.address}`, 'protect-found'),
       () => accept('Add and Back Up Now', 'protect-summary'),
-      () => type('Enter a passphrase', PASSPHRASE),
+      () => type('Enter a new passphrase', PASSPHRASE),
       () => type('passphrase again', PASSPHRASE),
     ];
     for (const step of steps) await step();

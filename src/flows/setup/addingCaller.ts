@@ -46,8 +46,6 @@ export interface AddingCaller extends SetupCaller, Pick<FolderCaller, 'askFolder
   unfinished: readonly ClusterConfig[];
   /** Also those of clusters whose settings are invalid. */
   takenNames: readonly string[];
-  /** Who stores a typed passphrase, if anyone does. */
-  secretStore?: string;
   /** The answers of flags. Nothing is asked about the connection of a given cluster, unless its test fails. */
   given?: {
     cluster?: ClusterChoice | undefined;

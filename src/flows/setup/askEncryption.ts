@@ -1,4 +1,3 @@
-import { newPassphraseProblem } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
 import type { Dialog } from '../dialog';
 import { ROW_STEP } from './summary';
@@ -13,7 +12,7 @@ export async function askEncryption(
   dialog: Dialog,
   system: SystemDefinition,
 ): Promise<EncryptionAnswer> {
-  const noun = nounOf(system);
+  const noun = system.capabilities.exports?.plural.toLowerCase() ?? 'backups';
   const choices = [
     {
       kind: 'passphrase',
@@ -45,39 +44,4 @@ export async function askEncryption(
   if (kind !== 'key') return { kind };
   const question = { id: 'publicKey', title: 'Public Key', prompt: 'Select the public key' };
   return { kind, file: await dialog.input({ ...question, kind: 'file', step: ROW_STEP }) };
-}
-
-/** @param store who stores the passphrase, if that is certain */
-export async function askPassphraseTwice(
-  dialog: Dialog,
-  system: SystemDefinition,
-  store: string | undefined,
-): Promise<string> {
-  const { passphraseRule: rule } = system;
-  const noun = nounOf(system);
-  const keep = store === undefined ? 'Keep a copy' : `${store} stores it, but keep a copy`;
-  const question = { kind: 'secret', title, step: ROW_STEP } as const;
-  const typed = await dialog.input({
-    ...question,
-    id: 'passphrase',
-    prompt:
-      `Enter a passphrase for the ${noun}. ${keep} in a safe place: without it, nobody can open them. ${rule?.advice ?? ''}`.trim(),
-    inline: `Passphrase for the ${noun}`,
-    problemOf: (value) => newPassphraseProblem(value, rule),
-  });
-  const again = await dialog.input({
-    ...question,
-    id: 'repeated',
-    prompt: 'Enter the passphrase again.',
-    inline: 'Enter the new passphrase again',
-    problemOf: (value) =>
-      value === typed || value === ''
-        ? undefined
-        : 'The passphrases do not match. To start again, leave this empty.',
-  });
-  return again || askPassphraseTwice(dialog, system, store);
-}
-
-function nounOf({ capabilities }: SystemDefinition): string {
-  return capabilities.exports?.plural.toLowerCase() ?? 'backups';
 }

@@ -7,8 +7,9 @@ import { clusterNameProblem } from '../../core/model/model';
 import { applicableEntries } from '../../core/model/sheet';
 import type { SystemDefinition } from '../../core/ports';
 import { counted } from '../../text/figures';
+import { askNewPassphrase } from '../encryption/askNewPassphrase';
 import type { AddingCaller, NewCluster } from './addingCaller';
-import { askEncryption, askPassphraseTwice } from './askEncryption';
+import { askEncryption } from './askEncryption';
 import { askFile } from './caller';
 import { connectCluster } from './connectCluster';
 import { lookAtData, relayedNodesText, statusOf, withEntry } from './lookAtData';
@@ -71,12 +72,12 @@ async function acceptsPublicKey({ dialog, machine, secrets }: AddingCaller, file
 
 /** Asks for the passphrase of the cluster. With --encrypt, a variable or the first backup supplies it. */
 export async function withPassphrase(caller: AddingCaller, cluster: NewCluster) {
-  const { entry, file, system } = cluster;
+  const { entry, name, file, system } = cluster;
   const encryption = ownEncryption(await caller.readConfig(file), entry);
   const isFlag = entry.encryption === undefined && caller.given?.encrypt === true;
   if (encryption?.kind !== 'passphrase' || isFlag) return cluster;
   const typed =
-    encryption.typed ?? (await askPassphraseTwice(caller.dialog, system, caller.secretStore));
+    encryption.typed ?? (await askNewPassphrase(caller.dialog, name, system.passphraseRule));
   const checked = await caller.checkPassphrase(await readProposed(caller, cluster), system, typed);
   return withEntry(cluster, { encryption: { kind: 'passphrase', typed: checked } });
 }

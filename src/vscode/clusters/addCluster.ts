@@ -55,7 +55,6 @@ export async function addClusterOn(services: Services, machine: Machine): Promis
     unfinished,
     configured,
     takenNames: configured.map(({ name }) => name),
-    ...(server === undefined && { secretStore: 'VS Code' }),
     test: (config, system, typed) => testCluster(machine, config, system, typed),
     async checkPassphrase(config, system, typed) {
       const need = secretNeeds(config, system).find(({ opens }) => opens !== undefined);

@@ -154,10 +154,9 @@ describe('init, on a machine without an outside connection', function () {
       ...named('prod'),
       ...NO_SCHEDULE,
       ACCEPT,
-      [/Passphrase for .*: /, 'a mistyped passphrase'],
+      [/New passphrase for .*: /, 'a mistyped passphrase'],
       [/again: /, PASSPHRASE],
-      [/do not match[^]*again: /, ''],
-      [/Passphrase for .*: /, PASSPHRASE],
+      [/did not match[^]*New passphrase for .*: /, PASSPHRASE],
       [/again: /, PASSPHRASE],
     ]);
     assert.equal(code, 0, text);

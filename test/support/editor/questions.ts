@@ -90,7 +90,7 @@ export class Questions {
     }
     await this.inSummary('Add without a Backup');
     if (passphrase === undefined) return;
-    await this.answer(passphrase, { expect: 'without it, nobody can open them' });
+    await this.answer(passphrase, { expect: 'Enter a new passphrase' });
     await this.answer(passphrase, { expect: 'passphrase again' });
   }
 

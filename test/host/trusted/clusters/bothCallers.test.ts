@@ -111,8 +111,11 @@ describe('A set-up in the editor and in a terminal', function () {
       inSummary('Schedule'),
       { editor: [/Schedule/, { pick: 'None' }], terminal: [/backups are made/, 'None'] },
       inSummary('Add without a Backup'),
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/Passphrase for/, PASSPHRASE] },
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
+      {
+        editor: [/a new passphrase/, { input: PASSPHRASE }],
+        terminal: [/New passphrase/, PASSPHRASE],
+      },
+      { editor: [/again/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
     ];
     const added = await inEditor(commands.addCluster, rows);
     assert.equal(services.store.entries[0]?.config.name, name);

@@ -98,8 +98,11 @@ describe('Adding a server in the editor and in a terminal', function () {
       { editor: [/Location/, { pick: 'Folder' }] },
       { editor: [/Location/, { input: COPIES }], terminal: [/Location for copies/, COPIES] },
       inSummary('Add and Back Up Now'),
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/Passphrase for/, PASSPHRASE] },
-      { editor: [/Encryption/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
+      {
+        editor: [/a new passphrase/, { input: PASSPHRASE }],
+        terminal: [/New passphrase/, PASSPHRASE],
+      },
+      { editor: [/again/, { input: PASSPHRASE }], terminal: [/again/, PASSPHRASE] },
     ];
     const expectedLogins = servers.map(({ link }) => link.logins + 1);
     await inEditor(rows, { confirm: true });

@@ -21,7 +21,7 @@ export const UNENCRYPTED: Answer[] = [inSummary('encryption'), [/Encrypt them.*:
 
 export const acceptWith = (passphrase: string): Answer[] => [
   ACCEPT,
-  [/Passphrase for the .*: /, passphrase],
+  [/New passphrase for .*: /, passphrase],
   [/again: /, passphrase],
 ];
 
