@@ -119,6 +119,8 @@ export const views = {
 /** The view types of the pages that are no editors. */
 export const pageTypes = {
   sheet: 'clusterBackup.sheet',
+  cluster: 'clusterBackup.cluster',
+  /** Only VS Code opens it, for a tab of an earlier version. */
   policy: 'clusterBackup.policy',
   history: 'clusterBackup.history',
   plan: 'clusterBackup.restorePlan',

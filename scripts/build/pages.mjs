@@ -19,10 +19,10 @@ export const pages = {
 
 const TAB_ICONS = {
   backup: 'archive',
+  cluster: 'gear',
   history: 'history',
   overview: 'dashboard',
   plan: 'checklist',
-  policy: 'calendar',
   sheet: 'shield',
 };
 

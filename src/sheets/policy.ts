@@ -14,18 +14,18 @@ import { retentionPolicyText } from './retention';
 export const AGENT_ACTION = { id: 'agent', title: SET_UP_SCHEDULES, icon: 'server' };
 export const TURN_ON_REHEARSALS = 'Turn On Rehearsals';
 
+const UNSAVED = { tone: 'warning', icon: 'edit', title: 'Not saved yet' } as const;
+
 /** Builds everything around the form fields of a cluster's policy. */
 export function policyFormSheet(shown: ShownPolicy): Sheet {
-  const { cluster, system, file = '', busy, platform, fileSettings } = shown;
+  const { cluster, system, file = '', busy, fileSettings } = shown;
   return {
-    title: `Policy: ${cluster}`,
+    title: cluster,
     subtitle: `${system} · ${pageText(file)}`,
     verdict: policyFormVerdict(shown),
     notices: [
       shown.draft !== undefined && {
-        tone: 'warning',
-        icon: 'edit',
-        title: 'Not saved yet',
+        ...UNSAVED,
         text: 'The changes that you made before closing this page are still here.',
       },
       shown.rehearsalsOff !== undefined && {
@@ -36,12 +36,31 @@ export function policyFormSheet(shown: ShownPolicy): Sheet {
       },
     ],
     actions: [
+      { id: 'leave', title: 'All Settings', icon: 'arrow-left', disabled: isChanging(shown) },
       { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
       { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined },
-      platform?.settings && busy && busy !== 'asked' && CANCEL_ACTION,
     ],
     tables: [fileSettings && fileSettingsTable(fileSettings)],
   };
+}
+
+/** Whether a change is being planned, confirmed or saved. The form then stays in sight, because that may fail. */
+export const isChanging = ({ busy }: ShownPolicy) => busy !== undefined && busy !== 'reading';
+
+/** Puts what the form has saved, and what it has not, above the values of a cluster's page. */
+export function withPolicyNotices(values: Sheet, shown: ShownPolicy, hasDrafts: boolean): Sheet {
+  const unsaved: Notice = {
+    ...UNSAVED,
+    text: 'Your changes to the policy are not in effect.',
+    actions: [{ id: 'edit', title: 'Continue Editing' }],
+  };
+  const [verdict, ...notices] = applicableEntries([
+    savedNotice(shown),
+    values.verdict,
+    hasDrafts && unsaved,
+    ...applicableEntries(values.notices),
+  ]);
+  return { ...values, verdict, notices };
 }
 
 const CANCEL_ACTION = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
@@ -54,12 +73,13 @@ const BUSY_TEXTS = {
 } as const;
 
 function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
-  const { platform, busy, problem, overtaken, saved, settings } = shown;
+  const { platform, busy, problem, overtaken, settings } = shown;
   if (busy) {
     const [title, text] = BUSY_TEXTS[busy];
     if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
     // A file is read and saved so fast that a banner would only flicker.
-    return platform?.settings ? { tone: 'info', icon: 'sync', title, text } : undefined;
+    if (!platform?.settings) return undefined;
+    return { tone: 'info', icon: 'sync', title, text, actions: [CANCEL_ACTION] };
   }
   if (overtaken) {
     return {
@@ -69,7 +89,11 @@ function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
       code: problem?.code,
     };
   }
-  if (problem) return errorNotice(problem);
+  return problem && errorNotice(problem);
+}
+
+function savedNotice(shown: ShownPolicy): Notice | undefined {
+  const { saved, settings } = shown;
   if (saved === undefined) return undefined;
   const kind = settings?.kinds.find(({ id }) => id === saved);
   if (kind)

@@ -136,7 +136,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./overview/overviewPanel')).showOverview(s, a),
   ),
   [commands.showProtection]: clusterCommand(async (s, a) =>
-    (await import('./status/protectionPanel')).showProtection(s, a),
+    (await import('./status/clusterPanel')).showClusterPage(s, a),
   ),
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
@@ -144,7 +144,7 @@ const HANDLERS: Record<CommandId, Handler> = {
       : (await import('./overview/overviewPanel')).showOverview(s, a),
   ),
   [commands.editPolicy]: clusterCommand(async (s, a) =>
-    (await import('./policy/editPolicy')).editPolicy(s, a),
+    (await import('./status/clusterPanel')).editPolicy(s, a),
   ),
   [commands.createBackup]: clusterCommand(async (s, a) =>
     (await import('./backup/createBackup')).createBackup(s, a, { quick: true }),

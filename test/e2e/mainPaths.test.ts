@@ -211,10 +211,12 @@ describe('A person with the packaged extension @repeatable', function () {
     await seeOnPage('No automatic backups yet.');
     await page().getByRole('combobox', { name: 'Back up' }).selectOption({ index: 2 });
     await seeOnPage('every day: 7 · every week: 4');
-    await workbench.page.getByRole('tab', { name: 'Policy: prod (unsaved)' }).waitFor();
+    await workbench.page.getByRole('tab', { name: 'Cluster: prod (unsaved)' }).waitFor();
     await workbench.screenshotsInThemes('main-policy');
     await page().getByRole('combobox', { name: 'Back up' }).press('Control+s');
     await page().getByRole('heading', { name: 'Saved', exact: true }).waitFor();
+    await seeOnPage('Scheduled backups: 7 daily');
+    await workbench.screenshotsInThemes('main-saved');
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"interval": "1d",\s*"count": 7/);
   });
@@ -234,10 +236,26 @@ describe('A person with the packaged extension @repeatable', function () {
     await seeOnPage(/^Every day at/);
     await seeOnPage('Scheduled backups: 7 daily');
     await workbench.screenshotsInThemes('main-cluster');
-    await page().getByRole('button', { name: 'Change… Retention' }).click();
-    await page().getByRole('combobox', { name: 'Back up' }).waitFor();
+  });
+
+  it('edits the retention on the cluster’s page, has the edit after a reload, and cancels it', async () => {
+    await page().getByRole('button', { name: 'Change… Retention' }).press('Enter');
+    await page().locator('#policy-title:focus').waitFor();
+    await page().getByLabel('Keep manual backups').selectOption('for a week');
+    const tabs = workbench.page.getByRole('tab', { name: /^Cluster: prod/ });
+    await tabs.filter({ hasText: '(unsaved)' }).waitFor();
     await workbench.reload();
-    await page().getByRole('combobox', { name: 'Back up' }).waitFor();
+    assert.equal(await page().getByLabel('Keep manual backups').inputValue(), '1w');
+    await page().getByRole('button', { name: 'Cancel' }).click();
+    await seeOnPage('All objects');
+    await tabs.filter({ hasNotText: '(unsaved)' }).waitFor();
+    assert.equal(await tabs.count(), 1);
+  });
+
+  it('sees that the cluster needs no recovery', async () => {
+    await workbench.closeEditors();
+    await workbench.runCommand('Cluster Backup: Recover Quorum or Unseal…');
+    await seeOnPage(/has a leader/);
   });
 
   it('has seen each page', () => {

@@ -186,6 +186,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.screenshot('upsun-limits-question');
     await workbench.answerDialog('Change Limits');
     await page.getByRole('heading', { name: 'Changed: Production' }).waitFor();
+    await page.getByRole('button', { name: 'Change… Retention' }).click();
     await page.getByText('Current policy: 7 daily, 12 monthly; 4 manual; 30 in total').waitFor();
     const production = {
       max_backups: 30,
@@ -218,7 +219,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     const often = page.getByRole('combobox', { name: 'Back up' });
     await workbench.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention)…', often);
     await often.selectOption('every day');
-    await workbench.page.getByRole('tab', { name: 'Policy: shop (unsaved)' }).waitFor();
+    await workbench.page.getByRole('tab', { name: 'Cluster: shop (unsaved)' }).waitFor();
     await often.press('Control+s');
     await page.getByRole('region', { name: 'Saved' }).waitFor();
     await workbench.changeSettings({ 'clusterBackup.schedules.run': true }, () =>

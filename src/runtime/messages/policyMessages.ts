@@ -3,6 +3,7 @@ import { policySchema } from '../../core/config/policy';
 import type { CopyTarget } from '../../core/config/policy';
 import type { EditedPolicy, SetIn } from '../../core/config/editPolicy';
 import type { PlanLine } from '../../core/model/plan';
+import type { Sheet } from '../../core/model/sheet';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { ShownProblem } from './shownProblem';
 import type { BackupModeInfo, RetentionSettings } from '../../core/ports';
@@ -22,8 +23,10 @@ export interface FileSetting {
   setIn: SetIn;
 }
 
-/** What the form shows: a cluster's policy, and its platform's own limits. Contains no secret. */
+/** What a cluster's page shows. Its form has the cluster's policy, and the platform's own limits. Contains no secret. */
 export interface ShownPolicy {
+  /** The cluster's problems and settings. Without them, the page shows the form. */
+  values?: Sheet;
   cluster: string;
   /** Title of the cluster type. */
   system: string;
@@ -71,7 +74,7 @@ export interface ShownPolicy {
   };
 }
 
-/** From the page to the editor. */
+/** From the form to the editor. */
 export const policyRequestSchema = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.enum([
@@ -101,3 +104,14 @@ export const policyRequestSchema = z.discriminatedUnion('type', [
 ]);
 
 export type PolicyRequest = z.infer<typeof policyRequestSchema>;
+
+/** From the rest of a cluster's page to the editor. `edit` opens the form, and `leave` returns to the values. */
+export const clusterRequestSchema = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('ready') }),
+  z.strictObject({ type: z.literal('edit') }),
+  z.strictObject({ type: z.literal('leave') }),
+  /** `on` is the key of a button, or of a place. */
+  z.strictObject({ type: z.enum(['fix', 'acknowledge']), on: z.string() }),
+]);
+
+export type ClusterRequest = z.infer<typeof clusterRequestSchema>;

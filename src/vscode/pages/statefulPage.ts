@@ -2,7 +2,7 @@ import type * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ShownProblem } from '../../runtime/messages/shownProblem';
 import type { Services } from '../services';
-import { openPage, pageHtml } from '../ui/webviewPage';
+import { openPage, pageHtml, setPageAddress } from '../ui/webviewPage';
 import type { PageAddress, Screen } from '../ui/webviewPage';
 import type { Sheet } from '../../core/model/sheet';
 
@@ -21,7 +21,7 @@ export class StatefulPage<State extends PageStatus> {
   /**
    * Opens the page.
    *
-   * @param options.logPrefix starts its log lines: "Policy of prod"
+   * @param options.logPrefix starts its log lines: "Page of prod"
    * @param options.panel an editor's panel, to use instead of a new one
    * @param options.shown the initial state
    * @param options.sheet converts the state to the sheet that is sent instead
@@ -68,6 +68,10 @@ export class StatefulPage<State extends PageStatus> {
   /** A page's tab has no dirty state of its own. */
   markUnsaved(isUnsaved: boolean): void {
     if (!this.#isClosed) this.#panel.title = this.options.title + (isUnsaved ? ' (unsaved)' : '');
+  }
+
+  setAddress(address: PageAddress): void {
+    if (!this.#isClosed) setPageAddress(this.#panel, address);
   }
 
   reveal(): void {

@@ -2,7 +2,7 @@ import type { RetentionOfKind, RetentionPolicy, RetentionSettings } from '../../
 import { retentionPolicyText } from '../../sheets/retention';
 import { runOperation } from '../commands/runOperation';
 import { definitionUri } from '../documents/definitionUris';
-import type { PlannedChange } from '../pages/formPanel';
+import type { PlannedChange } from './formSteps';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { fitDialog } from '../ui/messages/dialog';

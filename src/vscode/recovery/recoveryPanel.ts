@@ -18,8 +18,13 @@ import type { SheetRequest } from '../ui/webviewPage';
 const panels = new ClusterPanels((...parts) => new RecoveryPanel(...parts));
 
 /** Shows the recovery of a cluster. Resolves when its state has been read, or could not be. */
-export function showRecovery(services: Services, entry: ClusterEntry): Promise<RecoveryPanel> {
-  return panels.show(services, entry);
+export async function showRecovery(
+  services: Services,
+  entry: ClusterEntry,
+): Promise<RecoveryPanel> {
+  const panel = panels.of(services, entry);
+  await panel.show(entry);
+  return panel;
 }
 
 class RecoveryPanel {

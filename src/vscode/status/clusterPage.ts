@@ -25,7 +25,7 @@ import { type SettingButton, settingRows, type ShownCluster } from './clusterSet
 const ACKNOWLEDGE = 'Acknowledge as Intended…';
 
 /** Runs a command, or acknowledges places. */
-type PageButton = Fix | { title: string; places: string[] };
+export type PageButton = Fix | { title: string; places: string[] };
 
 /** Returns the page of a cluster, with buttons for each problem and setting, and what the buttons do by their key. */
 export function clusterPage(context: ShownCluster, now: Date) {

@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { htmlText } from '../../text/escape';
 
 /** A screen of src/webview, built to dist/webview. */
-export type Screen = 'backup' | 'history' | 'overview' | 'plan' | 'policy' | 'sheet';
+export type Screen = 'backup' | 'cluster' | 'history' | 'overview' | 'plan' | 'sheet';
 
 function webviewFolder(extension: vscode.Uri): vscode.Uri {
   return vscode.Uri.joinPath(extension, 'dist', 'webview');
@@ -27,6 +27,7 @@ export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
 
 /** What a page shows. The page stores it, so that it can be opened again after a reload. */
 export interface PageAddress {
+  /** `policy` is the cluster's page at its form. */
   page: 'cluster' | 'policy' | 'recovery' | 'history' | 'plan';
   /** The key of its cluster. */
   cluster: string;
@@ -39,7 +40,7 @@ const restoredTabs = new Map<string, vscode.WebviewPanel>();
 const addresses = new WeakMap<vscode.WebviewPanel, PageAddress>();
 
 const addressKey = ({ page, cluster, subject }: PageAddress) =>
-  JSON.stringify([page, cluster, subject]);
+  JSON.stringify([page === 'policy' ? 'cluster' : page, cluster, subject]);
 
 /** Lets `open` use a restored tab instead of a new one. The tab is closed if `open` does not open its page. */
 export async function inRestoredTab(

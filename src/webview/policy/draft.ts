@@ -80,6 +80,8 @@ export function toDraft({ own, storage }: Pick<PolicySubject, 'own' | 'storage'>
 /** By the ID of their subject. */
 export type Drafts = Partial<Record<string, PolicyDraft>>;
 
+export const hasDrafts = (drafts: Drafts) => Object.values(drafts).some(Boolean);
+
 /** Drafts that were stored as text. Earlier versions stored only that of the cluster. */
 export function parseDrafts(text: string): Drafts {
   try {

@@ -3,7 +3,6 @@ import type { Sheet } from '../../core/model/sheet';
 import { post, startPage, useMessages } from '../components/page';
 import { SheetView } from '../components/sheet';
 import '../components/summary.css';
-import './sheet.css';
 
 const send: (request: { type: string; on?: string | undefined; value?: string | boolean }) => void =
   post;

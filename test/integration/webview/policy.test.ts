@@ -1,14 +1,24 @@
 import assert from 'node:assert/strict';
 import type { PolicyRequest, ShownPolicy } from '../../../src/runtime/messages/policyMessages';
+import type { Sheet } from '../../../src/core/model/sheet';
 import { startCpuTimer } from '../../support/pages/browser';
 import { backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
 import { ScreenPage } from '../../support/pages/screenPage';
 
-describe('The page of a cluster’s policy in a browser @repeatable', function () {
+const change = { id: 'fix', on: 'Change… Retention', title: 'Change…' };
+const values: Sheet = {
+  title: 'prod',
+  verdict: { tone: 'good', title: 'Restorable' },
+  sections: [
+    { id: 'settings', title: 'Settings', facts: [['Retention', '7 daily', { actions: [change] }]] },
+  ],
+};
+
+describe('The form of a cluster’s policy in a browser @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
-  beforeEach(async () => (screen = await ScreenPage.open('policy')));
+  beforeEach(async () => (screen = await ScreenPage.open('cluster')));
   afterEach(async () => {
     const { browserErrors } = screen;
     await screen.close();
@@ -16,8 +26,8 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
   });
 
   const show = async (shown: ShownPolicy = shownPolicy()) => {
-    await screen.reply({ type: 'policy', shown });
-    await screen.page.getByRole('heading', { name: `Policy: ${shown.cluster}` }).waitFor();
+    await screen.reply({ type: 'cluster', shown });
+    await screen.page.getByRole('heading', { level: 1, name: shown.cluster }).waitFor();
   };
   const button = (name: string) => screen.page.getByRole('button', { name, exact: true });
   const kept = (row: number) =>
@@ -70,23 +80,54 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     const kept10 = (await screen.sent()).findLast(({ type }) => type === 'keep');
     assert.ok(kept10?.type === 'keep');
     await screen.close();
-    screen = await ScreenPage.open('policy');
+    screen = await ScreenPage.open('cluster');
     const { at: _, ...unread } = shownPolicy({ draft: kept10.draft });
     await show(unread);
     await show(shownPolicy({ draft: kept10.draft }));
     await screen.page.getByRole('heading', { name: 'Not saved yet' }).waitFor();
     assert.equal(await kept(1).inputValue(), '10');
-    await button('Undo Changes').click();
-    assert.deepEqual(await last(), { type: 'keep', draft: '' });
+    await button('Cancel').click();
+    assert.deepEqual((await screen.sent()).slice(-2), [
+      { type: 'keep', draft: '' },
+      { type: 'leave' },
+    ]);
   });
 
-  it('no longer says "Saved" after a further change is undone', async () => {
-    await show(shownPolicy({ saved: 'cluster' }));
-    const saved = screen.page.getByRole('heading', { name: 'Saved', exact: true });
-    await saved.waitFor();
+  it('opens in place of the values, and gives the focus back to its button', async () => {
+    await show(shownPolicy({ values }));
+    await button('Change…').press('Enter');
+    assert.deepEqual(await last(), { type: 'fix', on: change.on });
+    await show();
+    assert.equal(await focused(), 'policy-title');
+    await button('All Settings').press('Enter');
+    assert.deepEqual(await last(), { type: 'leave' });
+    await show(shownPolicy({ values }));
+    assert.equal(await focused(), `fix-${change.on}`);
+  });
+
+  it('keeps unsaved edits while the values are shown, and says so', async () => {
+    await show();
     await kept(1).fill('10');
-    await button('Undo Changes').click();
-    assert.equal(await saved.count(), 0);
+    await show(shownPolicy({ values }));
+    await screen.page.getByRole('heading', { name: 'Not saved yet' }).waitFor();
+    await button('Continue Editing').click();
+    assert.deepEqual(await last(), { type: 'edit' });
+    await show();
+    assert.equal(await kept(1).inputValue(), '10');
+  });
+
+  it('says "Saved" above the values, but not in the form', async () => {
+    await show();
+    await kept(1).fill('10');
+    await show(shownPolicy({ values, saved: 'cluster' }));
+    assert.deepEqual(await screen.page.locator('.banner h2').allInnerTexts(), [
+      'Saved',
+      'Restorable',
+    ]);
+    assert.equal(await screen.page.locator(':focus').innerText(), 'Saved');
+    assert.match(await screen.page.getByRole('status').innerText(), /^Saved\./);
+    await show(shownPolicy({ saved: 'cluster' }));
+    assert.equal(await screen.page.locator('.banner').count(), 0);
   });
 
   it('draws no forecast for more than one backup per minute, and says so', async () => {
@@ -108,9 +149,8 @@ describe('The page of a cluster’s policy in a browser @repeatable', function (
     );
     assert.equal(await zone.getAttribute('aria-invalid'), 'true');
     assert.ok(await button('Review the Change…').isDisabled());
-    await button('Undo Changes').click();
+    await button('Cancel').click();
     assert.equal(await zone.inputValue(), '');
-    assert.match(await screen.page.getByRole('status').innerText(), /undone/);
   });
 
   it('shows the backups and their total size on the chosen date', async () => {

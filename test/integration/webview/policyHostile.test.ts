@@ -9,11 +9,11 @@ const TURNED = '\u202egpj.exe\u2066\u200b';
 const HOSTILE = `${MARKUP}${TURNED}`;
 const SEEN = `${MARKUP}\\u{202e}gpj.exe\\u{2066}\\u{200b}`;
 
-describe('Untrusted text on the policy page @repeatable', function () {
+describe('Untrusted text in the policy’s form @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
-  beforeEach(async () => (screen = await ScreenPage.open('policy')));
+  beforeEach(async () => (screen = await ScreenPage.open('cluster')));
   afterEach(() => screen.close());
 
   const hacked = () => screen.page.evaluate(() => 'hacked' in window);
@@ -38,8 +38,8 @@ describe('Untrusted text on the policy page @repeatable', function () {
       problem: { message: HOSTILE, next: HOSTILE, code: HOSTILE, cancelled: false },
       backups,
     });
-    await screen.reply({ type: 'policy', shown });
-    await screen.page.getByRole('heading', { name: 'Policy: <img' }).waitFor();
+    await screen.reply({ type: 'cluster', shown });
+    await screen.page.getByRole('heading', { level: 1, name: '<img' }).waitFor();
   };
 
   it('is shown as text everywhere, and never becomes an element or runs', async () => {
@@ -64,7 +64,7 @@ describe('Untrusted text on the policy page @repeatable', function () {
   it('is made visible in the labels of the backups to delete', async () => {
     const backups = backupsEvery(1, 24).map((one) => ({ ...one, label: HOSTILE }));
     const own = { schedules: [{ interval: '1h', count: 2 }] };
-    await screen.reply({ type: 'policy', shown: shownPolicy({ own, backups }) });
+    await screen.reply({ type: 'cluster', shown: shownPolicy({ own, backups }) });
     const going = screen.page.getByRole('table', { name: 'When backups are deleted' });
     await going.waitFor();
     const [label] = await going.locator('.lines li').allInnerTexts();

@@ -7,14 +7,14 @@ import { ScreenPage } from '../../support/pages/screenPage';
 /** More stops than any page has. */
 const MAX_TAB_STOPS = 200;
 
-describe('The page of a cluster’s policy with the keyboard alone @repeatable', function () {
+describe('The form of a cluster’s policy with the keyboard alone @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
   beforeEach(async () => {
-    screen = await ScreenPage.open('policy');
-    await screen.reply({ type: 'policy', shown: shownPolicy() });
-    await screen.page.getByRole('heading', { name: 'Policy: prod' }).waitFor();
+    screen = await ScreenPage.open('cluster');
+    await screen.reply({ type: 'cluster', shown: shownPolicy() });
+    await screen.page.getByRole('heading', { level: 1, name: 'prod' }).waitFor();
   });
   afterEach(async () => {
     const { browserErrors } = screen;
@@ -73,6 +73,7 @@ describe('The page of a cluster’s policy with the keyboard alone @repeatable',
       controls,
     );
     const wanted = [
+      'leave',
       'open-policy',
       'refresh',
       'add-schedule',

@@ -12,7 +12,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   let screen: ScreenPage<PolicyRequest>;
 
   beforeEach(
-    async () => (screen = await ScreenPage.open('policy', { kept: { tab: 'production' } })),
+    async () => (screen = await ScreenPage.open('cluster', { kept: { tab: 'production' } })),
   );
   afterEach(async () => {
     const { browserErrors } = screen;
@@ -22,7 +22,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
   });
 
   const show = async (changes: Partial<ShownPolicy> = {}) => {
-    await screen.reply({ type: 'policy', shown: shownRetention(changes) });
+    await screen.reply({ type: 'cluster', shown: shownRetention(changes) });
     await drawing().first().waitFor();
   };
   const drawing = () => screen.page.locator('.lane');
@@ -164,10 +164,10 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     assert.ok(
       (await screen.page.getByRole('cell', { name: 'only without the change' }).count()) > 0,
     );
-    await button('Undo Changes').click();
+    await button('Cancel').click();
     assert.equal(await drawing().count(), 1);
     assert.equal(await kept(1).inputValue(), '7');
-    assert.equal(await focused(), 'tab-production');
+    assert.deepEqual(await last(), { type: 'leave' });
   });
 
   it('adds and removes schedules, and moves the focus accordingly', async () => {
@@ -216,8 +216,8 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     assert.equal(await kept(1).inputValue(), '3');
     assert.equal(await screen.page.getByText('Default policy of the platform').count(), 0);
 
-    const again = await ScreenPage.open('policy', { kept: await screen.kept() });
-    await again.reply({ type: 'policy', shown: shownRetention() });
+    const again = await ScreenPage.open('cluster', { kept: await screen.kept() });
+    await again.reply({ type: 'cluster', shown: shownRetention() });
     await again.page.getByRole('tab', { name: 'Production limits · edited' }).waitFor();
     await again.close();
   });
@@ -301,15 +301,17 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     const [first] = settings.kinds[0]?.policy.schedules ?? [];
     assert.ok(first);
     first.count = 3;
-    await show({ settings, saved: 'production' });
+    const shown = shownRetention({ settings, saved: 'production', values: { title: 'shop' } });
+    await screen.reply({ type: 'cluster', shown });
     await screen.page.getByRole('heading', { name: 'Changed: Production' }).waitFor();
+    await show({ settings });
     assert.equal(await screen.page.getByText('edited').filter({ visible: true }).count(), 0);
     assert.ok(await button('Review the Change…').isDisabled());
   });
 
   it('can be cancelled while loading, and shows a failure with its code and next step @once', async () => {
     await screen.reply({
-      type: 'policy',
+      type: 'cluster',
       shown: { cluster: 'shop', system: 'Upsun', platform: { settings: true }, busy: 'reading' },
     });
     await button('Cancel').click();
@@ -320,7 +322,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
       code: 'upsun.denied',
       cancelled: false,
     };
-    await screen.reply({ type: 'policy', shown: { cluster: 'shop', system: 'Upsun', problem } });
+    await screen.reply({ type: 'cluster', shown: { cluster: 'shop', system: 'Upsun', problem } });
     await screen.page.getByRole('heading', { name: 'It is denied.' }).waitFor();
     const main = screen.page.locator('main');
     await main.getByText('Be an admin.').waitFor();

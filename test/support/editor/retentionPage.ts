@@ -1,7 +1,7 @@
 import type { Workbench } from './workbench';
 
 /**
- * Selects how long manual backups are kept on the open policy page, saves, and confirms any deletion.
+ * Selects how long manual backups are kept in the open form of a cluster's page, saves, and confirms any deletion.
  *
  * @param limit as the list shows it: "the last 3", "for a week"
  */

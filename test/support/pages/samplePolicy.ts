@@ -22,7 +22,7 @@ export function backupsEvery(hours: number, count: number, bytes = 4_000_000): N
   }));
 }
 
-/** Returns the data that the editor sends to the policy page. */
+/** Returns the data that the editor sends to the form of a cluster's page. */
 export function shownPolicy(changes: Partial<ShownPolicy> = {}): ShownPolicy {
   return {
     cluster: 'prod',

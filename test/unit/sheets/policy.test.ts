@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/model/sheet';
-import { policyFormSheet } from '../../../src/sheets/policy';
+import { policyFormSheet, withPolicyNotices } from '../../../src/sheets/policy';
 import { forecastPolicy, policyChangeText, prunedTable } from '../../../src/sheets/policyForecast';
 import {
   PRESETS,
@@ -158,6 +158,8 @@ describe('the forecast of a cluster’s policy', () => {
     assert.equal(longest('2s'), undefined);
   });
 
+  const valuesAfter = (form: typeof shown) => withPolicyNotices({ title: 'prod' }, form, false);
+
   it('shows whether a change was saved', () => {
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
     assert.equal(policyFormSheet(shown).verdict, undefined);
@@ -165,13 +167,13 @@ describe('the forecast of a cluster’s policy', () => {
       policyFormSheet({ ...shown, problem, overtaken: true }).verdict?.text ?? '',
       /Nothing was saved/,
     );
-    assert.equal(policyFormSheet({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
+    assert.equal(valuesAfter({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
   });
 
   it('offers to run the saved schedules, unless this editor or an agent runs them', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const saved = { ...shown, own, saved: 'cluster', runs: { here: false } };
-    const { verdict } = policyFormSheet(saved);
+    const { verdict } = valuesAfter(saved);
     assert.match(verdict?.text ?? '', /only while VS Code or an agent runs/);
     assert.deepEqual(verdict?.actions, [
       { id: 'agent', title: 'Run Schedules in the Background…', icon: 'server', primary: true },
@@ -181,7 +183,7 @@ describe('the forecast of a cluster’s policy', () => {
       { runs: { here: false, byAgent: true } },
       { own: {} },
     ]) {
-      assert.match(policyFormSheet({ ...saved, ...change }).verdict?.text ?? '', /is in effect/);
+      assert.match(valuesAfter({ ...saved, ...change }).verdict?.text ?? '', /is in effect/);
     }
   });
 
@@ -189,7 +191,7 @@ describe('the forecast of a cluster’s policy', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const buttons = (here: boolean) => {
       const saved = { ...shown, own, saved: 'cluster', runs: { here }, nextStep: 'Add Location…' };
-      const actions = applicableEntries(policyFormSheet(saved).verdict?.actions);
+      const actions = applicableEntries(valuesAfter(saved).verdict?.actions);
       return actions.map(({ id, primary }) => [id, primary]);
     };
     assert.deepEqual(buttons(true), [

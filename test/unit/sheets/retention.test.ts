@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupsPresentAt, forecastBackups } from '../../../src/core/retention/forecast';
-import { policyFormSheet } from '../../../src/sheets/policy';
+import { policyFormSheet, withPolicyNotices } from '../../../src/sheets/policy';
 import {
   backupsOnDateTable,
   retentionPolicyText,
@@ -218,7 +218,12 @@ describe('the texts of the retention page', () => {
     assert.match(JSON.stringify(overtaken), /Nothing was saved.*core\.planChanged/);
     const cancelled = activity(shownRetention({ problem: { ...problem, code: 'core.cancelled' } }));
     assert.deepEqual([cancelled?.tone, cancelled?.text], ['warning', 'No.']);
-    assert.equal(activity(shownRetention({ saved: 'staging' }))?.title, 'Changed: Staging');
+    const values = withPolicyNotices(
+      { title: 'shop' },
+      shownRetention({ saved: 'staging' }),
+      false,
+    );
+    assert.equal(values.verdict?.title, 'Changed: Staging');
     assert.equal(activity(shownRetention({ busy: 'saving', problem }))?.icon, 'sync');
   });
 });

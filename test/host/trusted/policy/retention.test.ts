@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { coreErrors } from '../../../../src/core/errors';
-import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
-import type { PolicyPanel } from '../../../../src/vscode/policy/policyPanel';
+import { showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
+import type { ClusterPanel } from '../../../../src/vscode/status/clusterPanel';
 import type { Services } from '../../../../src/vscode/services';
 import {
   activatedServices,
@@ -17,7 +17,7 @@ import type { RetentionPlan, RetentionSettings } from '../../../../src/core/port
 
 const warning = { severity: 'warning', code: 'upsun.goes', title: 'Backup a2 goes' } as const;
 
-describe('A platform’s limits in the policy panel @repeatable', () => {
+describe('A platform’s limits in the policy’s form @repeatable', () => {
   let services: Services;
   let calls: { method: string; params: Record<string, unknown> }[];
   let settings: RetentionSettings;
@@ -79,27 +79,27 @@ describe('A platform’s limits in the policy panel @repeatable', () => {
       machines: { of: () => ({ call }) },
       store,
     } as unknown as Services;
-    const panel = await policyPanels.show(mine, entry);
+    const panel = await showPolicyForm(mine, entry);
     return { panel, ui, name, entry, mine };
   }
 
-  const review = (panel: PolicyPanel) =>
+  const review = (panel: ClusterPanel) =>
     panel.receive({
       type: 'review',
       kind: 'production',
       edited: { schedules: [{ interval: '1d', count: 3 }] },
     });
-  const send = (panel: PolicyPanel) =>
+  const send = (panel: ClusterPanel) =>
     panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('opens once per cluster, and loads the settings', async () => {
     const { panel, name, entry, mine } = await open();
-    await until('a tab', () => tabs().some(({ label }) => label === `Policy: ${name}`));
+    await until('a tab', () => tabs().some(({ label }) => label === `Cluster: ${name}`));
     assert.deepEqual(panel.shown.settings, settings);
     assert.ok(Math.abs(Date.parse(panel.shown.at ?? '') - Date.now()) < 60_000);
-    assert.equal(await policyPanels.show(mine, entry), panel);
-    assert.equal(tabs().filter(({ label }) => label === `Policy: ${name}`).length, 1);
+    assert.equal(await showPolicyForm(mine, entry), panel);
+    assert.equal(tabs().filter(({ label }) => label === `Cluster: ${name}`).length, 1);
     assert.deepEqual(methods(), ['retention', 'retention']);
   });
 
@@ -123,7 +123,7 @@ describe('A platform’s limits in the policy panel @repeatable', () => {
       (await vscode.workspace.openTextDocument(uri)).getText();
     assert.equal(await text(tab.input.original), plan.before);
     assert.equal(await text(tab.input.modified), plan.after);
-    const page = tabs().find(({ label }) => label === `Policy: ${name}`);
+    const page = tabs().find(({ label }) => label === `Cluster: ${name}`);
     assert.ok(page?.isActive === true && page.group !== tab.group, 'the page is hidden');
     // A new plan replaces the previous one in the same editor.
     plan = retentionPlan({ after: '{ "count": 4 }' });
@@ -228,6 +228,6 @@ describe('A platform’s limits in the policy panel @repeatable', () => {
     await vscode.commands.executeCommand('clusterBackup.retention.edit', {
       entry: services.store.entries[0],
     });
-    await until('the page', () => tabs().some(({ label }) => label === 'Policy: plain'));
+    await until('the page', () => tabs().some(({ label }) => label === 'Cluster: plain'));
   });
 });

@@ -9,7 +9,7 @@ import { findInstalledAgent } from '../../../../src/host/environment/installedAg
 import { storedSecretsFile } from '../../../../src/host/environment/userFolders';
 import { cronWord } from '../../../../src/text/escape';
 import { targetFiles } from '../../../../src/vscode/clusters/editorCaller';
-import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
+import { showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
 import { offerProtection } from '../../../../src/vscode/restore/offerProtection';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -76,10 +76,10 @@ describe('Setting up nightly backups @repeatable', () => {
     assert.equal(await first(), 'workspace');
   });
 
-  it('shows the current backups on the policy page, also from an old notification', async () => {
+  it('shows the current backups in the policy’s form, also from an old notification', async () => {
     await configure(services, { clusters: { nightly: cluster() } });
     const entry = services.store.entries[0] ?? assert.fail();
-    const panel = await policyPanels.show(services, { ...entry, backups: [sampleBackup()] });
+    const panel = await showPolicyForm(services, { ...entry, backups: [sampleBackup()] });
     assert.deepEqual(panel.shown.backups, []);
   });
 

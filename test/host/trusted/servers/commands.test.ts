@@ -18,7 +18,7 @@ import { configFileOf, configUri } from '../../../../src/vscode/configText';
 import { showObjectActions } from '../../../../src/vscode/contents/browseContents';
 import { undoableChanges } from '../../../../src/vscode/documents/comparisonTabs';
 import { pageUri } from '../../../../src/vscode/documents/pageUri';
-import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
+import { showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
 import { showUndoPlan } from '../../../../src/vscode/restore/undoChanges';
 import { silenceFixes } from '../../../../src/vscode/ui/fixes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -178,7 +178,7 @@ describe('The commands, with Consul on a server', function () {
     await write(await read());
     await until('the policy', () => entry().config.policy?.manualCount === 1);
     assert.match(await read(), /of a colleague/);
-    const panel = await policyPanels.show(services, entry());
+    const panel = await showPolicyForm(services, entry());
     assert.deepEqual([panel.shown.inherited?.manualCount, panel.shown.runs?.server], [1, 'web1']);
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
   });

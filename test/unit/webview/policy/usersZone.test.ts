@@ -6,7 +6,7 @@ const NEW: PolicySubject = { id: 'cluster', storage: 'backupFolder' };
 const OFF = { rows: [], lines: {} };
 const DAILY = { rows: [{ every: '1', unit: 'd', kept: '7' }], lines: {} };
 
-describe('The zone of a schedule on the policy page', () => {
+describe('The zone of a schedule in the policy’s form', () => {
   it('is that of the user for a new schedule, and is taken back with it', () => {
     const on = withUsersZone(OFF, DAILY, NEW, ZONE);
     assert.equal(on.lines.timeZone, ZONE);

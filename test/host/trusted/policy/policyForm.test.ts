@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import { commands } from '../../../../src/ids';
-import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
-import type { PolicyPanel } from '../../../../src/vscode/policy/policyPanel';
+import { commands, pageTypes } from '../../../../src/ids';
+import { showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
+import type { ClusterPanel } from '../../../../src/vscode/status/clusterPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
+import { inRestoredTab } from '../../../../src/vscode/ui/webviewPage';
 import {
   activatedServices,
   scriptedUi,
@@ -45,7 +46,7 @@ const AFTER = TEXT.replace('"count": 24', '"count": 12').replace(
   '// a week\n        ],\n        "manualCount": 3\n',
 );
 
-describe('The policy panel @repeatable', () => {
+describe('The policy’s form @repeatable', () => {
   let services: Services;
   let file: string;
 
@@ -66,22 +67,48 @@ describe('The policy panel @repeatable', () => {
   const open = () => {
     const entry = services.store.entries.find(({ config }) => config.name === 'prod');
     assert.ok(entry);
-    return policyPanels.show(services, entry);
+    return showPolicyForm(services, entry);
   };
-  const save = (panel: PolicyPanel) =>
+  const save = (panel: ClusterPanel) =>
     panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('opens with its command, and shows where each setting comes from', async () => {
     services.ui = scriptedUi({ picks: ['prod'] });
     await vscode.commands.executeCommand(commands.editPolicy);
-    await until('the page', () => tabs().some(({ label }) => label === 'Policy: prod'));
+    await until('the page', () => tabs().some(({ label }) => label === 'Cluster: prod'));
     const { shown } = await open();
     assert.deepEqual(shown.inherited, { maxBackups: 30 });
     assert.equal(shown.own?.schedules?.length, 2);
     assert.equal(shown.fileSettings?.[0]?.setIn, 'file');
     assert.equal(shown.fileSettings[1]?.setIn, 'nobody');
     assert.deepEqual(shown.backups, []);
+  });
+
+  it('shares its tab with the values, and closes its review when they are shown', async () => {
+    const panel = await open();
+    const showsValues = () => panel.shown.values !== undefined;
+    assert.ok(!showsValues());
+    await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
+    await panel.receive({ type: 'leave' });
+    assert.ok(showsValues());
+    assert.equal(panel.shown.review, undefined);
+    await until('only the page', () => tabs().length === 1);
+    await panel.receive({ type: 'edit' });
+    assert.ok(!showsValues());
+    assert.equal(await readFile(file, 'utf8'), TEXT);
+  });
+
+  it('takes over a restored tab of the former policy page', async () => {
+    const tab = vscode.window.createWebviewPanel(
+      pageTypes.policy,
+      'Policy: prod',
+      vscode.ViewColumn.One,
+    );
+    const address = { page: 'policy', cluster: services.store.entries[0]?.key ?? '' } as const;
+    await inRestoredTab(tab, address, open);
+    assert.equal(tab.title, 'Cluster: prod');
+    assert.match(tab.webview.html, /cluster\.js/);
   });
 
   it('shows the change as a diff, and saves exactly that change', async () => {
@@ -99,6 +126,7 @@ describe('The policy panel @repeatable', () => {
     await save(panel);
     assert.equal(await readFile(file, 'utf8'), AFTER);
     assert.equal(panel.shown.saved, 'cluster');
+    assert.match(JSON.stringify(panel.shown.values), /12 hourly/);
     assert.equal(panel.shown.own?.manualCount, 3);
     assert.equal(panel.shown.review, undefined);
     assert.ok(!tabs().some(({ input }) => input instanceof vscode.TabInputTextDiff));

@@ -1,8 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as vscode from 'vscode';
 import { factsOfBackup } from '../../core/backups/backup';
-import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clusterEntry';
-import type { NamedBackup, PolicyRequest } from '../../runtime/messages/policyMessages';
+import {
+  backupFolderErrorOf,
+  backupsInFolder,
+  entryTitle,
+} from '../../runtime/cluster/clusterEntry';
+import type {
+  NamedBackup,
+  PolicyRequest,
+  ShownPolicy,
+} from '../../runtime/messages/policyMessages';
 import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
@@ -20,9 +28,7 @@ import { listedOnPlatform, prunesOnPlatform } from '../store/pruning';
 import type { Services } from '../services';
 import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';
-import { ClusterPanels } from '../pages/clusterPanels';
-import { FormPanel } from '../pages/formPanel';
-import type { PlannedChange } from '../pages/formPanel';
+import { FormSteps, type PlannedChange } from './formSteps';
 import { turnOnRehearsals } from './turnOnRehearsals';
 import { nextSetupStep } from '../ui/setupSteps';
 import { noPruningReason } from '../../core/policy/prunedStorages';
@@ -36,35 +42,27 @@ const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? [
 /** Changes that follow each other within this time are read once. */
 const DEBOUNCE_MS = 500;
 
-export const policyPanels = new ClusterPanels((...parts) => new PolicyPanel(...parts));
-
 const draftKey = ({ key }: ClusterEntry) => `policy.draft:${key}`;
 
-/** Connects the form to a cluster's policy in the configuration file, and to its platform's own limits. */
-export class PolicyPanel extends FormPanel {
-  #timer: NodeJS.Timeout | undefined;
+/** Returns what is known before the policy is read, with the input that was not saved. */
+export function initialPolicyState({ context }: Services, entry: ClusterEntry): ShownPolicy {
+  const { retention, modes, hosted } = entry.definition.capabilities;
+  return {
+    cluster: entryTitle(entry),
+    system: entry.definition.title,
+    file: entry.config.file,
+    key: policyKey(entry.config),
+    modes: modes.map(({ id, title, hosted }) => ({ id, title, ...defined({ hosted }) })),
+    ...(hosted && {
+      platform: { settings: retention !== undefined, refusal: noPruningReason(entry.definition) },
+    }),
+    ...defined({ draft: context.workspaceState.get<string>(draftKey(entry)) }),
+  };
+}
 
-  constructor(services: Services, entry: ClusterEntry, onClose: () => void) {
-    const { retention, modes, hosted } = entry.definition.capabilities;
-    const close = () => {
-      subscription.dispose();
-      onClose();
-    };
-    super(services, entry, close, {
-      file: entry.config.file,
-      key: policyKey(entry.config),
-      modes: modes.map(({ id, title, hosted }) => ({ id, title, ...defined({ hosted }) })),
-      ...(hosted && {
-        platform: { settings: retention !== undefined, refusal: noPruningReason(entry.definition) },
-      }),
-      ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
-    });
-    const subscription = vscode.Disposable.from(
-      services.store.onDidChange((changed) => this.#onExternalChange(changed)),
-      services.hosted.onDidChange((changed) => this.#onExternalChange(changed)),
-      services.policyStatus.onDidChange((changed) => this.#onExternalChange(changed)),
-    );
-  }
+/** Connects the form to a cluster's policy in the configuration file, and to its platform's own limits. */
+export class PolicyForm extends FormSteps {
+  #timer: NodeJS.Timeout | undefined;
 
   protected override async handleRequest(request: PolicyRequest): Promise<void> {
     const { entry, services } = this;
@@ -189,7 +187,7 @@ export class PolicyPanel extends FormPanel {
     };
   }
 
-  /** The page itself is the step to a schedule. */
+  /** The form itself is the step to a schedule. */
   #nextStep() {
     return hasSchedule(this.entry) ? nextSetupStep(this.entry) : undefined;
   }
@@ -200,12 +198,12 @@ export class PolicyPanel extends FormPanel {
   }
 
   /** Reloads after another window, the agent or the user changed the file or the backup folder. */
-  #onExternalChange(changed: ClusterEntry | undefined): void {
-    if (changed !== undefined && changed.key !== this.entry.key) return;
+  readAgainSoon(): void {
     this.#updateEntry();
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      if (!this.isIdle || this.page.isClosed) return;
+      const isInSight = this.shown.values === undefined || this.shown.saved !== undefined;
+      if (!isInSight || !this.isIdle || this.page.isClosed) return;
       void this.#readFile().catch((error: unknown) => this.page.showError(error));
     }, DEBOUNCE_MS);
   }

@@ -1,5 +1,4 @@
 import * as vscode from 'vscode';
-import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { policyRequestSchema } from '../../runtime/messages/policyMessages';
 import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
@@ -8,7 +7,7 @@ import { coreErrors } from '../../core/errors';
 import type { PlanLine } from '../../core/model/plan';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { StatefulPage } from './statefulPage';
+import type { StatefulPage } from '../pages/statefulPage';
 import type { DialogText } from '../ui/messages/dialog';
 
 /** A change that is planned, but not saved. */
@@ -22,9 +21,8 @@ export interface PlannedChange {
   save(abort: AbortController): Promise<void>;
 }
 
-/** The steps of the policy page: a change is planned, reviewed, and only then saved. */
-export abstract class FormPanel {
-  protected readonly page: StatefulPage<ShownPolicy>;
+/** The steps of the policy's form: a change is planned, reviewed, and only then saved. */
+export abstract class FormSteps {
   /** Cancels the current step. */
   protected abort = new AbortController();
   #change: PlannedChange | undefined;
@@ -33,33 +31,16 @@ export abstract class FormPanel {
   constructor(
     protected readonly services: Services,
     protected entry: ClusterEntry,
-    onClose: () => void,
-    shown: Partial<ShownPolicy>,
-  ) {
-    const cluster = entryTitle(entry);
-    this.page = new StatefulPage<ShownPolicy>(services, {
-      screen: 'policy',
-      title: `Policy: ${cluster}`,
-      logPrefix: `Policy of ${cluster}`,
-      address: { page: 'policy', cluster: entry.key },
-      shown: { cluster, system: entry.definition.title, ...shown },
-      transientKeys: ['overtaken', 'saved'],
-      receive: (request) => void this.receive(request),
-      onClose: () => {
-        // A confirmed change continues; its notification can cancel it.
-        if (this.shown.busy !== 'saving') this.abort.abort();
-        void this.#closeDiff();
-        onClose();
-      },
-    });
-  }
+    protected readonly page: StatefulPage<ShownPolicy>,
+    private readonly onSaved: () => void,
+  ) {}
 
   /** Shows the current settings. */
   protected abstract read(): Promise<void>;
 
   protected abstract plan(edited: EditedPolicy, kind: string): Promise<PlannedChange>;
 
-  get shown(): ShownPolicy {
+  protected get shown(): ShownPolicy {
     return this.page.shown;
   }
 
@@ -67,10 +48,21 @@ export abstract class FormPanel {
     return this.shown.busy === undefined && this.shown.review === undefined;
   }
 
-  async show(entry: ClusterEntry): Promise<void> {
-    this.entry = entry;
-    this.page.reveal();
+  async open(): Promise<void> {
     if (this.isIdle) await this.refresh();
+    else this.page.post();
+  }
+
+  async closeReview(): Promise<void> {
+    this.page.clear('review', 'problem');
+    this.page.post();
+    await this.#closeDiff();
+  }
+
+  dispose(): void {
+    // A confirmed change continues; its notification can cancel it.
+    if (this.shown.busy !== 'saving') this.abort.abort();
+    void this.#closeDiff();
   }
 
   /** Resolves when the page's request has been handled. */
@@ -78,7 +70,7 @@ export abstract class FormPanel {
     const { data, error } = policyRequestSchema.safeParse(message);
     if (data)
       await this.handleRequest(data).catch((failure: unknown) => this.page.showError(failure));
-    else this.services.log.warn(`Policy page: a request was not understood: ${error.message}`);
+    else this.services.log.warn(`Cluster page: a request was not understood: ${error.message}`);
   }
 
   protected async handleRequest(request: PolicyRequest): Promise<void> {
@@ -89,17 +81,12 @@ export abstract class FormPanel {
       this.page.clear('draft');
       this.page.markUnsaved(request.draft !== '');
     }
-    if (request.type === 'keep' && request.draft !== '') this.page.clear('saved');
     if (this.shown.busy !== undefined) return;
     if (request.type === 'refresh') await this.refresh();
     if (request.type === 'review') await this.#review(request.edited, request.kind, request.saves);
     if (request.type === 'diff') await this.#showDiff();
     if (request.type === 'save') await this.#save(Number(request.on));
-    if (request.type === 'back') {
-      this.page.clear('review', 'problem');
-      this.page.post();
-      await this.#closeDiff();
-    }
+    if (request.type === 'back') await this.closeReview();
   }
 
   protected refresh(): Promise<boolean> {
@@ -168,6 +155,7 @@ export abstract class FormPanel {
       await change.save(this.abort);
       this.page.clear('review');
       this.page.update({ saved: review.kind });
+      this.onSaved();
     });
     const { problem } = this.shown;
     await this.#closeDiff();

@@ -1,13 +1,11 @@
-import {
-  announceToScreenReader,
-  post,
-  startPage,
-  useMessages,
-  useSavedState,
-} from '../components/page';
+import { post } from '../components/page';
 import './policy.css';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
+import type {
+  ClusterRequest,
+  PolicyRequest,
+  ShownPolicy,
+} from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { effectivePolicy } from '../../core/policy/effectivePolicy';
@@ -23,14 +21,7 @@ import {
 import { Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
-import {
-  validateDraft,
-  withUsersZone,
-  toDraft,
-  isUnchanged,
-  parseDrafts,
-  subjectsOf,
-} from './draft';
+import { validateDraft, withUsersZone, toDraft, isUnchanged, subjectsOf } from './draft';
 import type { Drafts, PolicyDraft, PolicySubject } from './draft';
 import { PolicyFields } from './fields';
 import { Forecast } from './forecast';
@@ -40,63 +31,32 @@ import { machineZone } from '../../core/time/timeZone';
 /** The forecast waits for a pause in typing. */
 const DEBOUNCE_MS = 150;
 
-const send: (request: PolicyRequest) => void = post;
-const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
-
-/** Lets the editor store the unsaved input of all tabs. */
-function keep(drafts: Drafts): void {
-  send({ type: 'keep', draft: Object.values(drafts).some(Boolean) ? JSON.stringify(drafts) : '' });
-}
+export const send: (request: PolicyRequest | ClusterRequest) => void = post;
+export const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
 
 /** The form for a cluster's policy. A platform's own limits have a tab for each kind of environment. */
-function PolicyPage() {
-  const [shown, setShown] = useState<ShownPolicy>();
-  const [drafts, setDrafts] = useSavedState<Drafts>('drafts', {});
-  const [tab, setTab] = useSavedState('tab', '');
-  const [focus, setFocus] = useState<{ on: string | undefined }>();
-  useLayoutEffect(() => {
-    const element = focus?.on ? document.querySelector<HTMLElement>(focus.on) : null;
-    if (element?.matches('h2')) element.tabIndex = -1;
-    element?.focus();
-  }, [focus]);
-  useMessages(({ shown: next }: { shown: ShownPolicy }) => {
-    const nextDrafts = { ...(!shown && next.draft ? parseDrafts(next.draft) : {}), ...drafts };
-    for (const subject of subjectsOf(next)) {
-      const draft = nextDrafts[subject.id];
-      if (!draft || (next.saved !== subject.id && !isUnchanged(draft, subject))) continue;
-      nextDrafts[subject.id] = undefined;
-      keep(nextDrafts);
-    }
-    if (!Object.values(nextDrafts).some(Boolean)) delete next.draft;
-    if (next.review && next.review.number !== shown?.review?.number) {
-      setTab(next.review.kind);
-      setFocus({ on: '#review-title' });
-    } else if (!next.review && shown?.review) {
-      setFocus({
-        on: nextDrafts['cluster'] && !next.busy ? '#review-change' : fallbackFocusSelector(next),
-      });
-    }
-    setDrafts(nextDrafts);
-    setShown(next);
-  });
-  if (!shown) return null;
+export function PolicyForm(props: {
+  shown: ShownPolicy;
+  drafts: Drafts;
+  /** The ID of the selected subject. */
+  tab: string;
+  /** @param draft undefined if nothing is changed */
+  onDraft: (subject: string, draft: PolicyDraft | undefined) => void;
+  onTab: (subject: string) => void;
+  onFocus: (selector: string) => void;
+}) {
+  const { shown, drafts, tab, onDraft, onTab, onFocus } = props;
   const subjects = subjectsOf(shown);
   const subject = subjects.find(({ id }) => id === tab) ?? subjects[0];
   if (!subject) return <SheetView sheet={policyFormSheet(shown)} onAction={onAction} />;
 
-  const onChange = (input: PolicyDraft, on?: string) => {
-    const draft = isUnchanged(input, subject) ? undefined : input;
-    const nextDrafts = { ...drafts, [subject.id]: draft };
-    setDrafts(nextDrafts);
-    keep(nextDrafts);
-    // "Saved" and "Not saved yet" were about the input before this change.
-    const { saved, draft: restored, ...rest } = shown;
-    if (saved ?? restored) setShown(rest);
-    setFocus({ on });
+  const onChange = (input: PolicyDraft, focus?: string) => {
+    onDraft(subject.id, isUnchanged(input, subject) ? undefined : input);
+    if (focus !== undefined) onFocus(focus);
   };
   const select = (index: number) => {
-    setTab(subjects.at(index % subjects.length)?.id ?? '');
-    setFocus({ on: fallbackFocusSelector(shown) });
+    onTab(subjects.at(index % subjects.length)?.id ?? '');
+    onFocus(fallbackFocusSelector(shown));
     if (shown.review) send({ type: 'back' });
   };
   const onKeyDown = (event: KeyboardEvent) => {
@@ -127,17 +87,22 @@ function PolicyPage() {
         </div>
       )}
       <div key={subject.id} {...(shown.settings && panel)}>
-        <Form shown={shown} subject={subject} input={drafts[subject.id]} onChange={onChange} />
+        <SubjectForm
+          shown={shown}
+          subject={subject}
+          input={drafts[subject.id]}
+          onChange={onChange}
+        />
       </div>
     </SheetView>
   );
 }
 
 /** Selector of the control that gets the focus when the focused one disappears. */
-const fallbackFocusSelector = ({ settings }: ShownPolicy) =>
+export const fallbackFocusSelector = ({ settings }: ShownPolicy) =>
   settings ? '[aria-selected=true]' : '#refresh';
 
-function Form(props: {
+function SubjectForm(props: {
   shown: ShownPolicy;
   subject: PolicySubject;
   /** Undefined if nothing is changed. */
@@ -170,9 +135,9 @@ function Form(props: {
     setLastPart(part);
     props.onChange(withUsersZone(draft, next, subject, machineZone()), focus);
   };
-  const undo = () => {
-    props.onChange(toDraft(subject), fallbackFocusSelector(shown));
-    announceToScreenReader('Your changes were undone.');
+  const cancel = () => {
+    props.onChange(toDraft(subject));
+    send({ type: 'leave' });
   };
   const isPlatform = subject.storage === 'platform';
   const locked = !isPlatform || settings?.editable === true ? undefined : settings?.editable;
@@ -232,12 +197,7 @@ function Form(props: {
                 disabled={!canReview}
                 onClick={save}
               />
-              <Button
-                title="Undo Changes"
-                icon="discard"
-                disabled={!input || !!busy}
-                onClick={undo}
-              />
+              <Button title="Cancel" disabled={!!busy} onClick={cancel} />
               <p class="muted">{status}</p>
             </div>
           </div>
@@ -340,5 +300,3 @@ function Review({ title, items, request, asks, number, busy }: ReviewProps) {
     </section>
   );
 }
-
-startPage(<PolicyPage />);
