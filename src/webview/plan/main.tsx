@@ -44,7 +44,7 @@ function Plan({ state }: { state: PlanState }) {
     const result = [
       changes && `${statusCountsText(changes)}.`,
       `${verdict.title}.`,
-      verdict.text,
+      verdict.text ?? plan.items.find(({ severity }) => severity === 'blocker')?.title,
       verdict.next,
     ];
     announceToScreenReader(

@@ -44,9 +44,13 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
   if (error)
     return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
   const items = applicableEntries([...plan.items, reverts?.stays]).filter(({ step }) => !step);
-  // The warnings follow, so the banner repeats none.
+  // The warnings and blockers follow, so the banner repeats none.
   const withoutWarnings = plan.possible ? [] : items;
-  const sentence = restore.verdictSentences({ ...plan, items: withoutWarnings });
+  const isBlocked = items.some(({ severity }) => severity === 'blocker');
+  const sentence = {
+    ...restore.verdictSentences({ ...plan, items: withoutWarnings }),
+    ...(isBlocked && { text: undefined }),
+  };
   const answer = { ...sentence, facts: answerFacts({ ...plan, items }, pageText) };
   // A complete restore has a section for what it replaces.
   const verdict = plan.changes ? answer : { ...answer, facts: [] };

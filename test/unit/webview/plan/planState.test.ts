@@ -33,6 +33,16 @@ function page(first = shown()) {
 const [A = change('service/a')] = CHANGES;
 
 describe('The page of a plan', () => {
+  it('names a blocker once', () => {
+    const items = [{ severity: 'blocker', code: 'x.noLeader', title: 'No leader' }] as const;
+    const { state } = page(
+      shown({ plan: itemisedPlan(CHANGES, { items: [...items], possible: false }) }),
+    );
+    assert.equal(planVerdict(state.shown).title, 'This restore is not possible');
+    assert.doesNotMatch(JSON.stringify(planVerdict(state.shown)), /No leader/);
+    assert.match(JSON.stringify(planSections(state, false).attention), /No leader/);
+  });
+
   it('drops the note on what could not be checked once the restore is done', () => {
     const items = ['kubernetes.newNamespace', 'x.other'].map(
       (code) => ({ severity: 'info', code, title: code }) as const,
