@@ -37,7 +37,7 @@ export async function startComposeCluster(log: Log): Promise<SampleCluster> {
     env: { COMPOSE_PASSPHRASE: randomBytes(16).toString('hex') },
     hints: [
       {
-        text: 'Click a backup of "compose" to see the project’s containers and files, and the tables of its PostgreSQL.',
+        text: 'Get a dropped table back: someone dropped "customers". Below "compose", open "Missing since the last backup", and click "Restore…" in the table’s row. Then click "Restore…" in the plan, and confirm. The newer orders stay.',
       },
     ],
     addHistory: (target) =>
@@ -45,6 +45,8 @@ export async function startComposeCluster(log: Log): Promise<SampleCluster> {
         await past.backUp(daysAgo(1));
         await addOrders(240);
         await past.backUp(daysAgo(0));
+        await queryShop(engine, 'DROP TABLE customers');
+        await addOrders(7);
         await writeFile(join(folder, 'public', 'index.html'), '<h1>Winter sale</h1>\n');
       }),
     stop,

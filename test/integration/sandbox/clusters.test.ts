@@ -88,6 +88,11 @@ describe('The clusters of npm start @repeatable', function () {
     assert.match(await runCli(sandbox, 'show', await newestFile('compose')), /orders .* 1,?240 /);
   });
 
+  it('have the dropped table that the hint names', async () => {
+    // The command exits with 1 if it finds a difference.
+    await assert.rejects(runCli(sandbox, 'diff', 'compose'), /customers/);
+  });
+
   it('have the deleted key that the hint names', async () => {
     const [path = ''] = sandbox.hints.flatMap(({ button }) => button?.argument?.path ?? []);
     const found = await runCli(sandbox, 'find', '--cluster', 'consul', 'provider-url');
