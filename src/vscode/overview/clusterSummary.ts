@@ -185,9 +185,12 @@ function copiesFact({ entry, state, backups }: ClusterFindings): Fact | undefine
     .filter((to) => backup?.copies?.includes(to) || backup?.intactCopy === to)
     .filter((to) => !entry.goneCopies?.get(to)?.includes(backup?.id ?? ''));
   const all = counted(locations.length, 'copy', 'copies');
+  const count = length === locations.length ? all : `${length} of ${all}`;
+  const { sameDisk = [] } = entry;
+  const where = sameDisk.length === locations.length ? '' : `${sameDisk.length} `;
   return {
     icon: 'cloud',
-    text: length === locations.length ? all : `${length} of ${all}`,
+    text: sameDisk.length > 0 ? `${count}, ${where}on the same disk` : count,
   };
 }
 
