@@ -21,6 +21,8 @@ export interface Comparison {
   differences: Difference[];
   /** How many objects are in only one tree, because the other does not cover them. */
   notCompared: number;
+  /** Those of them that only the earlier tree has, without files, by their first two folders. */
+  unread?: Record<string, number>;
   /** How many secrets have a value in only one tree, or were changed and have a value in neither. Absent if there are none. */
   valuesNotCompared?: number;
   databases?: DatabaseChange[];
@@ -79,6 +81,7 @@ async function* differencesFrom(
     const change = changeOf(object, [left, right], [before, after]);
     if (change === 'notCovered') counts.notCompared += findShare(object.path, repeated) ? 0 : 1;
     else if (change !== 'same') yield { change, path: object.path, kind: object.kind };
+    if (change === 'notCovered' && left) countUnread(counts, left);
     const lacking = left && right ? [left, right].filter(lacksValue).length : 0;
     if (lacking === 1 || (lacking === 2 && change === 'changed')) {
       counts.valuesNotCompared = (counts.valuesNotCompared ?? 0) + 1;
@@ -86,6 +89,16 @@ async function* differencesFrom(
     if (order <= 0) was = await step(old);
     if (order >= 0) is = await step(now);
   }
+}
+
+const FILE_KINDS = ['file', 'directory', 'symlink', 'hardlink', 'character', 'block', 'fifo'];
+
+function countUnread(counts: Comparison, { path, kind }: ComparedObject): void {
+  if (FILE_KINDS.includes(kind)) return;
+  const parents = path.split('/').slice(0, -1);
+  const folder = `${parents.slice(0, 2).join('/')}/`;
+  counts.unread ??= {};
+  counts.unread[folder] = (counts.unread[folder] ?? 0) + 1;
 }
 
 /** Earlier releases have saved a share once for each node. Returns the paths of the copies besides the compared one. */

@@ -1,7 +1,7 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { missingObjectsIn } from '../../core/contents/missingObjects';
 import { backupSourceOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import { serverNameOf } from '../../sheets/databases';
+import { hasUncomparedData, unlistedLossTexts } from '../../sheets/missing';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { Losses } from '../store/missingStore';
@@ -19,9 +19,9 @@ export async function findLosses(
   const after = { cluster: await services.store.resolve(entry, 'stored'), scope: objectsScope };
   const machine = services.machines.of(entry);
   const compared = await machine.call('contentsDiff', { before, after }, { own: true, signal });
-  const unread = compared.databases?.filter(({ state }) => state === 'unknown') ?? [];
   return {
     objects: missingObjectsIn(compared, restores),
-    unreadServers: unread.map(({ id }) => serverNameOf(id)),
+    unlisted: unlistedLossTexts(compared, entry.definition.capabilities),
+    hasData: hasUncomparedData(compared),
   };
 }

@@ -7,8 +7,10 @@ import { Observable } from './observable';
 /** What a cluster has lost since a backup. */
 export interface Losses {
   objects: MissingObject[];
-  /** The database servers whose tables could not be read. */
-  unreadServers: string[];
+  /** One text for each part that is or may be missing too. */
+  unlisted: string[];
+  /** The backup has files or rows, which are not compared. */
+  hasData: boolean;
 }
 
 export type FindLosses = (

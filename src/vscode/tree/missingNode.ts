@@ -6,7 +6,7 @@ import type { Verdict } from '../../core/verdict/verdict';
 import { backupTimeText } from '../../sheets/rows/backupTime';
 import { countText } from '../../text/figures';
 import type { ClusterEntry } from '../store/clusterStore';
-import type { MissingStore } from '../store/missingStore';
+import type { Losses, MissingStore } from '../store/missingStore';
 import { errorNode, noteNode, type SheetNode } from './nodes';
 
 const MAX_ROWS = 100;
@@ -29,7 +29,7 @@ export function missingNode(
       subtitle: backupTimeText(backup, backup.created, now),
       icon: 'diff-removed',
       screenReaderTitle: `${title} of ${entry.config.name}`,
-      words: [losses && countText(losses.objects.length)],
+      words: [losses && lossCountText(losses)],
     };
   };
   const children = () => {
@@ -39,18 +39,27 @@ export function missingNode(
   return [{ kind: 'missing', id, entry, sheet, children, onCollapse: () => store.forget(entry) }];
 }
 
+function lossCountText({ objects, unlisted }: Losses): string {
+  if (unlisted.length === 0) return countText(objects.length);
+  return objects.length > 0 ? `at least ${countText(objects.length)}` : 'count not known';
+}
+
 function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, store: MissingStore) {
   const { losses, error } = store.of(entry, backup);
   if (error !== undefined) return [errorNode(entry, 'Could not be compared', error, id)];
   if (losses === undefined) return [noteNode(id, 'loading', 'Comparing…')];
-  const { objects, unreadServers } = losses;
+  const { objects, unlisted, hasData } = losses;
   const more = objects.length - MAX_ROWS;
   const rows = applicableEntries([
     ...objects.slice(0, MAX_ROWS).map((object) => objectRow(entry, backup, id, object)),
     more > 0 && noteNode(id, 'info', `${countText(more)} more: restore the backup to see all`),
-    ...unreadServers.map((name) => noteNode(id, 'warning', `Tables of ${name} not known`)),
+    ...unlisted.slice(0, MAX_ROWS).map((text) => noteNode(id, 'warning', text)),
   ]);
-  return rows.length > 0 ? rows : [noteNode(id, 'empty', 'Nothing is missing')];
+  return applicableEntries([
+    ...rows,
+    rows.length === 0 && noteNode(id, 'empty', 'Nothing is missing'),
+    hasData && noteNode(id, 'info', 'Files and rows are not compared'),
+  ]);
 }
 
 function objectRow(

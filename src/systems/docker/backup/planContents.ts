@@ -66,10 +66,12 @@ export async function planContents(
   const { wanted, out } = isWanted
     ? selectVolumes(chosen, connection.excludeVolumes)
     : { wanted: [], out: [] };
+  // A comparison would otherwise take the objects of a silent node for deleted.
+  const needsAllNodes = isWanted || (request.purpose === 'comparison' && !chosen.only);
   const [failed, folders, unreached, unnamed] = await together([
     findUnreadableVolumes(wanted, engineOf, connections, context),
     isWanted ? planFolders(from, chosen, request, context) : NO_FOLDERS,
-    isWanted ? leftOutUnreachable(reached, cluster, chosen, connection, signal) : [],
+    needsAllNodes ? leftOutUnreachable(reached, cluster, chosen, connection, signal) : [],
     findUnnamedMounts(wanted, engineOf, signal),
   ]);
   const volumes = wanted.filter((volume) => !failed.has(volume));

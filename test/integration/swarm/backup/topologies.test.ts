@@ -181,6 +181,18 @@ describe('Docker Swarm: volumes on several nodes @repeatable', function () {
     );
   });
 
+  it('are not taken for deleted if a comparison of the definitions does not reach their node', async () => {
+    const [manager, ...workers] = swarm.engines;
+    assert.ok(manager);
+    const scope = { parts: ['definitions'] };
+    const request = { mode: 'live', scope, purpose: 'comparison' } as const;
+    const { left } = manifestOf(await save(station.adapter({ host: manager.host }), request));
+    assert.deepEqual(
+      left.flatMap(({ kind, name }) => (kind === 'node' ? name : [])).sort(),
+      workers.map(({ hostname }) => hostname).sort(),
+    );
+  });
+
   it('have their containers paused on every node, and no container restarts', async () => {
     const [manager, second, third] = swarm.engines;
     assert.ok(manager && second && third);

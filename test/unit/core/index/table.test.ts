@@ -162,6 +162,7 @@ describe('the table of the index', () => {
     assert.deepEqual(await table.compare('day 1', 'day 2', signal), {
       differences,
       notCompared: 1,
+      unread: { 'b/': 1 },
     });
   });
 
