@@ -255,7 +255,7 @@ describe('A person with the packaged extension @repeatable', function () {
   it('sees that the cluster needs no recovery', async () => {
     await workbench.closeEditors();
     await workbench.runCommand('Cluster Backup: Recover Quorum or Unseal…');
-    await seeOnPage('Healthy');
+    await seeOnPage('nothing to recover');
   });
 
   it('has seen each page', () => {

@@ -83,9 +83,7 @@ export class ClusterPanel {
 
   async edit(): Promise<void> {
     this.#page.reveal();
-    this.#page.clear('values');
-    this.#page.setAddress({ page: 'policy', cluster: this.entry.key });
-    await this.#form.open();
+    await this.#openForm();
   }
 
   /** Resolves when the page's request has been handled. */
@@ -93,10 +91,16 @@ export class ClusterPanel {
     const request = clusterRequestSchema.safeParse(message).data;
     if (request?.type === 'ready') this.#refreshValues();
     if (request === undefined || request.type === 'ready') await this.#form.receive(message);
-    else if (request.type === 'edit') await this.edit();
+    else if (request.type === 'edit') await this.#openForm();
     else if (request.type === 'leave') await this.#leaveForm();
     else if (request.type === 'acknowledge') await this.#acknowledge([request.on]);
     else await this.#press(this.#content().buttons.get(request.on));
+  }
+
+  async #openForm(): Promise<void> {
+    this.#page.clear('values');
+    this.#page.setAddress({ page: 'policy', cluster: this.entry.key });
+    await this.#form.open();
   }
 
   /** Unsaved input is kept. */
@@ -129,8 +133,10 @@ export class ClusterPanel {
   /** @param button undefined if the page was out of date */
   async #press(button: PageButton | undefined): Promise<void> {
     if (button === undefined) return;
-    if ('command' in button) await vscode.commands.executeCommand(button.command, button.argument);
-    else await this.#acknowledge(button.places);
+    if ('places' in button) await this.#acknowledge(button.places);
+    // The command would reveal the page, which takes the focus away for a moment.
+    else if (button.command === commands.editPolicy) await this.#openForm();
+    else await vscode.commands.executeCommand(button.command, button.argument);
   }
 
   async #acknowledge(places: string[]): Promise<void> {

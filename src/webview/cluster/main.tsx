@@ -42,7 +42,7 @@ function ClusterPage() {
       setFocus(
         nextDrafts['cluster'] && !next.busy ? '#review-change' : fallbackFocusSelector(next),
       );
-    } else if (shown && !hasFields(shown) && hasFields(next) && document.hasFocus()) {
+    } else if (shown && !hasFields(shown) && hasFields(next)) {
       setFocus('#policy-title');
     }
     setDrafts(nextDrafts);
