@@ -176,7 +176,10 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
 
 /** Counts the copies of the backup that the verdict rests on. */
 function copiesFact({ entry, state, backups }: ClusterFindings): Fact | undefined {
-  if (entry.dependsOnPlatform) return { icon: 'cloud', text: 'On the platform' };
+  if (entry.dependsOnPlatform) {
+    const text = state.verdict?.onlyOnPlatform ? 'Only on the platform' : 'On the platform';
+    return { icon: 'cloud', text };
+  }
   const locations = copyTargets(entry).map(({ to }) => to);
   if (locations.length === 0) return { icon: 'cloud', text: 'No copy' };
   if (state.verdict === undefined) return undefined;
