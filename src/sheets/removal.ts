@@ -10,7 +10,7 @@ import { planNotices } from './planLines';
 export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
 /** The context for a terminal, which has room for all facts about a backup, and has no trash. */
-interface TerminalContext {
+export interface TerminalContext {
   backupFolder: string;
   now: Date;
 }

@@ -142,7 +142,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     const row = rowOf(site.backups('staging').at(-1));
     await workbench.expand(VIEW, /^staging/);
     await workbench.contextMenu(VIEW, row, 'Delete Backup…', workbench.dialog());
-    assert.match(await workbench.unabridgedDialogText(), /There is no other copy of this backup/);
+    assert.match(await workbench.dialogText(), /There is no other copy of this backup/);
     await workbench.answerDialog('Delete Permanently');
     await workbench.page.locator('.statusbar').getByText('Deleted').waitFor();
     await workbench.row(VIEW, /^staging1/);

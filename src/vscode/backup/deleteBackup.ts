@@ -5,11 +5,12 @@ import { backupName } from '../tree/backupItem';
 import { backupDisplayName } from '../../sheets/backup';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { BackupFile, HostedBackup } from '../../core/model/model';
-import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
+import { isInBackupFolder } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/model/plan';
-import { applicableEntries, noticeText } from '../../core/model/sheet';
+import type { DecryptionSecrets } from '../../core/ports';
 import { hostedLabel } from '../../sheets/hosted';
-import { removalSheet } from '../../sheets/removal';
+import { confirmAndDelete } from '../../flows/delete/confirmAndDelete';
+import type { DeleteDialog, Selection } from '../../flows/delete/confirmAndDelete';
 import { counted } from '../../text/figures';
 import { rm } from '../../host/fs/retryingFs';
 import { timeText } from '../../text/localTime';
@@ -23,16 +24,8 @@ import type { ClusterArgument } from '../commands/choose';
 import { backupOfRow, chooseAnyBackup } from '../commands/chooseAnyBackup';
 import type { ClusterBackup } from '../store/allBackups';
 import { isStored, platformPartOf } from '../../core/backups/backup';
-import { fitDialog } from '../ui/messages/dialog';
+import { fitDialog, MAX_LOSS_LINES } from '../ui/messages/dialog';
 import { flashStatusMessage } from '../ui/progress';
-
-/** Backups of one cluster that are to be deleted. */
-interface Removal {
-  entry: ClusterEntry;
-  plans: RemovePlan[];
-  /** Set if some of the backups are on the platform. */
-  cluster?: ResolvedCluster;
-}
 
 /**
  * *Delete Backup…*: deletes one backup or all selected ones, in backup folders and on platforms.
@@ -49,76 +42,55 @@ export async function deleteBackup(
     selected.length > 1
       ? selected.flatMap((row) => backupOfRow(services, row) ?? [])
       : [(await chooseAnyBackup(services, argument, question)) ?? []].flat();
-  const copy = rows.find(({ backup }) => backup.copyOnly)?.backup;
-  if (copy !== undefined) {
+  const entries = [...new Set(rows.map(({ entry }) => entry))];
+  const selections = entries.map((entry) => selectionOf(services, entry, rows));
+  const end = await confirmAndDelete(selections, deleteDialog(services), { now: new Date() });
+  if (end.kind === 'onlyCopy') {
     throw editorErrors.deleteBlocked({
-      message: `Backup "${backupName(copy)}" exists only as a copy, and this command keeps copies.`,
+      message: `Backup "${backupName(end.backup)}" exists only as a copy, and this command keeps copies.`,
       next: 'Select only backups in the backup folder. The policy deletes copies.',
     });
   }
-  const removals: Removal[] = [];
-  for (const entry of new Set(rows.map((row) => row.entry))) {
-    const clusterRows = rows.filter((row) => row.entry === entry);
-    removals.push(await planDeletion(services, entry, clusterRows));
-  }
-  if (rows.length === 0) return;
-  const sheet = removalSheet(
-    removals.flatMap(({ entry, plans }) =>
-      plans.map((plan) => ({
-        ...plan,
-        name: backupLabel(plan.backup),
-        cluster: entryTitle(entry),
-      })),
-    ),
-  );
-  const singleLabel = rows[0]?.backup.hosted ? 'Delete Permanently' : 'Delete Backup';
-  const accept = rows.length === 1 ? singleLabel : `Delete ${rows.length} Backups`;
-  const notices = applicableEntries(sheet.notices);
-  const warnings = notices.filter(({ tone }) => tone === 'warning');
-  const dialog = fitDialog(
-    sheet.title,
-    [
-      removals.some(({ entry }) => entry.server)
-        ? 'A server has no trash, so this can’t be undone.'
-        : sheet.verdict.title,
-      ...warnings.map(({ tone, title }) => noticeText({ tone, title })),
-    ],
-    [
-      dialogText({
-        ...sheet,
-        notices: notices.filter((one) => one.text ?? !warnings.includes(one)),
-      }),
-    ],
-  );
-  if (await services.ui.confirm({ ...dialog, accept })) {
-    for (const removal of removals) await runDeletion(services, removal);
+  if (end.kind === 'blocked') {
+    const { backup, items } = end.plan;
+    const reasons = items.filter(({ severity }) => severity === 'blocker').map(planLineText);
+    throw editorErrors.deleteBlocked({
+      message: `${backupLabel(backup)} can't be deleted now: ${reasons.join(' ')}`,
+    });
   }
 }
 
-/** Plans the deletion. For backups on a platform, the plan comes from the platform. */
-async function planDeletion(
+function deleteDialog({ ui }: Services): DeleteDialog {
+  return {
+    nameOf: backupLabel,
+    confirm: ({ prompt, mustRead, details, accept }) =>
+      ui.confirm({ ...fitDialog(prompt, mustRead, [dialogText(details)], MAX_LOSS_LINES), accept }),
+  };
+}
+
+function selectionOf(
   services: Services,
   entry: ClusterEntry,
   rows: readonly ClusterBackup[],
-): Promise<Removal> {
-  const stored = rows.map(({ backup }) => backup).filter(isStored);
-  const hostedBackups = rows.flatMap(({ backup }) => platformPartOf(backup) ?? []);
-  const plans: RemovePlan[] = planRemoval(stored, entry.backups, entry.config, new Date());
-  if (hostedBackups.length === 0) return { entry, plans };
-  const cluster = await services.store.resolve(entry, 'storedOrPrompt');
-  for (const hosted of hostedBackups) {
-    const { id, group } = hosted;
-    const name = backupLabel(hosted);
-    const params = { cluster, ref: { id, group } };
-    const plan = await runOperation(services, entry, `Delete ${name}`, 'planHostedRemove', params);
-    const blockers = plan.items.filter(({ severity }) => severity === 'blocker');
-    if (blockers.length > 0) {
-      const reasons = blockers.map(planLineText).join(' ');
-      throw editorErrors.deleteBlocked({ message: `${name} can't be deleted now: ${reasons}` });
-    }
-    plans.push(plan);
-  }
-  return { entry, plans, cluster };
+): Selection {
+  const backups = rows.filter((row) => row.entry === entry).map(({ backup }) => backup);
+  let cluster: ResolvedCluster | undefined;
+  return {
+    cluster: entryTitle(entry),
+    isOnServer: entry.server !== undefined,
+    inFolder: { selected: backups.filter(isStored), all: entry.backups, requirement: entry.config },
+    onPlatform: {
+      selected: backups.flatMap((backup) => platformPartOf(backup) ?? []),
+      async plan(hosted) {
+        cluster ??= await services.store.resolve(entry, 'storedOrPrompt');
+        const params = { cluster, ref: { id: hosted.id, group: hosted.group } };
+        const title = `Delete ${backupLabel(hosted)}`;
+        return runOperation(services, entry, title, 'planHostedRemove', params);
+      },
+    },
+    decryption: () => decryptionToFreeSpace(services, entry),
+    remove: (plans, decryption) => runDeletion(services, entry, { plans, cluster, decryption }),
+  };
 }
 
 function backupLabel(backup: BackupFile | HostedBackup): string {
@@ -127,7 +99,18 @@ function backupLabel(backup: BackupFile | HostedBackup): string {
     : hostedLabel(backup);
 }
 
-async function runDeletion(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
+interface Removal {
+  plans: readonly RemovePlan[];
+  /** Set if some of the backups are on the platform. */
+  cluster: ResolvedCluster | undefined;
+  decryption: DecryptionSecrets | undefined;
+}
+
+async function runDeletion(
+  services: Services,
+  entry: ClusterEntry,
+  { plans, cluster, decryption }: Removal,
+): Promise<void> {
   const { name: clusterName, backupFolder } = entry.config;
   const names = plans.map(({ backup }) => backupLabel(backup));
   const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
@@ -138,7 +121,7 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
       backupFolder,
       // A server must not name a file to delete here.
       discard: entry.server === undefined ? trashOrDeleteFile : undefined,
-      decryption: await decryptionToFreeSpace(services, entry),
+      decryption,
     });
     if (cluster !== undefined) flashStatusMessage('trash', `Deleted ${subject} of ${clusterName}`);
   } finally {

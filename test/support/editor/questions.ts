@@ -185,12 +185,6 @@ export class Questions {
     return this.dialogText();
   }
 
-  /** Reads all that must be read to continue. Whether it fits can depend on a date, which is longer for another year. */
-  async unabridgedDialogText(): Promise<string> {
-    const text = await this.dialogText();
-    return text.includes('Select Details') ? this.dialogDetails() : text;
-  }
-
   /** Answers the modal dialog with one of its buttons. */
   async answerDialog(button: string | RegExp): Promise<void> {
     await this.dialogText();

@@ -1,4 +1,8 @@
-import { MAX_DIALOG_LINES, dialogLines } from '../../../src/vscode/ui/messages/dialog';
+import {
+  MAX_DIALOG_LINES,
+  MAX_LOSS_LINES,
+  dialogLines,
+} from '../../../src/vscode/ui/messages/dialog';
 
 const QUOTED = /"[^"\n]*"|“[^”\n]*”|\([^)\n]*\)|\b(e\.g|i\.e)\./g;
 
@@ -14,8 +18,9 @@ export function notificationBreach(text: string, code?: string): string | undefi
 /** Returns why a dialog is too wordy before its details, if it is. */
 export function dialogBreach(text: string): string | undefined {
   const lines = dialogLines(text);
-  // The one dialog of a restore names all its losses.
-  const limit = /^(Restore|Replace everything|Undo) /.test(text) ? 14 : MAX_DIALOG_LINES;
+  // The one dialog of a restore or a deletion names all its losses.
+  const namesLosses = /^(Restore |Replace everything |Undo |Delete backup "|Delete \d+ backups\?)/;
+  const limit = namesLosses.test(text) ? MAX_LOSS_LINES : MAX_DIALOG_LINES;
   return lines > limit ? `A dialog has ${lines} lines: ${text}` : undefined;
 }
 

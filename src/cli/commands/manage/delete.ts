@@ -1,12 +1,14 @@
 import type { Command } from 'commander';
 import { filesInFolder } from '../../../core/backups/backup';
 import { locationText } from '../../../core/copies/copyAddress';
-import {
-  assertRemovable,
-  locationsWithCopies,
-  planRemoval,
-} from '../../../core/operations/prune/deleteBackup';
-import type { Notice } from '../../../core/model/sheet';
+import { assertRemovable, locationsWithCopies } from '../../../core/operations/prune/deleteBackup';
+import { defined } from '../../../core/util/defined';
+import { confirmAndDelete } from '../../../flows/delete/confirmAndDelete';
+import type {
+  DeleteDialog,
+  DeleteQuestion,
+  Selection,
+} from '../../../flows/delete/confirmAndDelete';
 import { findAnyBackup, onlyCopyError } from '../../lookup/folderBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../lookup/backupOutput';
@@ -15,7 +17,6 @@ import { hostedRefOf } from '../../lookup/hostedBackups';
 import type { FoundHosted } from '../../lookup/hostedBackups';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { backupDisplayName } from '../../../sheets/backup';
-import { removalSheet } from '../../../sheets/removal';
 import { listText } from '../../../text/figures';
 import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
 import { resolveDecryptionSecrets } from '../../secrets';
@@ -45,66 +46,97 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
 }
 
 /** Shows what will be deleted, asks for confirmation, and deletes a backup from its backup folder or platform. */
-export async function confirmAndDeleteBackup(
+export function confirmAndDeleteBackup(
   cli: Cli,
   found: ListedBackup | FoundHosted,
-  { dryRun, yes }: Options,
+  options: Options,
 ): Promise<void> {
+  return 'hosted' in found
+    ? deleteOnPlatform(cli, found, options)
+    : deleteInBackupFolder(cli, found, options);
+}
+
+async function deleteOnPlatform(cli: Cli, found: FoundHosted, options: Options): Promise<void> {
   const { out, context } = cli;
+  const { config, cluster, hosted } = found;
+  const { backupFolder } = config;
   const operations = await cli.operations();
   const now = cli.services.clock.now();
-  type Params = Parameters<typeof operations.remove>[0];
-  const remove = async (id: string, { title }: Notice, params: Params) => {
-    const idSuffix = id.slice(-6);
-    await confirmByTyping(cli, yes, `${title} Type ${idSuffix} to confirm: `, idSuffix);
-    await operations.remove(params, context);
+  const selection: Selection = {
+    cluster: config.name,
+    onPlatform: {
+      selected: [hosted],
+      plan: (backup) => operations.planHostedRemove({ cluster, ref: hostedRefOf(backup) }, context),
+    },
+    remove: (plans) => operations.remove({ plans, cluster, backupFolder }, context),
   };
-  if ('hosted' in found) {
-    const { config, cluster, hosted } = found;
-    const plan = await operations.planHostedRemove({ cluster, ref: hostedRefOf(hosted) }, context);
-    const { id, name } = plan.backup;
-    const terminal = { backupFolder: config.backupFolder, now };
-    const { verdict, ...sheet } = removalSheet([{ ...plan, name, cluster: config.name }], terminal);
-    out.sheet(sheet, now);
-    const blocked = plan.items.some(({ severity }) => severity === 'blocker');
-    if (dryRun || blocked) {
-      out.document({ plan, deleted: false });
-      assertRemovable(plan);
-      return;
-    }
-    await remove(id, verdict, { plans: [plan], cluster, backupFolder: config.backupFolder });
-    out.document({ plan, deleted: true });
-    out.text(`\nDeleted ${id} (${name}).\n`);
-    return;
+  const dialog: DeleteDialog = {
+    terminal: { backupFolder, now },
+    nameOf: () => hosted.name,
+    show: (sheet) => out.sheet(sheet, now),
+    confirm: (question) => confirmByTypingId(cli, question),
+  };
+  const end = await confirmAndDelete([selection], dialog, { ...options, now });
+  if (end.kind === 'blocked') {
+    out.document({ plan: end.plan, deleted: false });
+    assertRemovable(end.plan);
   }
-  const { stored, list } = found;
-  if (stored.copyOnly !== undefined) throw await onlyCopyError(found);
-  const { id } = stored;
-  const cluster = list.cluster.name;
-  const plans = planRemoval([stored], list.backups, list.cluster, now);
-  const name = backupDisplayName(found.backup.manifest);
-  const named = plans.map((plan) => ({ ...plan, name, cluster }));
-  const { verdict, ...sheet } = removalSheet(named, { backupFolder: found.backupFolder, now });
-  if (dryRun) {
+  if ('plans' in end) out.document({ plan: end.plans[0], deleted: end.kind === 'deleted' });
+  if (end.kind === 'deleted') out.text(`\nDeleted ${hosted.id} (${hosted.name}).\n`);
+}
+
+async function deleteInBackupFolder(
+  cli: Cli,
+  found: ListedBackup,
+  options: Options,
+): Promise<void> {
+  const { out, context } = cli;
+  const { stored, list, backupFolder } = found;
+  const operations = await cli.operations();
+  const now = cli.services.clock.now();
+  const selection: Selection = {
+    cluster: list.cluster.name,
+    inFolder: { selected: [stored], all: list.backups, requirement: list.cluster },
+    decryption: () => decryptionToFreeSpace(cli, found),
+    remove: (plans, decryption) =>
+      operations.remove({ plans, backupFolder, ...defined({ decryption }) }, context),
+  };
+  const dialog: DeleteDialog = {
+    terminal: { backupFolder, now },
+    nameOf: () => backupDisplayName(found.backup.manifest),
+    show(sheet) {
+      if (options.dryRun) out.sheet(sheet, now);
+      else if (!options.yes) out.announce(out.sheetText(sheet, now));
+    },
+    confirm: (question) => confirmByTypingId(cli, question),
+  };
+  const { kind } = await confirmAndDelete([selection], dialog, { ...options, now });
+  if (kind === 'onlyCopy') throw await onlyCopyError(found);
+  if (kind !== 'deleted') {
     out.document({ backup: backupDocument(found), deleted: false });
-    out.sheet(sheet, now);
-    out.text(`Would delete ${id}. Nothing was changed.\n`);
+    out.text(`Would delete ${stored.id}. Nothing was changed.\n`);
     return;
   }
-  if (!yes) out.note(out.sheetText(sheet, now));
-  const { backupFolder } = found;
-  const secrets = await secretsToFreeSpace({ backupFolder, name: cluster }, async () => {
-    const { clusters } = await cli.configuration();
-    const config = clusters.find(
-      (one) => one.name === cluster && one.backupFolder === backupFolder,
-    );
-    return config === undefined ? {} : resolveDecryptionSecrets(cli, config);
-  });
-  await remove(id, verdict, { plans, backupFolder, ...secrets });
   const keptCopies = locationsWithCopies(stored);
   out.document({ deleted: backupDocument(found), keptCopies });
   const files = filesInFolder(stored).map(({ manifest }) => manifest.file);
-  out.text(`Deleted ${id} (${files.join(', ')}).\n`);
+  out.text(`Deleted ${stored.id} (${files.join(', ')}).\n`);
   if (keptCopies.length > 0)
     out.text(`Its copies are kept at ${listText(keptCopies.map(locationText))}.\n`);
+}
+
+/** @throws `cli.notConfirmed` */
+async function confirmByTypingId(cli: Cli, { inline, word }: DeleteQuestion): Promise<true> {
+  await confirmByTyping(cli, false, `${inline}: `, word);
+  return true;
+}
+
+async function decryptionToFreeSpace(cli: Cli, { backupFolder, list }: ListedBackup) {
+  const { name } = list.cluster;
+  const { decryption } = await secretsToFreeSpace({ backupFolder, name }, async () => {
+    const { clusters } = await cli.configuration();
+    const config = clusters.find((one) => one.name === name && one.backupFolder === backupFolder);
+    return config === undefined ? {} : resolveDecryptionSecrets(cli, config);
+  });
+  return decryption;
 }

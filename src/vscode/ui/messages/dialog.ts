@@ -3,6 +3,8 @@ import type { List } from '../../../core/model/sheet';
 import { withLocalTimes } from '../../../text/localTime';
 
 export const MAX_DIALOG_LINES = 4;
+/** A dialog may be this long to show all that would be lost. */
+export const MAX_LOSS_LINES = 14;
 /** Measured in VS Code's narrowest dialog, with a wide font. The message is bold. */
 const LINE_CHARS = { message: 50, detail: 58 };
 const READ_ON = 'Select Details to read the rest and to continue.';
@@ -56,13 +58,14 @@ export function fitDialog(
   message: string,
   mustRead: List<string>,
   more?: List<string>,
+  maxLines = MAX_DIALOG_LINES,
 ): DialogText {
   const lines = applicableEntries(mustRead);
   const whole = lines.join('\n');
   const dialog = { message, more: applicableEntries(more).join('\n\n') || undefined };
-  if (dialogLines(message, whole) <= MAX_DIALOG_LINES) return { ...dialog, detail: whole };
+  if (dialogLines(message, whole) <= maxLines) return { ...dialog, detail: whole };
   const fitting = lines.filter(
-    (_, at) => dialogLines(message, ...lines.slice(0, at + 1), READ_ON) <= MAX_DIALOG_LINES,
+    (_, at) => dialogLines(message, ...lines.slice(0, at + 1), READ_ON) <= maxLines,
   );
   return { ...dialog, detail: [...fitting, READ_ON].join('\n'), unabridged: whole };
 }

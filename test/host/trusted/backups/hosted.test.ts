@@ -19,6 +19,7 @@ import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/r
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
+import type { Confirmation } from '../../../../src/vscode/ui/messages/dialog';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import type { Answers } from '../../../support/editor/hostServices';
 import {
@@ -544,6 +545,32 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       assert.equal(ran('remove').length, 1);
       assert.deepEqual(ui.told, []);
       await until('the list anew', () => ran('listHosted').length > 0);
+    });
+
+    it('show all warnings at once, with the button that deletes', async () => {
+      const titles = [
+        'There is no other copy of this backup',
+        'This is the last backup of production that can be restored',
+      ];
+      fakes.planHostedRemove = () => ({
+        backup: newest,
+        items: titles.map((title) => ({ severity: 'warning', code: 'x.y', title })),
+      });
+      const shown: Confirmation[] = [];
+      services.ui = {
+        ...scriptedUi({}),
+        confirm: async (dialog) => {
+          shown.push(dialog);
+          return false;
+        },
+      };
+      const argument = { entry: entry(), backup: platformBackup(newest) };
+      await vscode.commands.executeCommand(commands.deleteBackup, argument);
+      assert.match(
+        shown[0]?.detail ?? '',
+        /permanently\.\n.*no other copy.*\n.*can be restored\.$/,
+      );
+      assert.equal(shown[0]?.unabridged, undefined);
     });
 
     it('are kept without a confirmation, or if the platform blocks the deletion', async () => {
