@@ -1,14 +1,14 @@
-import { toErrorInfo } from '../../core/errors';
-import { choicesByPath, unseenOverwrites } from '../../core/operations/undo/selection';
+import { toErrorInfo, type ErrorInfo } from '../../core/errors';
 import { changeResultsOf, revertOfUndo } from '../../core/operations/undo/undoResult';
-import type { UndoPlan } from '../../core/model/plan';
-import { withConflictPolicy } from '../../core/model/restoreChoices';
+import type { UndoResult } from '../../core/operations/undo/undoResult';
+import type { UndoChoices, UndoPlan } from '../../core/model/plan';
+import { confirmAndUndo, type UndoDialog } from '../../flows/undo/confirmAndUndo';
+import { planEdited } from '../../flows/undo/planEdited';
 import { commands } from '../../ids';
 import type { UndoTarget } from '../../runtime/calls/undoOperations';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { undoneMessage } from '../../sheets/undo';
-import { truncatedListText } from '../../text/figures';
 import { isSafetyBackupEnabled } from '../settings';
 import type { Replan } from './planSession';
 import type { Services } from '../services';
@@ -30,68 +30,62 @@ interface ShownUndo extends PlanPage<UndoPlan> {
   abort: AbortController;
 }
 
-/** Plans edited choices. A conflict is overwritten only in the version that the page has shown. */
 export function undoReplanner(
   services: Services,
   entry: ClusterEntry,
   target: UndoTarget,
 ): Replan<UndoPlan> {
-  return async ({ choices, known }, signal) => {
-    const safetyBackup = isSafetyBackupEnabled();
-    let wanted = choices;
-    let listed = known;
-    for (;;) {
-      const params = { ...target, safetyBackup, choices: choicesByPath(listed, wanted) };
-      listed = await services.machines.of(entry).call('planUndo', params, { signal });
-      const unseen = unseenOverwrites(known, listed);
-      if (unseen.length === 0 || signal.aborted) return listed;
-      void services.ui.warn(
-        `${truncatedListText(unseen, 3)} ${unseen.length === 1 ? 'was' : 'were'} changed again just now, so select the checkbox again to overwrite.`,
-      );
-      wanted = unseen.reduce((rest, id) => withConflictPolicy(rest, id, undefined), listed.choices);
-    }
+  const dialog = { note: (text: string) => void services.ui.warn(text) };
+  return (edited, signal) => {
+    const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
+    const plan = (choices: UndoChoices) =>
+      services.machines.of(entry).call('planUndo', { ...params, choices }, { signal });
+    return planEdited(plan, dialog, edited, signal);
   };
 }
 
-/** Asks for confirmation, carries out exactly the plan that was shown, and reports the result. */
-export async function confirmAndUndo(services: Services, shown: ShownUndo): Promise<void> {
+/** Waits for the user to start the plan of a page, and shows the result there. */
+export async function runUndo(services: Services, shown: ShownUndo): Promise<void> {
   const { entry, target, page, abort } = shown;
-  const plan = await untilAnswered(page, async () => {
-    const started = await page.waitForConfirmation();
-    if (started !== undefined) await confirmPlan(services, page);
-    return started?.plan;
-  });
-  if (plan === undefined) return;
-  try {
-    const title = `Undo changes in ${plan.cluster}`;
-    const params = { ...target, plan, handOverCopying: () => Promise.resolve() };
-    const result = await runOperation(services, entry, title, 'undo', params, abort);
-    const { error, safetyBackup, dataBackup } = result;
-    const revert = revertOfUndo(result);
-    const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };
-    page.setOutcome({
-      ...outcome,
-      changes: changeResultsOf(result),
-      safetyBackup,
-      dataBackup,
-      revert,
-    });
-    if (error) logFailure(services, error, commands.undoChanges);
-    const { level, text } = undoneMessage(plan, result, entry);
-    void notify(services, shown, level, text, revert);
-    if (safetyBackup !== undefined) copySafetyBackup(services, entry);
-  } catch (error) {
-    const info = toErrorInfo(error);
-    if (info.category === 'cancelled') {
-      page.setOutcome({ ...failureOutcome(info), next: afterCancelText(plan) });
-      void notify(services, shown, 'warn', incompleteText(plan, info, entry), undefined);
-    } else {
-      page.setOutcome(failureOutcome(info));
-      void showCommandError(services, commands.undoChanges, info);
-    }
-  } finally {
-    services.missing.forget(entry);
-    void services.store.refreshHealth(entry);
+  const operations = {
+    undo(plan: UndoPlan) {
+      const params = { ...target, plan, handOverCopying: () => Promise.resolve() };
+      const title = `Undo changes in ${plan.cluster}`;
+      return runOperation(services, entry, title, 'undo', params, abort);
+    },
+    copySafetyBackup: () => copySafetyBackup(services, entry),
+  };
+  const dialog: UndoDialog = {
+    review: async () => (await page.waitForConfirmation())?.plan,
+    confirm: () => confirmPlan(services, page),
+    showResult: (plan, result) => showResult(services, shown, plan, result),
+  };
+  const end = await untilAnswered(page, () => confirmAndUndo(operations, dialog));
+  if (end === undefined) return;
+  if ('error' in end) showFailure(services, shown, end.plan, toErrorInfo(end.error));
+  services.missing.forget(entry);
+  void services.store.refreshHealth(entry);
+}
+
+function showResult(services: Services, shown: ShownUndo, plan: UndoPlan, result: UndoResult) {
+  const { error, safetyBackup, dataBackup } = result;
+  const revert = revertOfUndo(result);
+  const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };
+  const changes = changeResultsOf(result);
+  shown.page.setOutcome({ ...outcome, changes, safetyBackup, dataBackup, revert });
+  if (error) logFailure(services, error, commands.undoChanges);
+  const { level, text } = undoneMessage(plan, result, shown.entry);
+  void notify(services, shown, level, text, revert);
+}
+
+function showFailure(services: Services, shown: ShownUndo, plan: UndoPlan, error: ErrorInfo) {
+  const { entry, page } = shown;
+  if (error.category === 'cancelled') {
+    page.setOutcome({ ...failureOutcome(error), next: afterCancelText(plan) });
+    void notify(services, shown, 'warn', incompleteText(plan, error, entry), undefined);
+  } else {
+    page.setOutcome(failureOutcome(error));
+    void showCommandError(services, commands.undoChanges, error);
   }
 }
 

@@ -21,7 +21,7 @@ import { backupName, hasFile } from '../tree/backupItem';
 import { backupPicks, chooseCluster } from '../commands/choose';
 import { compareBackupObjectWithLive } from '../documents/compareObject';
 import { openPlanObject } from './planObjects';
-import { confirmAndUndo, undoReplanner } from './runUndo';
+import { runUndo, undoReplanner } from './runUndo';
 import { filterOf } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -171,6 +171,6 @@ function openUndoPage(
       );
     },
   });
-  inBackground(() => confirmAndUndo(services, { entry, target, page, planRevert, abort }));
+  inBackground(() => runUndo(services, { entry, target, page, planRevert, abort }));
   return page;
 }

@@ -134,9 +134,9 @@ async function restore(cli: Cli, typed: string, options: Options & GlobalOptions
   const decryption = await resolveSourceDecryption(cli, source, options);
   const revert = options.goBack ? await recordedRevert(cli, source, decryption) : undefined;
   if (revert?.paths) {
-    const { confirmAndUndo } = await import('../undo/undo');
+    const { runUndo } = await import('../undo/undo');
     const all = { ...options, only: revert.paths };
-    await confirmAndUndo(cli, [text, NOW], all, { decryption });
+    await runUndo(cli, [text, NOW], all, { decryption });
     return;
   }
   const choices = { ...revert?.choices, ...toRestoreChoices(options) };

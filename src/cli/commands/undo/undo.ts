@@ -4,12 +4,11 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
-import { assertNotBlocked } from '../../../core/operations/planGuards';
-import { NOW, changeResultsOf } from '../../../core/operations/undo/undoResult';
-import type { UndoChange, UndoPlan } from '../../../core/model/plan';
+import { NOW } from '../../../core/operations/undo/undoResult';
+import type { UndoPlan } from '../../../core/model/plan';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { chosenWith } from '../../../core/model/restoreChoices';
-import { revertCommand, undoResultNotice } from '../../../sheets/undo';
+import { confirmAndUndo, type UndoDialog } from '../../../flows/undo/confirmAndUndo';
 import type { Cli, GlobalOptions, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -26,15 +25,13 @@ import { collectPairs, collectValues } from '../../options/restoreChoices';
 import { conflictOption } from '../../options/conflictOption';
 import { toUndoChoices, undoDecisions, withKnownPaths, withUsualSpellings } from './undoChoices';
 import type { UndoOptions } from './undoChoices';
-import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import type { Decisions } from '../../terminal/blockedPlan';
-import { noteHowToRun } from '../../terminal/commandLine';
 import { askPlanDecisions } from '../../terminal/planDecisions';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm } from '../../terminal/prompt';
-import { assertNoneChosen, confirmPlan } from '../confirmPlan';
+import { confirmPlan } from '../confirmPlan';
 import { planForms } from '../../../sheets/printedPlan';
-import { resultForms } from '../../../sheets/printedResult';
+import { endWithPlan, printUndoResult } from './printUndo';
 import { BackupArgument } from '../../options/atOption';
 import { programCall, serverOption } from '../../terminal/programCall';
 
@@ -82,19 +79,19 @@ export function undoCommand(program: Command, withCli: WithCli): void {
     .option('--no-safety-backup', "make no safety backups; the undo then can't be undone");
   withDecryptionOptions(command).action(
     withCli<Options>((cli, [from = '', to = ''], options) =>
-      confirmAndUndo(cli, [from, to], { ...command.optsWithGlobals<GlobalOptions>(), ...options }),
+      runUndo(cli, [from, to], { ...command.optsWithGlobals<GlobalOptions>(), ...options }),
     ),
   );
 }
 
 /** @param goingBack set if the paths are recorded in a safety backup, which is open already. Some may no longer differ. */
-export async function confirmAndUndo(
+export async function runUndo(
   cli: Cli,
   texts: [string, string],
   options: Options & GlobalOptions,
   goingBack?: { decryption: DecryptionSecrets },
 ): Promise<void> {
-  const { out, context, services } = cli;
+  const { context } = cli;
   const { dryRun, yes, safetyBackup } = options;
   if (!dryRun) assertCanConfirm(cli, yes, 'An undo');
   const [first, second] = await resolveSides(cli, texts);
@@ -114,59 +111,45 @@ export async function confirmAndUndo(
     const choices = toUndoChoices(paths, decisions);
     return operations.planUndo({ ...target, choices, safetyBackup }, context);
   };
-  const typed = goingBack ? options : withUsualSpellings(options);
-  let plan = await planWith(typed, undoDecisions(typed));
-  const known = goingBack ? typed : await withKnownPaths(typed, plan);
-  const decided = undoDecisions(known);
-  if (!isDeepStrictEqual(toUndoChoices(known), toUndoChoices(typed)))
-    plan = await planWith(known, decided);
-  if (!dryRun && !yes)
-    plan = await askPlanDecisions(cli, plan, decided, (all) => planWith(known, all));
-  out.fitted(planForms(plan), services.clock.now());
-  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) =>
-    source ? sourceDocument(source) : { name: NOW, live: true },
-  );
-  if (dryRun || !plan.possible) {
-    out.document({ from, to, plan: planDocument(plan), undone: false });
-    withAcceptingCommand(cli.argvWithIds ?? cli.argv, plan, decided, () => {
-      assertNotBlocked(plan);
-      assertNoneChosen(
-        plan,
-        plan.possible ? ['cannot'] : ['cannot', 'conflict'],
-        'The plan shows the reason for each. Choose objects with --only or --except.',
-      );
-    });
-    if (plan.possible) noteHowToRun(cli, 'undo');
-    return;
-  }
-  await confirmPlan(cli, plan, yes);
-  const result = await operations.undo({ ...target, plan }, context);
-  const { error, revert, ...rest } = result;
-  const repeated = repeatedOptions(cli, options);
-  const command = revert && {
-    revert: { ...revert, command: revertCommand(plan, revert, repeated) },
+  const sidesOf = ({ swapped }: UndoPlan) => {
+    const [from, to] = (swapped ? [second, first] : [first, second]).map((source) =>
+      source ? sourceDocument(source) : { name: NOW, live: true },
+    );
+    return { from, to };
   };
-  out.document({
-    from,
-    to,
-    plan: planDocument(plan),
-    undone: error === undefined,
-    ...rest,
-    ...command,
-  });
-  out.text('\n');
-  const changes = changeResultsOf(result);
-  const forms = resultForms(plan, { changes }, undoResultNotice(plan, result, repeated));
-  // After a stop, only the list shows which objects were written.
-  if (error === undefined) out.fitted(forms);
-  else out.sheet(forms.complete());
-  const id = revert?.to ?? result.safetyBackup;
-  if (id !== undefined && error?.category !== 'cancelled')
-    await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
+  const dialog: UndoDialog = {
+    async review() {
+      const typed = goingBack ? options : withUsualSpellings(options);
+      let plan = await planWith(typed, undoDecisions(typed));
+      const known = goingBack ? typed : await withKnownPaths(typed, plan);
+      const decided = undoDecisions(known);
+      if (!isDeepStrictEqual(toUndoChoices(known), toUndoChoices(typed)))
+        plan = await planWith(known, decided);
+      if (!dryRun && !yes)
+        plan = await askPlanDecisions(cli, plan, decided, (all) => planWith(known, all));
+      cli.out.fitted(planForms(plan), cli.services.clock.now());
+      if (!dryRun && plan.possible) return plan;
+      endWithPlan(cli, sidesOf(plan), plan, decided);
+      return undefined;
+    },
+    confirm: (plan) => confirmPlan(cli, plan, yes),
+    showResult: (plan, result) =>
+      printUndoResult(cli, sidesOf(plan), plan, result, repeatedOptions(cli, options)),
+  };
+  const undo = (plan: UndoPlan) => operations.undo({ ...target, plan }, context);
+  const copySafetyBackup = async (id: string) => {
+    // After Ctrl-C, the error of the undo says what was written.
+    if (!context.signal.aborted)
+      await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
+  };
+  const end = await confirmAndUndo({ undo, copySafetyBackup }, dialog);
+  if (end === undefined) return;
+  if ('error' in end) throw end.error;
+  const { error, outcomes } = end.result;
   if (error !== undefined) throw fromErrorInfo(error);
   const isPartial =
-    chosenWith(plan, 'cannot', 'conflict').length > 0 ||
-    result.outcomes.some((one) => one.result === 'conflict');
+    chosenWith(end.plan, 'cannot', 'conflict').length > 0 ||
+    outcomes.some(({ result }) => result === 'conflict');
   if (isPartial) cli.outcome.exit = EXIT.incomplete;
 }
 
@@ -218,21 +201,6 @@ async function commonClusterName(cli: Cli, sources: readonly ResolvedSource[]): 
       'The cluster to change is not known: not every argument is a backup of the same configured cluster.',
     next: 'Add --to with the name of the cluster.',
   });
-}
-
-/** Returns a plan with its released members. JSON leaves out those that are undefined. */
-function planDocument({ requested, changes, ...plan }: UndoPlan): object {
-  return { ...plan, source: undefined, choices: requested, changes: changes.map(changeDocument) };
-}
-
-/** The released values of a change's `code`. A cluster type's own code is printed as `blocker`. */
-const UNDO_CODES = ['otherKind', 'notCovered', 'refused'];
-
-function changeDocument(change: UndoChange): object {
-  const { code, action } = change;
-  const released = { ...change, id: undefined, name: undefined, destructive: undefined };
-  if (code === undefined || UNDO_CODES.includes(code)) return released;
-  return { ...released, code: action === 'cannot' ? 'refused' : undefined, blocker: code };
 }
 
 /** The options that the command for undoing this undo needs too. It may be run in another folder. */
