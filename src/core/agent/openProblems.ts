@@ -10,9 +10,6 @@ import { defined } from '../util/defined';
 /** An event without its cluster and time. */
 export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
 
-/** Begins the list of the problems that remain. */
-export const STILL_OPEN_WORDS = 'Still open:';
-
 /** How a `recovered` notification names the problems that remain, by their event. */
 const STILL_OPEN: Readonly<Record<string, (items: readonly string[]) => string | undefined>> = {
   failed: () => 'backups fail',
@@ -194,10 +191,10 @@ export class OpenProblems {
       .flatMap(([key, { kind, items }]) =>
         key === 'blocked' ? 'the agent has a problem' : (STILL_OPEN[kind]?.(items) ?? []),
       );
-    const still =
-      remaining.length === 0 ? '' : ` ${STILL_OPEN_WORDS} ${[...new Set(remaining)].join(', ')}.`;
     const solves = [...new Set(solved.flatMap((key) => this.get(key)?.kind ?? []))];
-    return { kind: 'recovered', text: text + still, solves };
+    if (remaining.length === 0) return { kind: 'recovered', text, solves };
+    const still = `Still open: ${[...new Set(remaining)].join(', ')}.`;
+    return { kind: 'recovered', text: `${text} ${still}`, solves, hasOpenProblems: true };
   }
 }
 

@@ -157,6 +157,8 @@ export interface AgentEvent {
   verdict?: VerdictReport;
   /** Set in `recovered`: the events that had reported the solved problems. */
   solves?: readonly string[];
+  /** Set in `recovered` if other problems remain. It is not sent itself. */
+  hasOpenProblems?: boolean;
   /** Set if a problem is reported again: when it began, in ISO 8601. */
   since?: string;
   /** Decides who gets the notification of a problem. It is not sent itself. */

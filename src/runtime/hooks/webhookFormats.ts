@@ -1,4 +1,3 @@
-import { STILL_OPEN_WORDS } from '../../core/agent/openProblems';
 import type { AgentEvent } from '../../core/agent/ports';
 import { withoutRepeatedError } from '../../core/agent/verdictTracker';
 import { verdictHeadline } from '../../core/verdict/verdictReport';
@@ -75,10 +74,10 @@ const TITLES: Readonly<Record<EventKind, string>> = {
   recovered: 'problem solved',
 };
 
-function titleOf({ kind, schedule, since, text, verdict }: AgentEvent): string {
+function titleOf({ kind, schedule, since, verdict, hasOpenProblems }: AgentEvent): string {
   const isAtRisk = verdict !== undefined && verdict.state !== 'restorable';
   // The newest subject in an inbox must not read as if all were well.
-  if (kind === 'recovered' && (isAtRisk || text.includes(STILL_OPEN_WORDS)))
+  if (kind === 'recovered' && (isAtRisk || hasOpenProblems))
     return `${TITLES.recovered}, but another remains`;
   const title =
     kind === 'failed' && schedule === undefined ? 'the agent has a problem' : TITLES[kind];

@@ -70,6 +70,7 @@ const EVENT_WITH_ALL_FIELDS: Required<AgentEvent> = {
   happened: '',
   verdict: { state: 'unknown', reasons: [] },
   solves: [],
+  hasOpenProblems: false,
   since: '',
   routing: { problem: '', except: [], isForNewRecipients: false },
   schedule: '',

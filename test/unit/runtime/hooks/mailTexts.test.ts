@@ -5,10 +5,10 @@ import { event } from '../unattended/fixtures';
 
 describe('The texts of a mail', () => {
   it('say in the subject if a problem remains after another was solved', () => {
-    const subjectOf = (text: string) =>
-      mailContent({ ...event(), kind: 'recovered', text }).subject;
-    assert.match(subjectOf('It works again.'), /: problem solved$/);
-    assert.match(subjectOf('It works again. Still open: copying fails.'), /another remains$/);
+    const subjectOf = (hasOpenProblems: boolean) =>
+      mailContent({ ...event(), kind: 'recovered', hasOpenProblems }).subject;
+    assert.match(subjectOf(false), /: problem solved$/);
+    assert.match(subjectOf(true), /another remains$/);
   });
 
   it('have the reason for a refused greeting once', () => {

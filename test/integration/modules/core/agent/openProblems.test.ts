@@ -325,6 +325,7 @@ describe('open problems', () => {
       }
       const [first, second] = world.notices.filter(({ kind }) => kind === 'recovered');
       assert.equal(first?.text.includes('Still open: a hook fails'), results.includes('done'));
+      assert.equal(first?.hasOpenProblems ?? false, results.includes('done'));
       assert.deepEqual(second?.solves, results.includes('done') ? ['hookFailed'] : undefined);
     });
   }
