@@ -26,6 +26,11 @@ describe('The page of a restore plan in a browser @repeatable', function () {
     assert.equal(await page.page.locator('tbody tr:not(.group)').count(), ROWS);
   };
 
+  it('says that a dry run has changed nothing', async () => {
+    await page.show({ plan: itemisedPlan(created(1)), dryRun: true });
+    assert.match(await page.page.getByRole('main').innerText(), /Dry run: nothing was changed\./);
+  });
+
   it('redraws only what has changed, among thousands of rows', async () => {
     await page.show({ plan: itemisedPlan(manyChanges(ROWS)) });
     const row = page.page.locator('[data-key="row:service/s1000"]');
