@@ -1,14 +1,17 @@
+import { stat } from 'node:fs/promises';
 import type { ClusterConfig } from '../core/config/parse';
 import { toErrorInfo } from '../core/errors';
-import { deletableStorages } from '../core/policy/prunedStorages';
 import type { PrunedStorage } from '../core/policy/prunedStorages';
 import { limitsManualBackups } from '../core/retention/manualRule';
+import { copyAndPrune } from '../flows/backup/afterBackup';
+import type { PrunableCluster, PruneDialog } from '../flows/backup/afterBackup';
 import type { PolicyLocation } from '../runtime/calls/policyOperations';
 import { secretsToFreeSpace } from '../runtime/storage/unusedData';
-import { itemsToDelete, pruneResultText, pruneSummary } from '../sheets/prune';
 import { utcTimeText } from '../text/terminal';
 import type { Cli } from './cli';
-import { resolveClusterSecrets, resolveDecryptionSecrets } from './secrets';
+import { loadConfiguration, requireCluster, type Configuration } from './configuration';
+import { copyNewBackups, type NewBackup } from './copyNewBackups';
+import { requireSystem, resolveClusterSecrets, resolveDecryptionSecrets } from './secrets';
 import { keepManualText } from '../sheets/retention';
 
 /** For a dry run. */
@@ -20,30 +23,57 @@ export function notePruneAfterBackup({ out }: Cli, { policy = {} }: ClusterConfi
     );
 }
 
-/** Applies `keepManual`. A failure is only a warning, because the backup was made. */
-export async function pruneAfterBackup(cli: Cli, cluster: ClusterConfig): Promise<void> {
-  const definition = await cli.services.system(cluster.system);
-  if (definition === undefined || !limitsManualBackups(cluster.policy)) return;
+export function copyAndPruneAfter(cli: Cli, newBackups: readonly NewBackup[]): Promise<void> {
+  const { out } = cli;
+  const dialog: PruneDialog = {
+    note: (text, tone) => (tone === 'warning' ? out.warn(text) : out.note(text)),
+    timeText: utcTimeText,
+  };
+  const warnOfFailure = (error: unknown) => {
+    const { message, next } = toErrorInfo(error);
+    out.warn(`The backup was made, but pruning did not finish: ${message} ${next}`);
+  };
+  return copyAndPrune(
+    {
+      copy: () => copyNewBackups(cli, newBackups),
+      currentCluster: (name) => currentCluster(cli, name),
+      reportingFailure: (prune) => prune().catch(warnOfFailure),
+    },
+    dialog,
+    newBackups.map(({ config }) => config),
+  );
+}
+
+async function currentConfiguration(cli: Cli): Promise<Configuration> {
+  const first = await cli.configuration();
+  // A pipe can be read only once.
+  const stats = await stat(first.file).catch(() => undefined);
+  if (!stats?.isFile()) return first;
+  return loadConfiguration(cli.services, cli.terminal, first.file, cli.context.log);
+}
+
+async function currentCluster(cli: Cli, name: string): Promise<PrunableCluster> {
+  const { context } = cli;
+  const config = requireCluster(await currentConfiguration(cli), name);
   const operations = await cli.operations();
-  try {
-    for (const storage of deletableStorages(definition, cluster.policy)) {
+  return {
+    config,
+    definition: await requireSystem(cli, config),
+    async open(storage) {
       const target = {
-        ...(await resolvePruneTarget(cli, cluster, storage)),
+        ...(await resolvePruneTarget(cli, config, storage)),
         policy: storage.policy,
       };
-      const plan = await operations.planPrune(target, cli.context);
-      if (plan.stopped) cli.out.warn(pruneSummary(plan, utcTimeText));
-      if (itemsToDelete(plan).length === 0) continue;
-      const secrets = await secretsToFreeSpace(cluster, () =>
-        resolveDecryptionSecrets(cli, cluster),
-      );
-      const result = await operations.prune({ ...target, ...secrets, plan }, cli.context);
-      cli.out.note(pruneResultText(cluster.name, result));
-    }
-  } catch (error) {
-    const { message, next } = toErrorInfo(error);
-    cli.out.warn(`The backup was made, but pruning did not finish: ${message} ${next}`);
-  }
+      return {
+        plan: () => operations.planPrune(target, context),
+        async prune(plan) {
+          const lookUp = () => resolveDecryptionSecrets(cli, config);
+          const secrets = await secretsToFreeSpace(config, lookUp);
+          return operations.prune({ ...target, ...secrets, plan }, context);
+        },
+      };
+    },
+  };
 }
 
 /** Secrets are only resolved for backups on a platform. */

@@ -55,11 +55,21 @@ export function withAcceptingCommand(
   try {
     check();
   } catch (error) {
-    const isRefusal = hasCode(error, /^(core\.notRestorable|cli\.backupBlocked)$/);
-    const text = isRefusal ? acceptingCommands(argv, plan, decided) : undefined;
-    if (text === undefined) throw error;
-    throw rewordError(error, (info) => ({ next: [...adviceOf(info), { text: `\n${text}` }] }));
+    throw withAcceptingAdvice(error, argv, plan, decided);
   }
+}
+
+/** Like `withAcceptingCommand`, for the error of a check. */
+export function withAcceptingAdvice(
+  error: unknown,
+  argv: readonly string[],
+  plan: DecidablePlan,
+  decided: Decisions,
+): unknown {
+  const isRefusal = hasCode(error, /^(core\.notRestorable|cli\.backupBlocked)$/);
+  const text = isRefusal ? acceptingCommands(argv, plan, decided) : undefined;
+  if (text === undefined) return error;
+  return rewordError(error, (info) => ({ next: [...adviceOf(info), { text: `\n${text}` }] }));
 }
 
 function acceptingCommands(

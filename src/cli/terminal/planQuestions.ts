@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../core/model/plan';
-import { firstOpenQuestion } from '../../core/backups/backupQuestions';
+import { firstOpenQuestion, type OpenQuestion } from '../../core/backups/backupQuestions';
 import type { Cli } from '../cli';
 import { planNotices } from '../../sheets/planLines';
 import { proposalsOf } from './blockedPlan';
@@ -30,21 +30,27 @@ export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>
       firstOpenQuestion(asking, answers) ??
       proposals.find(({ question }) => !(question.answer in answers));
     if (unanswered === undefined) break;
-    const { title, options = [], value, answer } = unanswered.question;
-    const optionLines = options.map((option) => `  ${option.value}: ${option.label}\n`).join('');
-    const proposed = value ?? options[0]?.value;
-    const example = proposed === undefined ? '' : ` (e.g. ${proposed})`;
-    cli.out.clearProgress();
-    cli.out.note(
-      `\n${cli.out.sheetText({ notices: planNotices([unanswered.line]) })}${optionLines}`.trimEnd(),
-    );
-    const text = await promptLine(cli.terminal, `${title}${example}, or press Enter to skip: `, {
-      hidden: false,
-      signal: cli.context.signal,
-    });
-    if (!text?.trim()) break;
-    answers = { ...answers, [answer]: text.trim() };
+    const text = await askPlanQuestion(cli, unanswered);
+    if (text === undefined) break;
+    answers = { ...answers, [unanswered.question.answer]: text };
     plan = await replan(answers);
   }
   return { plan, answers };
+}
+
+/** Returns undefined if the user skips the question. */
+export async function askPlanQuestion(
+  cli: Cli,
+  { line, question: { title, options = [], value } }: OpenQuestion,
+): Promise<string | undefined> {
+  const optionLines = options.map((option) => `  ${option.value}: ${option.label}\n`).join('');
+  const proposed = value ?? options[0]?.value;
+  const example = proposed === undefined ? '' : ` (e.g. ${proposed})`;
+  cli.out.clearProgress();
+  cli.out.note(`\n${cli.out.sheetText({ notices: planNotices([line]) })}${optionLines}`.trimEnd());
+  const text = await promptLine(cli.terminal, `${title}${example}, or press Enter to skip: `, {
+    hidden: false,
+    signal: cli.context.signal,
+  });
+  return text?.trim() || undefined;
 }

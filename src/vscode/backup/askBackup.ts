@@ -1,24 +1,21 @@
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
-import {
-  needsBackupPlan,
-  backupQuestions,
-  firstOpenQuestion,
-  withBackupAnswer,
-} from '../../core/backups/backupQuestions';
+import { backupQuestions, withBackupAnswer } from '../../core/backups/backupQuestions';
 import type { OpenQuestion } from '../../core/backups/backupQuestions';
 import { defined } from '../../core/util/defined';
 import { labelProblem } from '../../core/model/model';
 import type { BackupChoices } from '../../core/model/model';
 import type { PlanLine, PlanQuestion } from '../../core/model/plan';
 import { isHostedMode, impliedMode } from '../../core/backups/hostedPolicy';
-import type { BackupModeInfo, BackupPlan } from '../../core/ports';
-import {
-  BACK_UP,
-  backupWarningDialog,
-  backupBlockedText,
-  planLineText,
-  hasWarnings,
-} from './backupPlanText';
+import type { BackupModeInfo } from '../../core/ports';
+import { confirmBackup } from '../../flows/backup/confirmBackup';
+import type {
+  BackupPlanDialog,
+  BackupPlanner,
+  PlannedBackup,
+  PlanWith,
+} from '../../flows/backup/confirmBackup';
+import { cancel } from '../../flows/dialog';
+import { BACK_UP, backupWarningDialog, backupBlockedText, planLineText } from './backupPlanText';
 import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
 import { withProgress } from '../ui/progress';
@@ -55,85 +52,105 @@ interface SettingPick extends PickItem {
 }
 
 /**
- * Shows a quick pick with the backup's settings: Enter starts the backup, and selecting a setting changes it. If the
- * system plans its backups, the plan is refreshed after each change.
+ * Plans a backup, and asks about it.
  *
- * @param quick skips the quick pick, and shows only warnings and required questions
- * @returns undefined if the user cancels
- * @throws `editor.backupBlocked`
+ * @param quick skips the settings, and shows only warnings and required questions
+ * @throws `editor.backupBlocked`, `core.cancelled`
  */
 export async function askBackup(
   services: Services,
   request: BackupRequest,
   companion: string | undefined,
   { quick = false } = {},
-): Promise<ConfirmedBackup | undefined> {
-  const { ui, store, log, machines } = services;
+): Promise<ConfirmedBackup> {
+  const { store, machines } = services;
   const { entry, modes } = request;
-  const { capabilities } = entry.definition;
-  const defaultMode = impliedMode(entry.definition, entry.config.policy?.mode) ?? modes[0]?.id;
-  let chosen: BackupChoices = { mode: defaultMode, ...request.choices };
-  const fixed = { parts: chosen.scope !== undefined, on: chosen.on !== undefined };
   let resolved: ResolvedCluster | undefined;
   const cluster = async () => (resolved ??= await store.resolve(entry, 'storedOrPrompt'));
-  const callPlanner = async (method: 'planBackup' | 'planUndecidedFolders') => {
-    const params = { ...chosen, cluster: await cluster() };
-    return withProgress(backupTitleOf(request, chosen.mode), ({ signal, report }) =>
-      machines.of(entry).call(method, params, { signal, progress: ({ phase }) => report(phase) }),
-    );
+  const planner: BackupPlanner = {
+    capabilities: entry.definition.capabilities,
+    async plan(method, chosen) {
+      const params = { ...chosen, cluster: await cluster() };
+      return withProgress(backupTitleOf(request, chosen.mode), ({ signal, report }) =>
+        machines.of(entry).call(method, params, { signal, progress: ({ phase }) => report(phase) }),
+      );
+    },
   };
-  const loadPlan = async (): Promise<BackupPlan> =>
-    needsBackupPlan(capabilities, chosen.mode) ? callPlanner('planBackup') : { items: [] };
+  const dialog = planDialog(services, request, companion, quick);
+  const mode = impliedMode(entry.definition, entry.config.policy?.mode) ?? modes[0]?.id;
+  const confirmed = await confirmBackup(planner, dialog, { mode, ...request.choices });
+  const { plan, consent: button = BACK_UP } = confirmed;
+  const choices = defined(confirmed.choices);
+  const title = backupTitleOf(request, choices.mode);
+  if (button === FIX_BUTTONS.chooseFolders.title) {
+    const decided =
+      (await chooseUndecidedFolders(services, entry, `${title}: Folders`)) ?? cancel();
+    return askBackup(services, { ...request, entry: decided, choices }, companion, { quick: true });
+  }
+  const withCompanion = button !== BACK_UP;
+  return { ...request, choices, cluster: await cluster(), title, items: plan.items, withCompanion };
+}
 
-  let plan = await loadPlan();
-  while (!quick) {
-    const title = backupTitleOf(request, chosen.mode);
-    const questions = backupQuestions(capabilities, chosen, plan, { modes, fixed });
-    const picked = await ui.pick(settingPicks(questions, isExport(entry, chosen.mode)), {
+/** The consent is the title of a button. */
+function planDialog(
+  services: Services,
+  request: BackupRequest,
+  companion: string | undefined,
+  quick: boolean,
+): BackupPlanDialog<string> {
+  const { ui, log } = services;
+  const { config, definition } = request.entry;
+  const confirm = async ({ choices, plan }: PlannedBackup) => {
+    const title = backupTitleOf(request, choices.mode);
+    const undecidedCode = definition.capabilities.folders?.planCode;
+    const decision = backupWarningDialog(title, plan.items, companion, undecidedCode);
+    return (await ui.decide(decision)) ?? cancel();
+  };
+  return {
+    canAsk: true,
+    review: async (first, planWith) =>
+      quick ? first : askSettings(services, request, first, planWith),
+    answer: async (open, { choices }) =>
+      (await askOpenQuestion(services, backupTitleOf(request, choices.mode), open)) ?? cancel(),
+    show({ plan }) {
+      for (const line of plan.items) log.info(`${config.name}: ${planLineText(line)}`);
+    },
+    blockedError: ({ plan }) =>
+      editorErrors.backupBlocked({ message: backupBlockedText(config.name, plan.items) }),
+    confirmLosses: confirm,
+    confirmWarnings: confirm,
+  };
+}
+
+/** Shows a quick pick with the backup's settings: Enter starts the backup, and selecting a setting changes it. */
+async function askSettings(
+  { ui }: Services,
+  request: BackupRequest,
+  first: PlannedBackup,
+  planWith: PlanWith,
+): Promise<PlannedBackup> {
+  const { entry, modes } = request;
+  const { capabilities } = entry.definition;
+  const fixed = { parts: first.choices.scope !== undefined, on: first.choices.on !== undefined };
+  let planned = first;
+  for (;;) {
+    const { choices, plan } = planned;
+    const title = backupTitleOf(request, choices.mode);
+    const questions = backupQuestions(capabilities, choices, plan, { modes, fixed });
+    const picked = await ui.pick(settingPicks(questions, isExport(entry, choices.mode)), {
       title,
       placeHolder: 'Press Enter to start, or select a setting to change',
     });
-    if (picked === undefined) return undefined;
-    if (picked.question === undefined) break;
-    const { question } = picked;
+    const { question } = picked ?? cancel();
+    if (question === undefined) return planned;
+    const isLabel = question.answer === 'label';
     const answer = await askQuestion(ui, title, question, (text) =>
-      question.answer === 'label' ? labelProblem(text, entry.definition) : undefined,
+      isLabel ? labelProblem(text, entry.definition) : undefined,
     );
     if (answer === undefined || answer === question.value) continue;
-    chosen = withBackupAnswer(capabilities, chosen, question.answer, answer);
-    if (question.answer !== 'label') plan = await loadPlan();
+    const changed = withBackupAnswer(capabilities, choices, question.answer, answer);
+    planned = isLabel ? { choices: changed, plan } : await planWith(changed);
   }
-
-  const title = backupTitleOf(request, chosen.mode);
-  for (;;) {
-    const open = firstOpenQuestion(plan.items, chosen.answers ?? {});
-    if (open === undefined) break;
-    const answer = await askOpenQuestion(services, title, open);
-    if (answer === undefined) return undefined;
-    chosen.answers = { ...chosen.answers, [open.question.answer]: answer };
-    plan = await loadPlan();
-  }
-  if (capabilities.folders !== undefined && !needsBackupPlan(capabilities, chosen.mode)) {
-    plan = await callPlanner('planUndecidedFolders');
-  }
-  const { items } = plan;
-  const blocked = backupBlockedText(entry.config.name, items);
-  if (blocked !== undefined) throw editorErrors.backupBlocked({ message: blocked });
-  for (const line of items) log.info(`${entry.config.name}: ${planLineText(line)}`);
-  // Use the server that the plan showed to the user.
-  const finalQuestions = backupQuestions(capabilities, chosen, plan, { modes, fixed });
-  const on = chosen.on ?? finalQuestions.find(({ answer }) => answer === 'on')?.value;
-  const choices = defined({ ...chosen, on });
-  const confirmed = { ...request, choices, cluster: await cluster(), title, items };
-  if (!hasWarnings(items)) return { ...confirmed, withCompanion: false };
-  const dialog = backupWarningDialog(title, items, companion, capabilities.folders?.planCode);
-  const decision = await ui.decide(dialog);
-  if (decision === undefined) return undefined;
-  if (decision !== FIX_BUTTONS.chooseFolders.title)
-    return { ...confirmed, withCompanion: decision !== BACK_UP };
-  const decided = await chooseUndecidedFolders(services, entry, `${title}: Folders`);
-  if (decided === undefined) return undefined;
-  return askBackup(services, { ...request, entry: decided, choices }, companion, { quick: true });
 }
 
 function settingPicks(questions: readonly PlanQuestion[], isOnlyExport: boolean): SettingPick[] {

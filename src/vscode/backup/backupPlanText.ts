@@ -10,10 +10,9 @@ import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 /** The button that starts the backup without its companion. */
 export const BACK_UP = 'Back Up';
 
-/** Joins the blockers of a backup into one message. Returns undefined if there are none. */
-export function backupBlockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
+/** Joins the blockers of a backup into one message. */
+export function backupBlockedText(cluster: string, items: readonly PlanLine[]): string {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
-  if (blockers.length === 0) return undefined;
   return `Cluster "${cluster}" can't be backed up now: ${blockers.map(planLineText).join(' ')}`;
 }
 
@@ -52,10 +51,6 @@ export function backupWarningDialog(
       companion,
     ]),
   };
-}
-
-export function hasWarnings(items: readonly PlanLine[]): boolean {
-  return items.some(({ severity }) => severity === 'warning');
 }
 
 /** Returns the progress text to show until the first data arrives. The log has the whole plan. */

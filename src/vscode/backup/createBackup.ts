@@ -100,7 +100,7 @@ async function askAndRunBackup(
   const start = { ...request, entry };
   const companion = companionOf(entry);
   const asked = await askBackup(services, start, companion?.title, { quick });
-  const confirmed = asked && (await offerEncryption(services, asked));
+  const confirmed = await offerEncryption(services, asked);
   if (confirmed === undefined) return;
   if (companion === undefined) return runBackupWithRetry(services, confirmed);
   const askCompanion = () =>

@@ -1,4 +1,5 @@
-import { isHostedByDefault, isHostedMode } from '../../core/backups/hostedPolicy';
+import { isHostedMode } from '../../core/backups/hostedPolicy';
+import { exportsUnencrypted } from '../../flows/backup/makeBackup';
 import { turnOnEncryption } from '../encryption/encryptBackups';
 import type { Services } from '../services';
 import { fitDialog } from '../ui/messages/dialog';
@@ -7,7 +8,7 @@ import type { ConfirmedBackup } from './askBackup';
 const ENCRYPT = 'Encrypt…';
 
 /**
- * *Add Cluster…* does not ask for encryption if the platform stores the backups, so the first export does.
+ * Asks before a cluster's first export, if the setup has not asked.
  *
  * @returns undefined if the user cancels
  */
@@ -17,12 +18,9 @@ export async function offerEncryption(
 ): Promise<ConfirmedBackup | undefined> {
   const { ui, store } = services;
   const { definition, config, backups } = backup.entry;
-  const wasAsked =
-    !isHostedByDefault(definition) ||
-    definition.capabilities.exports !== undefined ||
-    backups.some(({ hosted }) => !hosted);
-  if (wasAsked || config.encryption !== 'none' || isHostedMode(backup.entry, backup.choices.mode))
-    return backup;
+  const isFirstExport =
+    !isHostedMode(backup.entry, backup.choices.mode) && backups.every(({ hosted }) => hosted);
+  if (!isFirstExport || !exportsUnencrypted(definition, config)) return backup;
   const decision = await ui.decide({
     ...fitDialog(`Encrypt the exports of ${config.name}?`, [
       'Without encryption, anyone with the file can read the databases, and secret variables are left out.',

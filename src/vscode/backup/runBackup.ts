@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { backupFolderErrorOf, withServer } from '../../runtime/cluster/clusterEntry';
 import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
-import type { BackupFile, HostedBackup, MadeBackup } from '../../core/model/model';
+import type { BackupFile, HostedBackup } from '../../core/model/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { inventoryReasons } from '../../core/protection/protection';
@@ -9,7 +9,12 @@ import { commands } from '../../ids';
 import { applicableEntries } from '../../core/model/sheet';
 import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
 import { askApproval } from '../secrets/approvals';
-import { initialProgressText, hasWarnings } from './backupPlanText';
+import { initialProgressText } from './backupPlanText';
+import { copyAndPrune } from '../../flows/backup/afterBackup';
+import { hasWarnings } from '../../flows/backup/confirmBackup';
+import { makeBackup, type ConfirmedChanges } from '../../flows/backup/makeBackup';
+import type { ConfirmQuestion } from '../../flows/dialog';
+import { editorDialog } from '../ui/editorDialog';
 import { notify, type CommandButton } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
 import { nextSetupStep } from '../ui/setupSteps';
@@ -19,21 +24,16 @@ import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../text/figures';
-import { toErrorInfo, coreErrors } from '../../core/errors';
+import { coreErrors } from '../../core/errors';
 import type { Ui } from '../ui/ui';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import { pruneAfterBackup } from '../policy/applyRetention';
+import { prunableCluster, pruneDialog } from '../policy/applyRetention';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 
 const OPEN = 'Open';
-const USE_AS_NEW = 'Use as New Passphrase';
 
 /** A backup that is ready to run. */
 export interface BackupRun extends ConfirmedBackup {
-  /** The user has confirmed a passphrase that does not open the newest backup. */
-  isNewPassphrase?: boolean;
-  /** The user has confirmed that the connection leads to another cluster. */
-  isNewCluster?: boolean;
   /** Offered when the backup is done. */
   companion?: { title: string; start: () => Promise<unknown> } | undefined;
 }
@@ -46,72 +46,60 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     on === undefined || run.subject !== entry.config.name ? run.title : `${run.title} on ${on}`;
   // A server's configuration is its user's own, and no workspace can change it.
   if (entry.server === undefined && !(await askApproval(services, cluster, scope))) return;
-  const start = performance.now();
-  const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
   const newBackupFolder = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
-  const params = {
-    ...choices,
-    cluster,
-    newBackupFolder,
-    newCluster: run.isNewCluster,
-    handOverCopying: () => Promise.resolve(),
-    knownPassphrase: run.isNewPassphrase === true,
-  };
-  const abort = new AbortController();
-  let made: MadeBackup;
-  try {
-    made = await runOperation(
-      services,
-      entry,
-      title,
-      'backup',
-      params,
-      abort,
-      initialProgressText(items),
-    );
-  } catch (error) {
-    const { code, message } = toErrorInfo(error);
-    if (code === 'core.otherCluster') {
-      const isNewCluster = await services.ui.confirm({
-        message: `${entry.config.name} seems to lead to another cluster now.`,
-        detail:
-          'If that is a mistake, select Cancel and correct the connection.\nOtherwise, the last backup of the previous cluster is pinned.',
-        more: message,
-        accept: 'Back Up New Cluster',
-      });
-      if (!isNewCluster) throw error;
-      await runBackup(services, { ...run, isNewCluster });
-      return;
+  let start = 0;
+  const backUp = async ({ newCluster, newPassphrase = false }: ConfirmedChanges) => {
+    start = performance.now();
+    const params = {
+      ...choices,
+      cluster,
+      newBackupFolder,
+      newCluster,
+      handOverCopying: () => Promise.resolve(),
+      knownPassphrase: newPassphrase,
+    };
+    const progress = initialProgressText(items);
+    try {
+      return await runOperation(services, entry, title, 'backup', params, undefined, progress);
+    } finally {
+      // The platform also lists backups that failed or are still running.
+      if (isHosted) void services.hosted.reload(entry);
+      void services.store.refreshHealth(entry);
     }
-    if (code !== 'config.otherPassphrase') throw error;
-    const answer = await services.ui.decide({
-      message: 'The passphrase does not open the newest encrypted backup.',
-      detail:
-        'If it is mistyped, select Cancel and correct it.\nExisting backups still need the previous passphrase.',
-      more: message,
-      buttons: [USE_AS_NEW],
-    });
-    if (answer !== USE_AS_NEW) throw error;
-    await runBackup(services, { ...run, isNewPassphrase: true });
-    return;
-  } finally {
-    // The platform also lists backups that failed or are still running.
-    if (isHosted) void services.hosted.reload(entry);
-    void services.store.refreshHealth(entry);
-  }
+  };
+  const dialog = editorDialog(services.ui, title);
+  const confirmByName = (question: ConfirmQuestion) => dialog.confirm(question);
+  const made = await makeBackup(backUp, { ...dialog, confirmByName }, entry.config.name);
+  const took = spanText((performance.now() - start) / 1000);
   void finishWalkthroughStep('backUp');
-  if (made.backup === undefined) {
-    notifyHostedBackupDone(services, run, made.hosted, took());
-    await pruneAfterBackup(services, entry);
-    return;
-  }
-  notifyBackupDone(services, run, made.backup, took());
-  // The backup is done, so copying runs in the background.
-  void runCommand(services, commands.copyBackups, async () =>
-    (await import('../copies/copyBackups')).copyNewBackup(services, entry),
+  if (made.backup === undefined) notifyHostedBackupDone(services, run, made.hosted, took);
+  else notifyBackupDone(services, run, made.backup, took);
+  const isCopied = made.backup !== undefined && (entry.config.policy?.copies ?? []).length > 0;
+  const finishing = finishBackup(services, entry, isCopied);
+  // The backup is done, so the command does not wait for a location.
+  if (!isCopied) await finishing;
+}
+
+/** Never rejects. */
+function finishBackup(services: Services, entry: ClusterEntry, isCopied: boolean): Promise<void> {
+  return copyAndPrune(
+    {
+      async copy() {
+        if (!isCopied) return;
+        await runCommand(services, commands.copyBackups, async () =>
+          (await import('../copies/copyBackups')).copyNewBackup(services, entry),
+        );
+      },
+      currentCluster() {
+        const current = services.store.entries.find(({ key }) => key === entry.key);
+        return Promise.resolve(current && prunableCluster(services, current));
+      },
+      reportingFailure: (prune) => runCommand(services, commands.pruneCluster, prune),
+    },
+    pruneDialog(services),
+    [entry.config],
   );
-  await pruneAfterBackup(services, entry);
 }
 
 function notifyBackupDone(

@@ -5,30 +5,28 @@ import { defined } from '../../../core/util/defined';
 import { shellWord } from '../../../text/escape';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model/model';
-import { backupBlockerError, assertValidLabel } from '../../../core/operations/backup/backup';
-import { noCopiesReason, impliedMode, isHostedByDefault } from '../../../core/backups/hostedPolicy';
-import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
-import { destructiveLines } from '../../../core/model/restoreChoices';
+import { assertValidLabel } from '../../../core/operations/backup/backup';
+import { noCopiesReason, impliedMode } from '../../../core/backups/hostedPolicy';
+import type { BackupModeInfo, SystemDefinition } from '../../../core/ports';
+import { confirmBackup, type BackupPlanner } from '../../../flows/backup/confirmBackup';
+import { exportsUnencrypted, makeBackup } from '../../../flows/backup/makeBackup';
+import type { ConfirmedChanges } from '../../../flows/backup/makeBackup';
 import { listText } from '../../../text/figures';
 import { collectScopes } from '../../options/paths';
-import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import { noteHowToRun } from '../../terminal/commandLine';
-import { askPlanQuestions } from '../../terminal/planQuestions';
-import { backupPlanSheet, planNotices } from '../../../sheets/planLines';
+import { backupDialog } from './backupDialog';
 import { printNewBackup } from './printNewBackup';
 import { collectPairs, assertAnswersMatchPlan, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, invalidConfigError } from '../../configuration';
 import { containerBackupFolderWarning } from '../../doctor/containerBackupFolder';
-import { cancelledAfterBackupsError, copyNewBackups } from '../../copyNewBackups';
+import { cancelledAfterBackupsError } from '../../copyNewBackups';
 import type { NewBackup } from '../../copyNewBackups';
-import { askingAboutNewCluster } from '../../terminal/confirmNewCluster';
-import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { gpgNotes } from '../../passphraseAdvice';
-import { resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
+import { requireSystem, resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
-import { notePruneAfterBackup, pruneAfterBackup } from '../../pruneAfterBackup';
+import { copyAndPruneAfter, notePruneAfterBackup } from '../../pruneAfterBackup';
 import { programCall } from '../../terminal/programCall';
 
 interface Options {
@@ -98,9 +96,7 @@ export async function backUp(cli: Cli, name: string | undefined, options: Option
   }
   if (options.all) return backUpAllClusters(cli, options);
   const made = await backUpCluster(cli, name ?? (await onlyCluster(cli)), options);
-  if (made === undefined) return;
-  await copyNewBackups(cli, [made]);
-  await pruneAfterBackup(cli, made.config);
+  if (made !== undefined) await copyAndPruneAfter(cli, [made]);
 }
 
 /** A cluster with an invalid configuration counts too, so that another one is never backed up in its place. */
@@ -153,8 +149,7 @@ async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
     }
   }
   cli.out.document({ results });
-  await copyNewBackups(cli, newBackups);
-  for (const { config } of newBackups) await pruneAfterBackup(cli, config);
+  await copyAndPruneAfter(cli, newBackups);
   if (failed.length === 0) return;
   throw cliErrors.someFailed({
     message: `These clusters were not backed up: ${listText(failed)}.`,
@@ -167,99 +162,76 @@ export async function backUpCluster(
   name: string,
   options: Options,
 ): Promise<NewBackup | undefined> {
-  const { label, on, answer, newBackupFolder, dryRun, yes } = options;
+  const { label, on, answer, newBackupFolder, newCluster, newPassphrase, dryRun, yes } = options;
   const { context } = cli;
   const config = requireCluster(await cli.configuration(), name);
-  const system = await cli.services.system(config.system);
+  const system = await requireSystem(cli, config);
   const mode = options.mode ?? impliedMode(system, config.policy?.mode);
   // Validates the options before prompting for a secret.
   assertValidLabel(label, system);
-  const modes = system?.capabilities.modes ?? [];
+  const { capabilities } = system;
+  const { modes } = capabilities;
   const chosenMode = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
   const scope = backupScope(system, options);
   if (on !== undefined) assertOnOptionAllowed(system, chosenMode);
   const answers = answer === undefined ? undefined : Object.fromEntries(answer);
-  const isPlanned = system !== undefined && needsBackupPlan(system.capabilities, mode);
-  if (answers !== undefined && !isPlanned) {
+  if (answers !== undefined && !needsBackupPlan(capabilities, mode))
     assertAnswersMatchPlan('backup', { answers }, []);
-  }
   const cluster = await resolveClusterSecrets(cli, config);
   const { encryption } = cluster;
   // A typed passphrase was already tested at the prompt.
-  const knownPassphrase =
-    options.newPassphrase === true ||
-    (encryption.kind === 'passphrase' &&
-      [...cli.typedSecrets.values()].includes(encryption.passphrase));
-  if (!knownPassphrase) await warnAboutWeakPassphrase(cli, cluster);
+  const isTyped =
+    encryption.kind === 'passphrase' &&
+    [...cli.typedSecrets.values()].includes(encryption.passphrase);
+  if (!isTyped && !newPassphrase) await warnAboutWeakPassphrase(cli, cluster);
   for (const note of await gpgNotes(cli, config)) cli.out.note(note);
   const operations = await cli.operations();
-  const choices: BackupChoices = defined({ mode, scope, on, answers });
+  const dialog = backupDialog(cli, name, dryRun);
+  const planner: BackupPlanner = {
+    capabilities,
+    plan: (method, choices) => operations[method]({ cluster, ...choices }, context),
+  };
+  const backUpWith = (choices: BackupChoices) => (confirmed: ConfirmedChanges) => {
+    const isNewPassphrase = confirmed.newPassphrase === true;
+    const passphrase = {
+      knownPassphrase: isTyped || isNewPassphrase,
+      ...(isTyped && !isNewPassphrase && { isOnlyTyped: true }),
+    };
+    const manual = { cluster, label, newBackupFolder, origin: { kind: 'manual' } } as const;
+    const params = { ...manual, newCluster: confirmed.newCluster ?? false, ...passphrase };
+    return operations.backup({ ...params, ...choices }, context);
+  };
   const planAndBackUp = async () => {
-    if (dryRun || isPlanned) {
-      let plan = await operations.planBackup({ cluster, ...choices }, context);
-      assertAnswersMatchPlan('backup', { answers: answers ?? {} }, plan.items);
-      if (!dryRun && !yes) {
-        const answered = await askPlanQuestions(cli, plan, answers ?? {}, (all) =>
-          operations.planBackup({ cluster, ...choices, answers: all }, context),
-        );
-        if (answered.plan !== plan) choices.answers = answered.answers;
-        ({ plan } = answered);
-      }
-      withAcceptingCommand(backupWords(cli, name), plan, choices, () =>
-        printBackupPlan(cli, name, plan, dryRun),
-      );
-      if (dryRun) notePruneAfterBackup(cli, config);
-      if (dryRun && !options.all) noteHowToRun(cli, 'back up');
-      if (dryRun) return undefined;
-      await confirmDestructiveBackup(cli, name, plan, yes);
-    } else if (cli.interactive && !yes && system?.capabilities.folders !== undefined) {
-      // Someone who is watching can still stop a long backup, and decide first.
-      const plan = await operations.planUndecidedFolders({ cluster, ...choices }, context);
-      printBackupPlan(cli, name, plan, false);
-    }
-    return askingAboutNewCluster(cli, name, options, (newCluster) =>
-      operations.backup(
-        {
-          cluster,
-          label,
-          newBackupFolder,
-          newCluster,
-          knownPassphrase,
-          ...(knownPassphrase && options.newPassphrase !== true && { isOnlyTyped: true }),
-          origin: { kind: 'manual' },
-          ...choices,
-        },
-        context,
-      ),
-    );
+    const requested = defined({ mode, scope, on, answers });
+    const { choices } = await confirmBackup(planner, dialog, requested, options);
+    if (!dryRun)
+      return makeBackup(backUpWith(choices), dialog, name, { newCluster, newPassphrase, yes });
+    notePruneAfterBackup(cli, config);
+    if (!options.all) noteHowToRun(cli, 'back up');
+    return undefined;
   };
   // A look at mounted folders needs helper containers, which the backup takes over.
   const { keepingAdapter } = await import('../../../runtime/cluster/withAdapter');
-  const made = await (system?.capabilities.folders
+  const made = await (capabilities.folders
     ? keepingAdapter(cluster, planAndBackUp)
     : planAndBackUp());
   if (made === undefined) return undefined;
   const { backup, hosted } = made;
   if (backup === undefined) {
-    const { download, covers } = system?.capabilities.hosted ?? {};
+    const { download, covers } = capabilities.hosted ?? {};
     const downloads = download !== undefined;
     const title = backedUpTitle(`"${name}"`);
     cli.out.document({ hosted });
     if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
     else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
-    const notCopied = system && noCopiesReason(system, mode);
+    const notCopied = noCopiesReason(system, mode);
     if (notCopied !== undefined && (config.policy?.copies ?? []).length > 0) {
       cli.out.note(notCopied);
     }
     return { config, id: hosted.id, isHosted: true };
   }
-  printNewBackup(
-    cli,
-    backedUpTitle(`"${name}"`, system?.capabilities),
-    backup,
-    config.backupFolder,
-  );
-  if (config.encryption === 'none' && isHostedByDefault(system) && !system?.capabilities.exports) {
+  printNewBackup(cli, backedUpTitle(`"${name}"`, capabilities), backup, config.backupFolder);
+  if (exportsUnencrypted(system, config)) {
     const command = `${programCall()} manage passphrase ${shellWord(name)} --turn-on --encrypt-again`;
     cli.out.note(`To encrypt this export and later ones, run "${command}".`);
   }
@@ -269,84 +241,31 @@ export async function backUpCluster(
   return { config, id: backup.manifest.id, isHosted: false };
 }
 
-/** Returns the command line that backs up only this cluster. `init` also makes a backup. */
-function backupWords({ argv }: Cli, name: string): readonly string[] {
-  if (argv.some((word) => word === 'backup' || word === 'create'))
-    return argv.map((word) => (word === '--all' ? name : word));
-  const config = argv.indexOf('--config');
-  return ['backup', name, ...(config < 0 ? [] : argv.slice(config, config + 2))];
-}
-
 /** @throws `cli.usage` if this mode does not allow choosing a server or environment */
-function assertOnOptionAllowed(
-  system: SystemDefinition | undefined,
-  mode: BackupModeInfo | undefined,
-) {
-  const takenOn = system?.capabilities.takenOn;
+function assertOnOptionAllowed(system: SystemDefinition, mode: BackupModeInfo | undefined) {
+  const takenOn = system.capabilities.takenOn;
   // An unknown mode is reported later.
   if (takenOn !== undefined && mode === undefined) return;
-  if (system !== undefined && mode !== undefined && canChooseServer(system.capabilities, mode.id))
-    return;
+  if (mode !== undefined && canChooseServer(system.capabilities, mode.id)) return;
   const modeText = takenOn === undefined || mode === undefined ? '' : ` in mode "${mode.id}"`;
   throw cliErrors.usage({
-    message: `You can't choose a server or environment for a backup of ${system?.title ?? 'this system'}${modeText}.`,
+    message: `You can't choose a server or environment for a backup of ${system.title}${modeText}.`,
     next: 'Remove --on.',
   });
 }
 
-/**
- * Asks for confirmation if the backup deletes or stops something, e.g. an older backup to make room.
- *
- * @throws `cli.confirmationNeeded`, `cli.notConfirmed`
- */
-async function confirmDestructiveBackup(
-  cli: Cli,
-  name: string,
-  { items }: BackupPlan,
-  yes: boolean | undefined,
-): Promise<void> {
-  const losses = destructiveLines(items).map(({ title }) => `${title}.`);
-  if (losses.length === 0) return;
-  assertCanConfirm(cli, yes, `What this backup deletes or stops (${losses.join(' ')})`);
-  const question = `${losses.join(' ')} Type the cluster's name to continue: `;
-  await confirmByTyping(cli, yes, question, name);
-}
-
-/**
- * Prints the plan: as the result of a dry run, or as a note before the backup.
- *
- * @throws `cli.backupBlocked`
- */
-function printBackupPlan(
-  cli: Cli,
-  name: string,
-  plan: BackupPlan,
-  dryRun: boolean | undefined,
-): void {
-  const { out } = cli;
-  if (dryRun) {
-    out.document({ plan });
-    out.sheet(backupPlanSheet(name, plan));
-  } else if (plan.items.length > 0) {
-    out.clearProgress();
-    out.note(out.sheetText({ notices: planNotices(plan.items) }).trimEnd());
-  }
-  const blocked = backupBlockerError(name, plan);
-  if (blocked !== undefined) throw cliErrors.backupBlocked(blocked);
-}
-
 /** Returns the default parts, plus those of --part, minus those of --no-part. */
 function backupScope(
-  system: SystemDefinition | undefined,
+  system: SystemDefinition,
   { part = [], noPart = [], only }: Pick<Options, 'part' | 'noPart' | 'only'>,
 ): BackupScope | undefined {
   if (part.length + noPart.length === 0 && only === undefined) return undefined;
-  const parts = system?.capabilities.parts;
+  const parts = system.capabilities.parts;
   if (parts === undefined) {
-    const hasScopes = Boolean(system?.capabilities.contents?.scopes.length);
+    const hasScopes = Boolean(system.capabilities.contents?.scopes.length);
     if (hasScopes && part.length + noPart.length === 0) return { only };
     throw cliErrors.usage({
-      message: `${system?.title ?? 'This system'} ${hasScopes ? 'has no parts' : 'can only be backed up completely'}.`,
+      message: `${system.title} ${hasScopes ? 'has no parts' : 'can only be backed up completely'}.`,
       next: hasScopes ? 'Select objects with --only.' : 'Remove --part, --no-part and --only.',
     });
   }

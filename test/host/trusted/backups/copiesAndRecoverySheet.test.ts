@@ -211,8 +211,8 @@ describe('The backup commands in the editor @repeatable', function () {
       const ui = scriptedUi({ picks: ['Back Up Now'] });
       services.ui = {
         ...ui,
-        decide: ({ message, buttons }) =>
-          Promise.resolve(message.includes('does not open') ? answer : buttons[0]),
+        decide: ({ buttons }) => Promise.resolve(buttons[0]),
+        confirm: ({ accept }) => Promise.resolve(accept === answer),
       };
       await vscode.commands.executeCommand(commands.backUpWithOptions, {
         entry: services.store.entries[0],

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { PlanLine } from '../../../../src/core/model/plan';
+import { hasWarnings } from '../../../../src/flows/backup/confirmBackup';
 import {
   backupWarningDialog,
   backupBlockedText,
   planLineText,
   initialProgressText,
-  hasWarnings,
 } from '../../../../src/vscode/backup/backupPlanText';
 
 const line = (severity: PlanLine['severity'], title: string, detail?: string): PlanLine => ({
@@ -19,10 +19,9 @@ const stops = line('warning', 'The containers of UCP stop on manager1');
 const blocks = line('blocker', 'Another backup runs', 'Wait for its end.');
 
 describe('The texts before a backup', () => {
-  it('name the blocker, and are empty without one', () => {
-    assert.equal(backupBlockedText('prod', [calm, stops]), undefined);
+  it('name the blocker', () => {
     assert.match(
-      backupBlockedText('prod', [calm, blocks]) ?? '',
+      backupBlockedText('prod', [calm, blocks]),
       /"prod" can't be backed up[^.]*Another backup runs\. Wait for its end\.$/,
     );
   });
