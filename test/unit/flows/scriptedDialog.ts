@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/model/sheet';
-import type { Dialog, Question } from '../../../src/flows/dialog';
+import { cancel, type Dialog, type Question } from '../../../src/flows/dialog';
 import type { Connection } from '../../../src/servers/workers/caller';
 
+export const ESCAPE = Symbol('Escape');
+
 /** A text to type, the label of a choice, or yes or no. */
-export type Answer = string | boolean;
+export type Answer = string | boolean | typeof ESCAPE;
 
 /** Answers in order, and adds all that the user sees to `shown`. Without answers, it is a script. */
 export function scriptedDialog(script?: readonly Answer[]) {
@@ -12,7 +14,8 @@ export function scriptedDialog(script?: readonly Answer[]) {
   const shown: string[] = [];
   const answerTo = ({ prompt }: Pick<Question<unknown>, 'prompt'>) => {
     shown.push(prompt);
-    return answers.shift() ?? assert.fail(`Nobody foresaw "${prompt}"`);
+    const answer = answers.shift() ?? assert.fail(`Nobody foresaw "${prompt}"`);
+    return answer === ESCAPE ? cancel() : answer;
   };
   const dialog: Dialog = {
     canAsk: script !== undefined,
