@@ -25,7 +25,7 @@ import { ageText, counted, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { type Fix, fixesOf, silenceFixes } from '../ui/fixes';
-import { setupSteps } from '../ui/setupSteps';
+import { isPlatformUnread, setupSteps } from '../ui/setupSteps';
 import { protectionSummary } from '../../sheets/protection';
 import { startedTexts } from '../../sheets/databases';
 
@@ -171,7 +171,8 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
   }
   // There is a schedule, but its next time depends on backups that are not known.
   if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next backup not known');
-  return fact(findings.isAutomated ? 'Scheduled by the platform' : 'No schedule');
+  if (findings.isAutomated) return fact('Scheduled by the platform');
+  return fact(isPlatformUnread(entry, state.verdict) ? 'Schedule not known' : 'No schedule');
 }
 
 /** Counts the copies of the backup that the verdict rests on. */

@@ -17,7 +17,7 @@ import { NEEDS_EDITOR, ONLY_ON_PLATFORM, SETUP_REASONS } from '../../sheets/setu
 import { capitalised, counted, listText } from '../../text/figures';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { copyTargets } from '../store/copyLocations';
-import { outsideSteps } from '../ui/setupSteps';
+import { isPlatformUnread, outsideSteps } from '../ui/setupSteps';
 
 export interface ShownCluster {
   entry: ClusterEntry;
@@ -73,12 +73,14 @@ function scheduleRow({ entry, state, isAutomated = false }: ShownCluster, now: D
   const { config, judged, observed } = entry;
   const schedule = scheduleText(config.policy);
   const record = observed?.scheduleRecord;
-  const isLacking = schedule === undefined && !isAutomated;
+  const isUnknown = isPlatformUnread(entry, state.verdict);
+  const isLacking = schedule === undefined && !isAutomated && !isUnknown;
+  const otherwise = isUnknown ? 'not known' : 'none';
   const runsInBackground = isRunByAgent(judged, observed?.runners, now);
   const start = runsInBackground ? 'Test or Stop…' : 'Run in the Background…';
   return {
     name: 'Schedule',
-    value: capitalised(schedule ?? (isAutomated ? 'by the platform' : 'none')),
+    value: capitalised(schedule ?? (isAutomated ? 'by the platform' : otherwise)),
     details: [
       isLacking && SETUP_REASONS.schedule,
       state.next !== undefined && `Next backup: ${nextBackupText(state.next, now)}.`,

@@ -39,6 +39,11 @@ const AGENT_STEP: SetupStep = {
   command: commands.setUpSchedules,
 };
 
+/** Until its backups are listed, it is not known whether a platform makes them by itself. */
+export function isPlatformUnread(entry: ClusterEntry, verdict: ClusterState['verdict']): boolean {
+  return entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown';
+}
+
 /**
  * Returns the steps that are left to scheduled, encrypted backups with a copy.
  *
@@ -49,8 +54,7 @@ export function setupSteps(
   { verdict, needsEditor }: Pick<ClusterState, 'verdict' | 'needsEditor'>,
   isAutomated: boolean,
 ): SetupStep[] {
-  // Until its backups are listed, it is not known whether a platform makes them by itself.
-  if (entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown') return [];
+  if (isPlatformUnread(entry, verdict)) return [];
   return [
     ...(needsEditor ? [AGENT_STEP] : []),
     ...lackingSteps(entry, isAutomated),

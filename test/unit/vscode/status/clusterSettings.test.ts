@@ -64,6 +64,14 @@ describe('The page of a cluster', () => {
     ]);
   });
 
+  it('does not say that there is no schedule while the platform does not respond', () => {
+    const entry = { ...sampleEntry('upsun'), dependsOnPlatform: true };
+    const state = clusterState(entry, { verdict: { ...verdict, state: 'unknown' } });
+    const schedule = settingRows({ entry, state }, now).find(({ name }) => name === 'Schedule');
+    assert.equal(schedule?.value, 'Not known');
+    assert.equal(schedule.tone, undefined);
+  });
+
   it('says what a platform’s backup has, instead of "all objects"', () => {
     const entry = { ...sampleEntry('dcos'), dependsOnPlatform: true };
     assert.match(rowsOf(entry).get('Protected')?.value ?? '', /Marathon/);
