@@ -3,7 +3,7 @@ import { type PolicyConfig, policyErrors } from '../../core/config/policy';
 import type { SystemDefinition } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 
-export const NIGHTLY_COUNT = 14;
+const NIGHTLY_COUNT = 14;
 /** The schedule that a set-up proposes. */
 export const NIGHTLY = { at: '02:00', schedules: [{ interval: '1d', count: NIGHTLY_COUNT }] };
 
