@@ -31,7 +31,7 @@ export function removalSheet(
   const effects = applicableEntries([
     stored.length > 0 &&
       (plans.every(({ items }) => items.some(isCopiesKept))
-        ? `${size} goes to the trash, if any. Copies are kept.`
+        ? `${size} goes to the trash, if there is one. Its copies stay until their retention ends.`
         : `${size} goes to the trash. Without one, this is permanent.`),
     hostedCount > 0 &&
       `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,

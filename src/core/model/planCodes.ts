@@ -63,6 +63,7 @@ export const backupFolderPlanCodes = {
     neededByRestore: 'An unfinished restore needs this backup.',
     noneLeft: 'This is the last backup of the cluster in the backup folder.',
     otherFiles: 'The other files of the backup are deleted too.',
+    pinned: 'The backup is pinned.',
     sharedData: 'Data that no other backup needs is deleted too.',
   },
 };

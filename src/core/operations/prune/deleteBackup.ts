@@ -40,6 +40,9 @@ export function planRemoval(
   const ids = new Set(toDelete.map(({ id }) => id));
   const remaining = all.filter(({ id, copyOnly }) => !ids.has(id) && copyOnly === undefined);
   const lastOfPlaces = [...lastGoodOfPlaces(all)];
+  const apartFromSafety = remaining.some(({ safety }) => safety)
+    ? ', apart from safety backups'
+    : '';
   return toDelete.flatMap((stored) => {
     const [backup, ...twins] = filesInFolder(stored);
     if (backup === undefined) return [];
@@ -55,6 +58,8 @@ export function planRemoval(
           resumeAdvice(name),
         ),
       ),
+      stored.pinned &&
+        warning('vault.pinned', 'This backup is pinned, so no policy would delete it'),
       remaining.length === 0
         ? warning(
             'vault.noneLeft',
@@ -63,7 +68,7 @@ export function planRemoval(
         : isLastRestorable(stored, remaining, requirement, now) &&
             warning(
               'vault.lastWhole',
-              'This is the last backup in the backup folder that can be restored',
+              `This is the last backup in the backup folder that can be restored${apartFromSafety}`,
             ),
       remaining.length > 0 &&
         lastRestored([...remaining, stored]) === stored &&

@@ -38,6 +38,11 @@ describe('The plan of a manual deletion', () => {
     assert.deepEqual(codesOf(complete, [...all, made(8)]), []);
   });
 
+  it('warns about a pinned backup', () => {
+    const pinned = made(9, { pin: true });
+    assert.deepEqual(codesOf(pinned, [pinned, made(7)]), ['vault.pinned']);
+  });
+
   it('warns about the backup that the cluster was last restored from', () => {
     const a = made(9, { restored: hoursAgo(2) });
     const b = made(8, { restored: hoursAgo(1) });
