@@ -2,10 +2,12 @@ import * as vscode from 'vscode';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isUndoPlan } from '../../core/model/plan';
 import { commands } from '../../ids';
+import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { runCommand } from '../commands/runCommand';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { notify } from '../ui/messages/notify';
 import { restoreFrom, showRevertPlan } from './restoreBackup';
 import { showRestorePlan } from './restorePlanPanel';
 import { readSavedPlan, type SavedPlan } from './savedPlans';
@@ -14,7 +16,11 @@ import { showUndoPlan, undoOfRevert } from './undoChanges';
 /** Shows a result as it was before a reload. A plan is made again, because the cluster may have changed. */
 export async function reopenPlan(services: Services, entry: ClusterEntry, key = ''): Promise<void> {
   const saved = await readSavedPlan(services.context, key);
-  if (saved === undefined) return;
+  if (saved === undefined) {
+    const gone = `The restore page of ${entryTitle(entry)} could not be opened again after the reload.`;
+    notify(services.ui.info, gone, ['Restore…', commands.restoreBackup, { entry }]);
+    return;
+  }
   const { outcome, way } = saved.shown;
   if (['done', 'failed', 'cancelled'].includes(outcome?.kind ?? ''))
     showResult(services, entry, saved, key);

@@ -96,6 +96,15 @@ export function clusterPage(context: ShownCluster, now: Date) {
   return { sheet, buttons };
 }
 
+/** The page stays open, because the removal can be undone. */
+export function removedClusterPage(entry: ShownCluster['entry']): ReturnType<typeof clusterPage> {
+  const verdict: Notice = {
+    tone: 'info',
+    title: 'This cluster is no longer in the configuration.',
+  };
+  return { sheet: { title: entryTitle(entry), verdict }, buttons: new Map() };
+}
+
 const isOneSnapshot = ({ protection = [] }: Verdict) =>
   protection.every(({ id, state }) => id === CLUSTER_ID && state === 'protected');
 

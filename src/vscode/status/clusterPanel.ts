@@ -11,7 +11,7 @@ import { StatefulPage } from '../pages/statefulPage';
 import { initialPolicyState, PolicyForm } from '../policy/policyForm';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { clusterPage, type PageButton } from './clusterPage';
+import { clusterPage, removedClusterPage, type PageButton } from './clusterPage';
 
 const panels = new ClusterPanels((...parts) => new ClusterPanel(...parts));
 
@@ -124,7 +124,8 @@ export class ClusterPanel {
 
   #content() {
     const { store, policyStatus, hosted } = this.services;
-    const entry = store.entries.find(({ key }) => key === this.entry.key) ?? this.entry;
+    const entry = store.entries.find(({ key }) => key === this.entry.key);
+    if (entry === undefined) return removedClusterPage(this.entry);
     this.entry = entry;
     const isAutomated = hosted.of(entry).mainGroup?.schedule !== undefined;
     return clusterPage({ entry, state: policyStatus.of(entry), isAutomated }, new Date());

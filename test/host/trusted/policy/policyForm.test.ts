@@ -99,6 +99,18 @@ describe('The policy’s form @repeatable', () => {
     assert.equal(await readFile(file, 'utf8'), TEXT);
   });
 
+  it('says that its cluster was removed, until that is back', async () => {
+    const panel = await open();
+    await panel.show();
+    const hasButtons = () => panel.shown.values?.actions !== undefined;
+    await writeFile(file, TEXT.replace('"prod"', '"other"'));
+    await services.store.reload();
+    await until('the page without buttons', () => !hasButtons());
+    await writeFile(file, TEXT);
+    await services.store.reload();
+    await until('the buttons', hasButtons);
+  });
+
   it('takes over a restored tab of the former policy page', async () => {
     const tab = vscode.window.createWebviewPanel(
       pageTypes.policy,
