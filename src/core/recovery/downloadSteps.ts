@@ -68,7 +68,7 @@ export function downloadSteps(
 const RCLONE_SETUP = '\nexport RCLONE_CONFIG=$PWD/rclone.conf\nunset AWS_CA_BUNDLE';
 
 const OTHER_BACKUPS_NOTE =
-  'Get the backup from one location. For an older backup, add the line `name=FILE` above the line with `Using`. The names of incomplete backups say so: `.part`, `.incomplete`, `.safety`.';
+  'Get the backup from one location. For an older backup, add the line `name=FILE` above the line with `Using`. A backup may lack something if its name has `.part`, `.incomplete`, `.safety`.';
 
 const VERSIONS_NOTE =
   'Run the step before it first, even if that step stops. This one needs rclone 1.60 or later. It shows the last uploads. An intruder may have added backups: to ignore them, replace `off` by a time before the break-in, such as `2026-03-01T02:00:00Z`.';

@@ -6,6 +6,8 @@ import { fixedBy } from '../advice';
 /** The time after a cluster's first backup in which its agent is set up. */
 const SETUP_MS = 15 * 60_000;
 
+const START_IN_EDITOR = 'Run them in the background.';
+
 /** The verdict's reason if the policy has schedules, and nothing runs them. */
 export function notRunningReason(
   { backups, observed }: BackupList<PolicyBackup>,
@@ -20,6 +22,6 @@ export function notRunningReason(
     code: 'notRunning',
     label: 'schedules off',
     text: notRunningText(found.runner),
-    ...fixedBy(START_AGENT, 'startSchedules'),
+    ...fixedBy([{ text: START_AGENT, editorText: START_IN_EDITOR }], 'startSchedules'),
   } as const;
 }

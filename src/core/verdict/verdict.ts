@@ -366,7 +366,8 @@ function onlyCopyReason(
     ? backUp
     : advise`${backUp} If another machine makes the backups, ${ADD_SERVER} instead.`;
   if (refillHelps(backup)) next = advise`To get it back, run ${commandPart('refill', name)}.`;
-  const label = hasOwn ? 'restorable only from a copy' : 'no backup on this machine';
+  const hasAnyHere = backups.some(({ copyOnly }) => copyOnly === undefined);
+  const label = hasAnyHere ? 'restorable only from a copy' : 'no backup on this machine';
   return {
     code: 'onlyCopy',
     label,

@@ -52,7 +52,7 @@ export function ManualQuestion({ shown, subject, draft, onChange, effectAt }: Qu
     <div class="main-question">
       <div class="actions">
         <Select<string>
-          label="Keep manual backups"
+          label="Keep manual backups and safety backups"
           value={value}
           options={options}
           disabled={!!shown.busy}
