@@ -140,7 +140,7 @@ describe('A person with a policy @repeatable', function () {
       'Compare Backups (Diff)…',
       'Verify Backup',
       'Manage',
-      'Delete Backup…',
+      'Delete Backup (Remove)…',
     ]);
   });
 
@@ -181,7 +181,7 @@ describe('A person with a policy @repeatable', function () {
   });
 
   it('adds a folder for copies, and finds the copies there', async () => {
-    await workbench.runCommand('Cluster Backup: Add Location for a Copy (Folder, S3, rclone)…');
+    await workbench.runCommand('Cluster Backup: Add Location for Copies (Folder, S3, rclone)…');
     await workbench.quickPickItem('S3 Bucket').waitFor();
     await workbench.screenshotsInThemes('location-type');
     await workbench.pick('Folder');

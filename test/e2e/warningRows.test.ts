@@ -43,7 +43,7 @@ describe('A person whose backups and copies share a small disk @repeatable', fun
   });
 
   it('is warned of another location on that disk', async () => {
-    await workbench.runCommand('Cluster Backup: Add Location for a Copy (Folder, S3, rclone)…');
+    await workbench.runCommand('Cluster Backup: Add Location for Copies (Folder, S3, rclone)…');
     await workbench.pick('Folder');
     await workbench.answer(join(disk.path, 'more'), { expect: 'Enter the path of the folder' });
     await workbench.notification('on the same disk');

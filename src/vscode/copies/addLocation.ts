@@ -32,7 +32,7 @@ const TRY_AGAIN = 'Try Again';
 
 const ON_PLATFORM = { text: "The platform stores all backups, so they can't be copied." };
 
-/** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and copies. */
+/** *Add Location for Copies (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and copies. */
 export async function addLocation(services: Services, argument?: ClusterArgument): Promise<void> {
   const { ui } = services;
   const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);

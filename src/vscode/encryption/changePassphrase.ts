@@ -15,7 +15,7 @@ import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
 /**
- * *Change Passphrase…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
+ * *Change Passphrase (Password)…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
  * re-encrypted.
  */
 export async function changePassphrase(

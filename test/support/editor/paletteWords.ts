@@ -13,6 +13,7 @@ export const PALETTE_WORDS = {
   encrypt: 'Encrypt Backups',
   'pin backup': 'Pin Backup',
   'delete backup': 'Delete Backup',
+  'remove backup': 'Delete Backup',
   'export backup': 'Export Backup',
   'recovery sheet': 'Save Recovery Sheet',
   'remove cluster': 'Remove Cluster',
@@ -26,6 +27,8 @@ export const PALETTE_WORDS = {
 /** The same for commands that only some clusters have, and for words that VS Code's own commands have too. */
 export const FURTHER_PALETTE_WORDS = {
   passphrase: 'Change Passphrase',
+  'change password': 'Change Passphrase',
+  copies: 'Add Location',
   s3: 'Add Location',
   prune: 'Prune Backups',
   restore: 'Restore a Backup',
