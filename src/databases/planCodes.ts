@@ -2,6 +2,7 @@ export const databasePlanCodes = {
   lines: {
     afterRestore: 'A database needs your attention after the restore.',
     dumpInstead: 'A dump can be loaded instead of the files.',
+    followers: 'Replicas or subscribers will stop following a database.',
     lenient: 'Errors are ignored while a dump is loaded.',
     load: 'Databases are loaded from dumps before anything starts.',
     lostKeys: 'A key-value store that saves nothing has to stop, and would lose its keys.',
@@ -30,6 +31,7 @@ export const databasePlanCodes = {
     into: 'The running server that gets the selected tables or databases.',
     intoDatabase: 'The database that gets the selected tables.',
     lockSeconds: 'How long the load of a table waits for a lock. Default: 10.',
+    relatedRows: '`yes` also brings back the rows of other tables that were deleted with these.',
     'load:': 'The command that loads this dump.',
     'useDump:': '`yes` loads this dump instead of the files.',
   },

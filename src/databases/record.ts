@@ -88,6 +88,9 @@ export const storedDatabaseSchema = serverSchema.extend({
     .object({
       follows: z.boolean().optional(),
       replicas: count.optional(),
+      subscribers: count.optional(),
+      position: z.record(z.string(), z.number()).optional(),
+      resyncs: z.boolean().optional(),
       archives: z.boolean().optional(),
     })
     .optional(),

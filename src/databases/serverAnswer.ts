@@ -1,5 +1,6 @@
 /* The questions that a backup, a restore and a rehearsal ask a server. */
 import type { ServerAnswer, ServerTables } from '../core/ports';
+import { defined } from '../core/util/defined';
 import { counted } from '../text/figures';
 import { withoutComments } from '../text/script';
 import type { Said } from './scripts';
@@ -11,7 +12,8 @@ import postgresQuestions from './engines/postgres/ask.sql';
 import redis from './engines/redis/ask.sh';
 
 /**
- * By the ID of a type. A script says `role`, and may say `replicas`, `archives` and `rows`. Unless all is well, it says
+ * By the ID of a type. A script says `role`, and may say `replicas`, `subscribers`, `position`, `resyncs`, `archives` and `rows`.
+ * Unless all is well, it says
  * the state of a `ServerAnswer` with its text.
  */
 export const ASK_SCRIPTS: Record<string, { functions: string; questions?: string }> = {
@@ -30,7 +32,14 @@ export function parseAnswer(said: Said): ServerAnswer {
   const role = said.first('role');
   const replicas = sumOf(said.all('replicas'));
   const archives = said.keys().includes('archives') ? said.first('archives') === 't' : undefined;
-  const facts = { role, replicas, archives, estimatedRows: sumOf(said.all('rows')) };
+  const subscribers = sumOf(said.all('subscribers'));
+  const facts = {
+    role,
+    replicas,
+    ...defined({ subscribers, position: positionOf(said) }),
+    archives,
+    estimatedRows: sumOf(said.all('rows')),
+  };
   for (const state of ['no', 'detached', 'unknown'] as const) {
     const reason = said.first(state);
     if (reason !== undefined) return { state, text: reason, ...facts };
@@ -40,6 +49,16 @@ export function parseAnswer(said: Said): ServerAnswer {
   return { state: 'yes', text: `It answers as a ${role}${followers}.`, ...facts };
 }
 
+/** MariaDB says `DOMAIN-SERVER-NUMBER` for each source of transactions, and MySQL `UUID:FIRST-LAST`. */
+function positionOf(said: Said): ServerAnswer['position'] {
+  if (!said.keys().includes('position')) return undefined;
+  const sources = said
+    .all('position')
+    .join()
+    .matchAll(/([\w-]{36}(?=:)|\d+)[^,]*\D(\d+)/g);
+  return Object.fromEntries([...sources].map(([, source = '', last]) => [source, Number(last)]));
+}
+
 /** Returns 0 if one of them is no number. */
 function sumOf(figures: readonly string[]): number | undefined {
   if (figures.length === 0) return undefined;
@@ -47,7 +66,15 @@ function sumOf(figures: readonly string[]): number | undefined {
 }
 
 export function replicationOf(said: Said): ServerTables['replication'] {
-  const { state, role, replicas, archives } = parseAnswer(said);
+  const { state, role, replicas, subscribers, position, archives } = parseAnswer(said);
   if (role === 'replica') return { follows: state === 'yes' };
-  return replicas || archives ? { replicas, archives } : undefined;
+  if (!replicas && !subscribers && !archives) return undefined;
+  const resyncs = said.keys().includes('resyncs');
+  return {
+    replicas,
+    archives,
+    ...defined({ position }),
+    ...(subscribers && { subscribers }),
+    ...(resyncs && { resyncs }),
+  };
 }

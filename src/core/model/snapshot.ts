@@ -53,8 +53,7 @@ export interface ServerTables {
   /** The server has data that its dump lacks, so equal digests prove nothing. */
   isPartial?: true | undefined;
   /** Whether it followed a primary, and who got its log. A restore has to bring that back. */
-  replication?:
-    (Pick<ServerAnswer, 'replicas' | 'archives'> & { follows?: boolean | undefined }) | undefined;
+  replication?: Replication | undefined;
   /** A restore of its place loads the dump in which these rows were counted. */
   isLoaded?: true | undefined;
   /** Equal if all else in the place is, such as the settings. Absent unless all of that was read. */
@@ -112,6 +111,16 @@ export interface ProgramAnswer extends RestoredAnswer {
   id: string;
 }
 
+export interface Replication extends Pick<
+  ServerAnswer,
+  'replicas' | 'subscribers' | 'position' | 'archives'
+> {
+  /** Set for a replica. */
+  follows?: boolean | undefined;
+  /** Its replicas fetch all data again by themselves when it goes back. */
+  resyncs?: boolean | undefined;
+}
+
 /** Whether a running database server works at one moment. */
 export interface ServerAnswer {
   /** `detached`: a replica tries in vain to follow its primary. */
@@ -124,6 +133,10 @@ export interface ServerAnswer {
   role?: string | undefined;
   /** How many follow it. */
   replicas?: number | undefined;
+  /** How many get the changes of one of its databases. */
+  subscribers?: number | undefined;
+  /** The number of the last transaction of each source, from a server whose replicas connect although they are ahead. */
+  position?: Readonly<Record<string, number>> | undefined;
   /** False if its last attempt to archive its log has failed. */
   archives?: boolean | undefined;
   /** Of all tables, from a server whose list of tables has no figures after a restore. 0 if it has no estimate. */

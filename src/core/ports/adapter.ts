@@ -189,6 +189,8 @@ export interface ItemisedAdapter extends Adapter {
   comparesContent?: true;
   /** `applyChanges` holds the writers of what it replaces, and only then asks for the safety backup. */
   holdsWriters?: true;
+  /** Asks which of the running servers that the last plan loads into are followed now, and which follow. */
+  findFollowers?(): Promise<TablesByServer>;
   /**
    * Lists the files that a plan will ask about, while the backup is verified. It may stop reading at any time.
    *

@@ -16,13 +16,14 @@ import type {
 import { pollPauseMs } from '../../util/pollPause';
 import { withTimeLimit } from '../../util/timeLimit';
 import { readCurrentTables } from '../currentTables';
+import { watchedServers, type WatchedServer } from './followers';
 import { writtenServers, type Planned } from './plannedDatabases';
 
 const TIMEOUT_MS = 90_000;
 /** How long a "no" must last. Replicas connect again, and elect a primary, only after some seconds. */
 const PATIENCE_MS = 30_000;
-/** A server is healthy before its first attempt to archive its log has ended. */
-const ARCHIVE_MS = 3000;
+/** A server is healthy before its log has reached its archive and its followers. */
+const SHIPPING_MS = 3000;
 const MAX_POLL_MS = 2000;
 
 type Answers = Record<string, ServerAnswer>;
@@ -35,29 +36,37 @@ export interface ProgramWatch {
 }
 
 /**
- * The last step of a restore: asks each written server whether it works, and what it has. The restore has happened, so
- * an error or a cancellation only means that this is not known.
+ * The last step of a restore: asks each written server whether it works, and what it has, and asks about those that
+ * followed before. The restore has happened, so an error or a cancellation only means that this is not known.
  *
  * @param counted the tables from before the restore
  */
 export async function askRestoredDatabases(
   deps: ClusterDependencies,
-  planned: Planned & { allChanges: readonly PlannedChange[] },
+  planned: Planned & {
+    allChanges: readonly PlannedChange[];
+    followers?: TablesByServer | undefined;
+  },
   counted: TablesByServer,
   context: RunContext,
   watch?: ProgramWatch,
 ): Promise<DatabaseChange[]> {
   const written = writtenServers(planned, planned.content.tables ?? {});
-  const servers = Object.entries(written);
+  const watched = watchedServers(written, counted, planned.followers ?? {});
+  const servers = Object.entries(watched);
   if (servers.length === 0) return [];
-  const archives = servers.some(([, { replication }]) => replication?.archives);
-  if (archives)
-    await sleep(ARCHIVE_MS, undefined, { signal: context.signal }).catch(() => undefined);
-  const early = watch && (await earlyAnswers(deps, written, watch, context).catch(() => undefined));
+  const shipsLog = servers.some(
+    ([id, { replication }]) => !(id in written) || replication?.archives,
+  );
+  if (shipsLog)
+    await sleep(SHIPPING_MS, undefined, { signal: context.signal }).catch(() => undefined);
+  const early = watch && (await earlyAnswers(deps, watched, watch, context).catch(() => undefined));
   if (early === undefined) await watch?.ended;
   const firstPlaces = placesRestoredFirst(planned.allChanges);
-  const answers = early ?? (await awaitAnswers(deps, written, firstPlaces, context));
-  const running = Object.fromEntries(servers.filter(([id]) => !answers || id in answers));
+  const answers = early ?? (await awaitAnswers(deps, watched, firstPlaces, context));
+  const running = Object.fromEntries(
+    servers.filter(([id]) => id in written && (!answers || id in answers)),
+  );
   const found = await readCurrentTables(deps, running, context, planned.choices).catch(
     (): TablesByServer => ({}),
   );
@@ -148,10 +157,10 @@ async function awaitAnswers(
   }
 }
 
-/** Replication has to work as well as it did in the backup, and no better. */
+/** Replication has to work as well as it did, and no better. */
 export function judgeReplication(
   answers: Answers,
-  saved: TablesByServer,
+  saved: Readonly<Record<string, WatchedServer>>,
   firstPlaces: readonly string[] = [],
 ): Answers {
   const isAnyStarting = Object.values(answers).some(({ state }) => state === 'starting');
@@ -179,11 +188,28 @@ export function judgeReplication(
         text: `${text} Start or restore its primary. If that runs, clone the replica again.`,
       };
     // The members may have chosen another primary.
-    if (state !== 'yes' || role !== 'primary' || replicas >= expected) return answer;
+    if (state !== 'yes' || role !== 'primary') return answer;
+    const when = saved[id]?.wasAsked ? 'before the restore' : 'in the backup';
+    const subscribed = saved[id]?.replication?.subscribers ?? 0;
+    const { subscribers = subscribed } = answer;
+    const isBehind = Object.entries(saved[id]?.replication?.position ?? {}).some(
+      ([source, last]) => answer.position !== undefined && (answer.position[source] ?? 0) < last,
+    );
+    const losses = [
+      expected > 0 &&
+        replicas >= expected &&
+        isBehind &&
+        'lacks transactions that its replicas have, so their rows differ. Stop each replica, and clone it again.',
+      replicas < expected &&
+        `had ${countedText(expected, 'replica')} ${when}, and has ${replicas} now. Restore or start each replica, or clone it again.`,
+      subscribers < subscribed &&
+        `had ${countedText(subscribed, 'subscriber')} ${when}, and has ${subscribers} now. Empty the subscribed tables of each subscriber, and create its subscription again.`,
+    ].filter(Boolean);
+    if (losses.length === 0) return answer;
     return {
       ...answer,
       state: firstPlaces.includes(saved[id]?.place ?? '') ? 'yes' : lacking,
-      text: `It answers, but had ${countedText(expected, 'replica')} in the backup, and has ${replicas} now. Restore or start each replica, or clone it again.`,
+      text: `It answers, but ${losses.join(' It ')}`,
     };
   };
   return Object.fromEntries(Object.entries(answers).map(([id, answer]) => [id, judge(id, answer)]));

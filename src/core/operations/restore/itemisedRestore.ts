@@ -122,7 +122,8 @@ export async function prepareItemisedRestore(
     assertRestoreComplete(plan, results, made?.previous);
     return { checks: [], changes: results };
   };
-  const restored = { ...active, allChanges: now.changes };
+  const followers = await adapter.findFollowers?.();
+  const restored = { ...active, allChanges: now.changes, followers };
   const askDatabases = (watch?: ProgramWatch) =>
     askRestoredDatabases(deps, restored, countedRows?.tables ?? {}, context, watch);
   const write = async (save?: MakeSafetyBackup): Promise<[RestoreResult, DatabaseChange[]]> => {

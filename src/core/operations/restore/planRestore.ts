@@ -44,6 +44,7 @@ import { lossLines, wholeServerLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../model/restoreNeeds';
 import { liveEntryDifferences } from './entryDifferences';
 import { summarize } from './replaced';
+import { followerLines } from './followers';
 import { lackLines } from './lackLines';
 import { newerRowLines } from './tablesInstead';
 import { verifyAndList } from './verifyAndList';
@@ -341,7 +342,12 @@ async function planBySystem(
   );
   return {
     ...plan,
-    items: [...lines, ...plan.items, ...wholeServerLines(changes, countedRows, manifest)],
+    items: [
+      ...lines,
+      ...plan.items,
+      ...wholeServerLines(changes, countedRows, manifest),
+      ...followerLines({ content, changes }, countedRows),
+    ],
     changes,
     ...replacedDatabases({ content, changes }, countedRows),
     ...defined({ countedRows }),

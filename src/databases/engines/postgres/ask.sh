@@ -5,6 +5,15 @@
 # A replica that allows no connections has the status "standby".
 is_starting() { ! $as sed -n 8p "$data/postmaster.pid" | grep -Eq '^(ready|standby)' && ! $as pg_isready -q; }
 ask() { printf '%s\n' "$questions" | sql; }
+# A subscriber fails only when it comes to the change that it can't apply.
+await_replication() {
+  position=$(sql -c 'SELECT pg_current_wal_lsn()' 2>/dev/null) || return 0
+  for _ in 1 2 3 4 5; do
+    [ -n "$(sql -c "SELECT 1 FROM pg_stat_replication r JOIN pg_replication_slots s ON s.active_pid = r.pid
+      WHERE s.plugin = 'pgoutput' AND coalesce(r.replay_lsn < '$position', true)")" ] || return 0
+    sleep 1
+  done
+}
 # The counters of rows begin at 0 after a restore, but the planner's figures are in the files. It has none for a new table.
 estimate_rows() {
   each_database sql -c "SELECT 'rows', CASE WHEN reltuples > 0 THEN reltuples::bigint::text ELSE 'unknown' END

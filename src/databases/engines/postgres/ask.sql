@@ -3,6 +3,7 @@ SELECT 'role', CASE WHEN pg_is_in_recovery() THEN 'replica' ELSE 'primary' END;
 -- Subscribers, which have a database, and backup programs are no replicas.
 SELECT 'replicas', count(*) FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
 WHERE r.state IN ('streaming', 'catchup') AND a.datname IS NULL AND r.application_name !~ '^(pg_basebackup|pg_receive|barman)';
+SELECT 'subscribers', count(*) FROM pg_replication_slots WHERE slot_type = 'logical' AND active AND NOT temporary;
 SELECT 'archives', last_failed_time IS NULL OR last_failed_time < greatest(last_archived_time, pg_postmaster_start_time())
 FROM pg_stat_archiver WHERE current_setting('archive_mode') <> 'off';
 -- The setting is a list of names, "2 (a, b)", "FIRST 2 (a, b)" or "ANY 2 (a, b)".

@@ -13,6 +13,7 @@ ask() {
   replicas=$(info replication connected_slaves)
   say role primary
   say replicas "$replicas"
+  say resyncs ''
   # The server reports this number only if it needs replicas.
   [ "$(info replication min_slaves_good_slaves) $replicas" != '0 0' ] ||
     say no 'It refuses writes, because no replica is connected. Start its replicas, or set min-replicas-to-write to 0.'

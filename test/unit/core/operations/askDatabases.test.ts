@@ -18,6 +18,7 @@ describe('Replication after a restore', () => {
     assert.equal(stateOf({ state: 'detached', role: 'replica' }, { follows: true }), 'no');
     assert.equal(stateOf(alone, { replicas: 1 }), 'no');
     assert.equal(stateOf(alone, { archives: true }), 'no');
+    assert.equal(stateOf({ ...alone, subscribers: 0 }, { subscribers: 1 }), 'no');
   });
 
   it('is not at fault if it was broken in the backup, or while a server starts', () => {
