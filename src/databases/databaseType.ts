@@ -17,8 +17,10 @@ export interface DatabaseType {
   /** Also the name of its dumps. */
   id: string;
   title: string;
-  /** The names of its main process, as in `/proc/PID/comm`. */
+  /** The usual names of its main process, as in `/proc/PID/comm`. They suffice if its files can't be seen. */
   processes: readonly string[];
+  /** A process of any other name is a server if it serves this file, as `findByData.sh` describes. */
+  dataFile?: string;
   /**
    * Defines functions for a POSIX shell, which may use those of `scripts/functions.sh`. A function fails with its exit code, and
    * says why on standard error.
@@ -74,7 +76,7 @@ export interface DatabaseType {
   hintsIn?(command: readonly string[]): string[];
   /** For a database without a server, instead of `processes`: looks for its files among those that processes have open. */
   findByFiles?: {
-    /** Says `open` for each such file of the processes `$pids`, in these folders. */
+    /** Says `open` for each such file of the processes `$pids`, in these folders. It may use `functions.sh`. */
     script(folders: readonly string[]): string;
     /** Returns `pid`, and other variables for `login`, `describe` and `dump`. */
     locate(open: readonly string[][]): Record<string, string | number> | undefined;

@@ -11,8 +11,9 @@ import { linkedPlacesOf } from '../files/linkedPlaces';
 import { loadScriptOf } from '../load/loadScript';
 import type { LogFolder } from './postgresBackup';
 import { serverSchema, type Server, type StoredDatabase } from '../record';
-import { runCommand, type Shell, Said } from '../scripts';
+import { FUNCTIONS, runCommand, type Shell, Said } from '../scripts';
 import describeServer from '../scripts/describeServer.sh';
+import findByData from '../scripts/findByData.sh';
 import findMappings from '../scripts/findMappings.sh';
 import listProcesses from '../scripts/listProcesses.sh';
 import { ASK_SCRIPTS, replicationOf } from '../serverAnswer';
@@ -89,7 +90,7 @@ export interface UnaskedServer {
   hasUnsavedData?: boolean;
 }
 
-/** Finds the database servers in a running container by their processes, and logs in. It changes nothing. */
+/** Finds the database servers in a running container by their data or their programs, and logs in. It changes nothing. */
 export async function findServers(
   container: SearchedContainer,
   signal: AbortSignal,
@@ -129,6 +130,11 @@ async function* runningServers(
   const searches = types.flatMap((type) => type.findByFiles?.script(folders) ?? []);
   const script = [
     shellScript([listProcesses, container.onUnmapped ? findMappings : '']),
+    FUNCTIONS,
+    shellScript([findByData], {
+      data_files: [...new Set(types.flatMap(({ dataFile }) => dataFile ?? []))].join(' '),
+      known_programs: types.flatMap(({ processes }) => processes).join(' '),
+    }),
     ...searches,
   ].join('\n');
   const said = new Said((await runLimited({ shell }, ['sh', '-c', script], signal)).output);
@@ -136,7 +142,7 @@ async function* runningServers(
   for (const type of types) {
     const located = type.findByFiles
       ? type.findByFiles.locate(said.rows('open'))
-      : mainProcessOf(type, said.rows('process'));
+      : mainProcessOf(type, said);
     if (located === undefined) continue;
     const logins = type.hintsIn?.(container.command).filter((hint) => !/[\t\n]/.test(hint)) ?? [];
     const hints = logins.length === 0 ? undefined : `${logins.join('\t')}\n`;
@@ -161,8 +167,11 @@ function runLimited(
   return runCommand(shell, command, limited, Readable.from(hints ?? []));
 }
 
-function mainProcessOf(type: DatabaseType, processes: readonly string[][]) {
-  const own = processes.filter(([, , program = '']) => type.processes.includes(program));
+function mainProcessOf(type: DatabaseType, said: Said) {
+  const serving = said.rows('data').flatMap(([id, file]) => (file === type.dataFile ? id : []));
+  const own = said
+    .rows('process')
+    .filter(([id, , program = '']) => serving.includes(id) || type.processes.includes(program));
   // The oldest comes first. A further server of the same type is read as files, which the verdict reports.
   const [pid] = own
     .filter(([, parent]) => !own.some(([id]) => id === parent))
@@ -179,8 +188,7 @@ async function describe(
 ): Promise<FoundServer | UnaskedServer | undefined> {
   const { type, name } = access;
   const { title } = type;
-  const isForBackup = container.maxScanBytes === undefined;
-  const { functions = '', questions } = (isForBackup ? ASK_SCRIPTS[type.id] : undefined) ?? {};
+  const { functions = '', questions } = ASK_SCRIPTS[type.id] ?? {};
   const ask = (catalog_line: string | undefined) => {
     const variables = { no_login: NO_LOGIN, questions, catalog_line };
     const command = serverCommand(access, `${functions}\n${describeServer}`, variables);

@@ -25,6 +25,7 @@ export const mongo: DatabaseType = {
   id: 'mongodb',
   title: 'MongoDB',
   processes: ['mongod'],
+  dataFile: 'WiredTiger.lock',
   script,
   backupScript: shellScript([backup], { catalog_js: withoutComments(catalog, '//') }),
   hasLock: true,

@@ -2,7 +2,7 @@
 # What MariaDB adds to family.sh. $describe_sql is describeMariadb.sql.
 : "${describe_sql:?}"
 # From the call, and from the other scripts.
-: "${run=}" "${new=}" "${setting_version=}" "${setting_basedir=}" "${setting_history_end=}"
+: "${run=}" "${data=}" "${new=}" "${setting_version=}" "${setting_basedir=}" "${setting_history_end=}"
 
 # shellcheck disable=SC2034 # The other scripts read them.
 client_options=--skip-ssl dump_options='' temporary_options='' time_limit=max_statement_time
@@ -27,4 +27,13 @@ initialize() {
   $installer --defaults-file="$run/my.cnf" --basedir="$setting_basedir" --datadir="$new" --rpm --cross-bootstrap \
     --auth-root-authentication-method=normal --skip-test-db
 }
-after_load() { :; }
+# The image's health check logs in with the password in this file, which a new volume has from its own first start
+# (create_healthcheck_users in docker-entrypoint.sh of MariaDB/mariadb-docker). The dump has brought back another one.
+after_load() {
+  health_password=$(sed -n 's/^password=//p' "$data/.my-healthcheck.cnf" 2>/dev/null | sed "s/['\\\\]/&&/g")
+  [ -n "$health_password" ] || return 0
+  for health_host in 127.0.0.1 ::1 localhost; do
+    printf '%s\n' "CREATE USER IF NOT EXISTS healthcheck@'$health_host';" \
+      "SET PASSWORD FOR healthcheck@'$health_host' = PASSWORD('$health_password');"
+  done | sql
+}

@@ -12,6 +12,7 @@ export const mariadb: DatabaseType = {
   id: 'mariadb',
   title: 'MariaDB',
   processes: ['mariadbd', 'mysqld'],
+  dataFile: 'ibdata1',
   script: mysqlFamilyScript(functions, describe),
   backupScript: shellScript([backup, runMariadbBackup, mariadbBackup]),
   hasLock: true,

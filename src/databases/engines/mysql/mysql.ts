@@ -10,6 +10,7 @@ export const mysql: DatabaseType = {
   id: 'mysql',
   title: 'MySQL',
   processes: ['mysqld'],
+  dataFile: 'ibdata1',
   script: mysqlFamilyScript(functions, describe),
   backupScript: shellScript([backup]),
   hasLock: true,

@@ -2,11 +2,11 @@
 # The functions of PostgreSQL, as databaseType.ts describes them. It needs functions.sh and nameUser.sh.
 #
 # The dump is what pg_dumpall prints, except that it loads into any server: existing roles are no error, each database
-# replaces its namesake, and tables go to the default tablespace.
+# replaces its namesake, and tables go to the default tablespace. Extensions keep their versions.
 
 # From postgres.ts: the lines that its scanner looks for, and the files next to this one.
 : "${database_line:?}" "${last_line:?}"
-: "${describe_sql:?}" "${trusts_public_sql:?}" "${count_rows_sql:?}" "${prepare_copy_sql:?}"
+: "${describe_sql:?}" "${trusts_public_sql:?}" "${count_rows_sql:?}" "${prepare_copy_sql:?}" "${extension_versions_sql:?}"
 # Each call sets those that it needs.
 : "${pid=}" "${as=}" "${run=}" "${lenient=}" "${text=}" "${database=}" "${target=}" "${source_run=}" "${is_scratch=}"
 : "${setting_superuser=}" "${setting_encoding=}" "${setting_collate=}" "${setting_ctype=}" "${setting_checksums=}"
@@ -74,14 +74,20 @@ describe() {
   done' "$data"
   printf '%s\n' "$describe_sql" | sql
 }
-# Functions in indexes and constraints often count on the usual search path. That is safe if all of them are a superuser's.
-with_public() {
+# Puts its line of $versions before each extension. With $trusts_public, it keeps the usual search path, on which functions in
+# indexes and constraints often count. That is safe if all of them are a superuser's.
+edit_head() {
   while IFS= read -r line; do
-    [ "$line" != "$empty_path" ] || line='SET search_path = public;'
+    [ "$trusts_public $line" != "t $empty_path" ] || line='SET search_path = public;'
+    case $line in 'CREATE EXTENSION '*)
+      printf '%s\n' "$versions" | grep -F -e "${line%;} VERSION "
+      versions=$(printf '%s\n' "$versions" | grep -Fv -e "${line%;} VERSION ") ;;
+    esac
     printf '%s\n' "$line"
     case $line in
       '-- Name: '*'; Type: DATABASE'* | '-- Name: DATABASE '*) ;;
-      '-- Name: '* | '-- Data for '*) break ;;
+      '-- Name: '*) [ -n "$versions" ] || break ;;
+      '-- Data for '*) break ;;
     esac
   done
   cat
@@ -94,9 +100,10 @@ dump_database() {
 run_pg_dump() {
   set -- pg_dump -w --no-tablespaces "$@"
   trusts_public=$(sql -c "$trusts_public_sql") || return
+  versions=$(sql -c "$extension_versions_sql") || return
   choose_encoding || return
-  [ "$trusts_public" = t ] || { $as "$@"; return; }
-  { code=$({ { $as "$@"; echo $? >&3; } | with_public >&4; } 3>&1); } 4>&1
+  [ "$trusts_public" = t ] || [ -n "$versions" ] || { $as "$@"; return; }
+  { code=$({ { $as "$@"; echo $? >&3; } | edit_head >&4; } 3>&1); } 4>&1
   [ "$code" = 0 ]
 }
 dump() {
@@ -210,7 +217,7 @@ copy() {
   if [ "$database" = template1 ] || [ "$target" = template1 ]; then fail 'template1 is restored only with its server.'; fi
   roles=$(printf '%s\n' "$prepare_copy_sql" | sql -h "$source_run" -v name="$database" -v target="$target") &&
     printf '%s\n' "$roles" | sql && drop_subscriptions || return
-  { PGDATABASE=$target pg_dump -w -h "$source_run" --create --clean --if-exists && : >"$run/copied"; } | sql >/dev/null &&
+  { (PGDATABASE=$target PGHOST=$source_run; run_pg_dump --create --clean --if-exists) && : >"$run/copied"; } | sql >/dev/null &&
     rm "$run/copied"
 }
 stop() {

@@ -8,6 +8,7 @@ import catalog from './catalog.sql';
 import countRows from './countRows.sql';
 import describe from './describe.sql';
 import describeTimeline from './describeTimeline.sql';
+import extensionVersions from './extensionVersions.sql';
 import nameUser from './nameUser.sh';
 import functions from './postgres.sh';
 import prepareCopy from './prepareCopy.sql';
@@ -22,6 +23,7 @@ const script = shellScript([nameUser, functions], {
   last_line: LAST_LINE,
   describe_sql: withoutComments(describe, '--'),
   trusts_public_sql: withoutComments(trustsPublic, '--'),
+  extension_versions_sql: withoutComments(extensionVersions, '--'),
   count_rows_sql: withoutComments(countRows, '--'),
   prepare_copy_sql: withoutComments(prepareCopy, '--'),
 });
@@ -97,6 +99,7 @@ export const postgres: DatabaseType = {
   id: 'postgres',
   title: 'PostgreSQL',
   processes: ['postgres', 'postmaster'],
+  dataFile: 'postmaster.pid',
   script,
   backupScript: shellScript([backup], {
     catalog_sql: withoutComments(catalog, '--'),

@@ -4,7 +4,7 @@ import { shellScript, withoutComments } from '../../../text/script';
 import { TarReader } from '../../../archives/tar/tarReader';
 import type { DatabaseType, DumpScanner } from '../../databaseType';
 import { SQLITE, SQLITE_HEADER } from '../../files/noticedDatabases';
-import { FUNCTIONS, rowsOf } from '../../scripts';
+import { rowsOf } from '../../scripts';
 import runSql from './runSql.py';
 import functions from './sqlite.sh';
 
@@ -77,7 +77,7 @@ export const sqlite: DatabaseType = {
   findByFiles: {
     script(folders) {
       const search = { folders: folders.map((folder) => posix.join(folder, '/')).join('\n') };
-      return [FUNCTIONS, script, shellScript(['find_files'], search)].join('\n');
+      return [script, shellScript(['find_files'], search)].join('\n');
     },
     locate(open) {
       const files = open
