@@ -32,6 +32,11 @@ export interface Load {
   mode: 'create' | 'replace' | 'add';
   /** The name of a table's copy, in the same schema. It has the columns, rows and key, but no ties to other objects. */
   copyAs?: string | undefined;
+  /**
+   * The extract has only some of the table's rows, as `RelatedRows` describes. They are added, and those that a foreign
+   * key has set to NULL get their references back. The finding counts the latter as `changed`.
+   */
+  isRelated?: boolean;
 }
 
 /** Loads that succeed or fail together. They may be for only some of the extract's tables. */
@@ -42,8 +47,10 @@ export interface LoadRequest {
   loads: readonly Load[];
   /** The target is not the server of the backup, so it may have other accounts. No account is ever changed. */
   isOtherServer: boolean;
-  /** The target has had this state, so a whole database goes back even with broken keys or programs. */
+  /** The target has had this state, so it goes back even with broken keys or programs. */
   isSafetyBackup?: boolean;
+  /** Selected tables that need no load. */
+  intactTables?: readonly string[];
   /** How long to wait for a lock. */
   lockSeconds: number;
   /** A whole database may be loaded in spite of errors, which become its `problem`. */
@@ -107,6 +114,32 @@ export interface Loaded {
   note?: string;
 }
 
+/** The running server that lacks some rows of a selection. */
+export interface PresentDatabase {
+  connection: ServerConnection;
+  database: string;
+  /** Stores output of that server, and returns the function that reads it as the input of another. */
+  keep(chunks: AsyncIterable<Buffer>): Promise<() => DumpStream>;
+}
+
+/** The saved rows of other tables that refer to the lacking rows, directly or through each other. */
+export interface RelatedRows {
+  tables: string[];
+  /** Reads the selection, and these rows. */
+  read: ReadExtract;
+}
+
+/**
+ * Returns undefined if there are no such rows.
+ *
+ * @param from a temporary server, which it may change
+ */
+export type FindRelated = (
+  from: ServerConnection,
+  selection: { database: string; tables: readonly string[] },
+  present: PresentDatabase,
+) => Promise<RelatedRows | undefined>;
+
 export type { TableFormat };
 
 /** Moves tables and databases between running servers of one type. Its methods throw `database.*`. */
@@ -122,6 +155,8 @@ export interface LiveEngine {
     selection: Selection,
     store: StorePiece,
   ): Promise<{ name: string; rows: number }[]>;
+  /** Absent if the type has no foreign keys. */
+  findRelated?: FindRelated;
   /**
    * Returns a finding for each load. It leaves nothing behind, and makes no writer wait. It examines a load whose name is
    * unused as `create`, whatever its mode is.

@@ -30,6 +30,8 @@ export interface Wish extends SelectedPart {
   policy: ConflictPolicy;
   newName: string | undefined;
   canCopyDatabase: boolean;
+  /** As in `Load`. */
+  isRelated?: boolean;
 }
 
 export interface Decided {
@@ -63,8 +65,9 @@ export function copyNameOf({ dump, database, table, single }: SelectedPart): str
 }
 
 /** A conflict is examined like a replacement, so that the plan can say what that would do. */
-export function loadOf({ table, policy, newName }: Wish): Load {
+export function loadOf({ table, policy, newName, isRelated }: Wish): Load {
   if (table === undefined) return { mode: 'replace' };
+  if (isRelated) return { table, mode: 'add', isRelated };
   if (newName !== undefined) return { table, mode: 'create', copyAs: newName };
   return { table, mode: policy === 'add' ? 'add' : 'replace' };
 }
@@ -82,7 +85,7 @@ export function changeOf(wish: Wish, finding: Finding): PlannedChange {
     ...wish.change,
     ...defined({ target: wish.newName }),
     shortName: shortName(wish.table ?? wish.database),
-    renamable: true,
+    renamable: !wish.isRelated,
     rows: finding.rows,
     ...decide(wish, finding),
   };
@@ -103,6 +106,7 @@ function decide(
     const reason = 'Missing rows can only be added to tables. Select those.';
     return { action: 'cannot', code: 'noKey', reason };
   }
+  if (wish.isRelated) return { action: 'update', reason: relatedText(wish, rows) };
   if (!exists) {
     const subject =
       newName === undefined ? 'It is missing now, and gets' : `Its copy ${newName} gets`;
@@ -116,7 +120,8 @@ function decide(
   if (canLeave && table !== undefined && missing === 0 && changed === 0 && newer === 0)
     return { action: 'leave', reason: 'It has the same values as in the backup.' };
   if (policy === 'add') {
-    if (canLeave && missing === 0) return { action: 'leave', reason: 'Nothing is missing.' };
+    if (canLeave && missing === 0)
+      return { action: 'leave', reason: changed ? 'No key is missing.' : 'Nothing is missing.' };
     const added = missing === undefined ? 'what is missing' : rowsText(wish, missing, 'missing');
     return {
       action: 'update',
@@ -130,6 +135,23 @@ function decide(
   return policy === 'skip'
     ? { action: 'conflict', reason: `It exists, with ${rowsText(wish, rows.now)}. ${reason}` }
     : { action: 'update', destructive: true, reason: `${reason} ${HELD_WRITES}` };
+}
+
+function relatedText(wish: Wish, { saved, missing = saved, changed }: RowChanges): string {
+  const effects = [
+    missing && `${rowsText(wish, missing)} that went with the deleted rows`,
+    changed && `${counted(changed, 'reference')} to the deleted rows`,
+  ];
+  return `It gets back ${effects.filter(Boolean).join(', and ')}. Nothing else in it changes.`;
+}
+
+/** After a TRUNCATE, new rows get the keys of the saved ones. */
+function takenKeyLines({ wish, finding }: Decided, name: string): PlanLine[] {
+  const { changed } = finding.rows;
+  if (wish.policy !== 'add' || wish.isRelated || wish.newName !== undefined || !changed) return [];
+  const title = `${name}: ${rowsText(wish, changed, 'saved')} ${changed === 1 ? 'does' : 'do'} not come back`;
+  const detail = `The same keys are in use with other values now. ${INSTEAD_OF_ADDING}`;
+  return [warning('database.afterRestore', title, detail)];
 }
 
 function replacementText(wish: Wish, { saved, now, missing, changed, newer }: RowChanges): string {
@@ -146,14 +168,12 @@ function replacementText(wish: Wish, { saved, now, missing, changed, newer }: Ro
 export const shortName = (table: string) => table.replace(/^public\./, '');
 
 /** An obstacle is a line, so that the user can still choose another way for the change itself. */
-export function linesOf(
-  { wish, change, finding }: Decided,
-  instead: NonNullable<PlanLine['instead']>,
-): PlanLine[] {
+export function linesOf(decided: Decided, instead: NonNullable<PlanLine['instead']>): PlanLine[] {
+  const { wish, change, finding } = decided;
   const { database, table, policy } = wish;
   const { exists, obstacles, notes } = finding;
   const name = shortName(table ?? database);
-  if (change.action === 'leave') return [];
+  if (change.action === 'leave') return takenKeyLines(decided, name);
   if (change.action === 'cannot') {
     const title = `${name} can't be restored in this way`;
     const more = change.code === 'nameTaken' ? { instead } : {};
@@ -162,7 +182,7 @@ export function linesOf(
   const lines = notes.map((note) =>
     warning('database.afterRestore', `${name}: ${note.replace(/\.$/, '')}`),
   );
-  if (obstacles.length === 0) return lines;
+  if (obstacles.length === 0) return [...takenKeyLines(decided, name), ...lines];
   if (lacksDatabase(finding)) {
     const next = `${obstacles[0]?.text ?? ''} Name another database, or restore the whole database.`;
     const more = { instead, questions: [DATABASE_QUESTION] };

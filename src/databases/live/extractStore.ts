@@ -1,14 +1,14 @@
 import { createCipheriv, createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, readdir, stat, utimes } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
 import { isClusterBackupError, messageOf } from '../../core/errors';
 import type { FileListings } from '../../core/model/plan';
 import { rm } from '../../host/fs/retryingFs';
 import { databaseErrors } from '../errors';
-import type { Extract, Selection, StorePiece } from '../liveEngine';
+import type { Extract, PresentDatabase, Selection, StorePiece } from '../liveEngine';
 
 const CIPHER = 'aes-256-gcm';
 /** Each piece has a key of its own. */
@@ -35,12 +35,17 @@ const storedSchema = z.object({
   emptied: z.array(z.string()).optional(),
   /** Each selected table has as many rows as were counted in the dump. */
   hasAllRows: z.boolean().optional(),
+  /** The tables of which it also has `RelatedRows`, or why that is not known. `target` is the database that was asked. */
+  related: z
+    .object({ target: z.string(), tables: z.array(z.string()), unknown: z.string().optional() })
+    .optional(),
   pieces: z.array(pieceSchema),
 });
 type Piece = z.infer<typeof pieceSchema>;
 type Stored = z.infer<typeof storedSchema>;
 
-export type StoredExtract = Extract & Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'hasAllRows'>;
+export type StoredExtract = Extract &
+  Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'hasAllRows' | 'related'>;
 
 /**
  * Keeps extracts from a plan until its restore, which may run in another process. They are encrypted, and only the plan
@@ -72,9 +77,13 @@ export class ExtractStore {
     return work().finally(() => clearInterval(timer));
   }
 
-  find(dump: string, { database, tables }: Selection): StoredExtract | undefined {
+  /** @param target as in `StoredExtract.related`, whose rows belong to that database and to exactly these tables */
+  find(dump: string, { database, tables }: Selection, target?: string): StoredExtract | undefined {
+    const fitsRelated = ({ related, tables: own }: Stored) =>
+      related === undefined || (related.target === target && own?.length === tables?.length);
     const found = this.#stored
       .filter((stored) => stored.dump === dump && stored.database === database)
+      .filter(fitsRelated)
       .findLast(
         (stored) => tables?.every((name) => stored.tables?.includes(name)) ?? !stored.tables,
       );
@@ -83,7 +92,7 @@ export class ExtractStore {
 
   /** @param fill may return `hasAllRows` */
   async add(
-    about: Selection & Pick<Stored, 'dump' | 'ignored' | 'emptied'>,
+    about: Selection & Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'related'>,
     fill: (store: StorePiece) => Promise<unknown>,
   ): Promise<StoredExtract> {
     const stored: Stored = { ...about, folder: randomUUID(), pieces: [] };
@@ -103,6 +112,17 @@ export class ExtractStore {
       });
     }
     return this.#extractOf(stored);
+  }
+
+  /** Runs work that keeps output for a while, as `PresentDatabase` describes. */
+  async withScratch<T>(work: (keep: PresentDatabase['keep']) => Promise<T>): Promise<T> {
+    const scratch = new ExtractStore(dirname(this.#root));
+    const keep: PresentDatabase['keep'] = async (chunks) => {
+      const about = { dump: '', database: '', ignored: '' };
+      const kept = await scratch.add(about, (put) => put('output', chunks));
+      return () => kept.read('output');
+    };
+    return scratch.whileInUse(() => work(keep)).finally(() => scratch.deleteAll());
   }
 
   async deleteAll(): Promise<void> {

@@ -8,15 +8,16 @@ import { isLenient } from '../load/loadLine';
 import type { OpenDatabaseSite } from '../rehearse/site';
 import { tablesFormatInfo } from '../safety/formatInfo';
 import { applyLoads } from './applyLoads';
+import { askRunning, findFollowers } from './askFollowers';
 import { policiesOf } from './decide';
 import { ExtractStore } from './extractStore';
 import { overwrittenBy, type Selection } from '../liveEngine';
 import { planLoads, type Batch } from './planLoads';
-import { readExtracts } from './readExtracts';
+import { readExtracts, type ExtractTarget } from './readExtracts';
 import { choicesForSaved, Overwritten, readSavedExtracts } from './safetyBackup';
 import { selectedParts } from './selection';
 import { fitsStoppedWay, stoppedLine, stoppedLineFor } from './stoppedWay';
-import type { FindTargets } from './targets';
+import type { FindTargets, LiveTarget } from './targets';
 
 /** As `TemporaryDatabases.liveAdapter`. It serves one plan, or one restore with its plan under the lock. */
 export function liveAdapter(
@@ -52,10 +53,20 @@ export function liveAdapter(
   const safetyStore = new ExtractStore(where.state);
   const overwritten = new Overwritten(safetyStore);
   let batches: Batch[] = [];
+  let running: readonly LiveTarget[] = [];
   let targetAnswers: Record<string, string> = {};
   return {
     status: (context) => adapter.status(context),
     inventory: (context) => adapter.inventory(context),
+    // A platform's servers allow no such questions.
+    ...(adapter.askDatabases && {
+      findFollowers: () =>
+        findFollowers(
+          batches.map(({ target }) => target),
+          running,
+        ),
+      askDatabases: (wanted) => askRunning(wanted, running),
+    }),
     backup: (_, context) => overwritten.backup(targetAnswers, context),
     holdsWriters: true,
     // The extracts were compared with the verification's report.
@@ -80,15 +91,21 @@ export function liveAdapter(
       } = await findTargets(adapter.connections, search, context);
       const source = { ...where, report: content, open, data };
       const reading = { store, openSite, isLenient: isLenient(choices) };
-      const extractsOf = (dump: string, selections: Selection[], target: string) =>
+      const extractsOf = (dump: string, selections: Selection[], target: ExtractTarget) =>
         isSafetyBackup
           ? readSavedExtracts(store, source, dump, selections)
-          : readExtracts({ ...reading, source: { ...source, target } }, dump, selections, context);
+          : readExtracts(
+              { ...reading, target, source: { ...source, target: target.id } },
+              dump,
+              selections,
+              context,
+            );
       const planning = { content, choices, parts, servers, renamed, isOtherCluster, extractsOf };
       const plan = await store.whileInUse(() => planLoads(planning, context));
       const stoppedWay = mayStop ? stoppedLineFor(plan.items) : undefined;
       if (stoppedWay) await store.deleteAll();
       batches = plan.batches;
+      running = servers;
       targetAnswers = answers;
       return {
         changes: plan.changes,

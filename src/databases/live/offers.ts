@@ -13,7 +13,10 @@ const needsDefinition = ({ finding }: Decided) =>
   finding.obstacles.some(({ code }) => code === 'definition');
 export const canBeCopied = ({ wish, change }: Decided): boolean =>
   change.code === 'nameTaken' ||
-  (wish.table !== undefined && wish.newName === undefined && change.action !== 'leave');
+  (wish.table !== undefined &&
+    !wish.isRelated &&
+    wish.newName === undefined &&
+    change.action !== 'leave');
 
 export function offersOf(own: Decided, all: readonly Decided[], choices: RestoreChoices): Offer[] {
   const only = [selectorOfId(databasePath(own.wish.dump, own.wish.database))];
@@ -58,7 +61,9 @@ function withRelated(all: readonly Decided[], choices: RestoreChoices): Offer {
     const { wish } = decided;
     const { dump, database } = wish;
     const paths = relatedTo(decided).map((name) => tablePath(dump, { database, name }, wish));
-    for (const path of [wish.change.id, ...paths]) policies.set(path, sharedPolicy(decided));
+    // A path would select all rows of a related table.
+    if (!wish.isRelated) paths.unshift(wish.change.id);
+    for (const path of paths) policies.set(path, sharedPolicy(decided));
   }
   const selected = new Set([...(choices.only ?? []).map(selectorPath), ...policies.keys()]);
   const differing = [...policies].filter(

@@ -13,6 +13,8 @@ import { liveEngineOf } from './engines';
 import type { StoredExtract } from './extractStore';
 import type { LoadRequest, Selection } from '../liveEngine';
 import { canBeCopied, offersOf } from './offers';
+import type { ExtractTarget } from './readExtracts';
+import { planRelated } from './relatedRows';
 import type { SelectedPart } from './selection';
 import type { LiveTarget, LiveTargets } from './targets';
 
@@ -42,15 +44,21 @@ interface Planning extends Pick<ItemisedRequest, 'content' | 'choices'> {
   renamed?: LiveTargets['renamed'];
   /** The backup is of another cluster. */
   isOtherCluster: boolean;
-  extractsOf: (dump: string, selections: Selection[], target: string) => Promise<StoredExtract[]>;
+  extractsOf: (
+    dump: string,
+    selections: Selection[],
+    target: ExtractTarget,
+  ) => Promise<StoredExtract[]>;
 }
+
+const isChosen = ({ change }: Wish) => change.chosen;
 
 /** Asks the running servers what the selected tables and databases would change. */
 export async function planLoads(planning: Planning, context: RunContext): Promise<PlannedLoads> {
   const { content, choices, parts, servers, renamed = (id: string) => id } = planning;
   const lockSeconds = lockSecondsOf(choices);
   const all = wishesOf(parts, choices, content.format);
-  const chosen = all.filter(({ change }) => change.chosen);
+  const chosen = all.filter(isChosen);
   const isSafetyBackup = content.format === TABLES_FORMAT;
   const plan: Draft = { changes: [], items: [], batches: [], decided: [] };
   for (const dump of new Set(chosen.map((wish) => wish.dump))) {
@@ -61,25 +69,25 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
     if (target === undefined) continue;
     const own = chosen.filter((wish) => wish.dump === dump);
     const isOtherServer = planning.isOtherCluster || target.id !== dump;
-    for (const extract of await planning.extractsOf(dump, selectionsOf(own), target.id)) {
+    const nameOf = (saved: string) => choices.answers?.['intoDatabase'] ?? target.database ?? saved;
+    const extracts = await planning.extractsOf(dump, selectionsOf(own), { ...target, nameOf });
+    for (const extract of extracts) {
       context.progress({ phase: `Comparing with ${target.names[0]}` });
       const wishes = own.filter(({ database }) => database === extract.database);
       const newName = wishes.find(({ table }) => table === undefined)?.newName;
-      const database =
-        newName ?? choices.answers?.['intoDatabase'] ?? target.database ?? extract.database;
-      await addBatch(
-        plan,
-        {
-          extract,
-          target,
-          database,
-          isOtherServer,
-          isSafetyBackup,
-          lockSeconds,
-          isLenient: isLenient(choices),
-        },
-        wishes,
-      );
+      const batch = {
+        extract,
+        target,
+        database: newName ?? nameOf(extract.database),
+        isOtherServer,
+        isSafetyBackup,
+        lockSeconds,
+        isLenient: isLenient(choices),
+      };
+      const related = await planRelated(batch, wishes, choices);
+      plan.items.push(...related.items);
+      all.push(...related.wishes);
+      await addBatch(plan, batch, [...wishes, ...related.wishes.filter(isChosen)]);
     }
   }
   assertWrittenOnce(plan.batches);
@@ -112,7 +120,7 @@ async function addBatch(plan: Draft, batch: EmptyBatch, wishes: readonly Wish[])
   const engine = await liveEngineOf(connection.type);
   const findings = await engine
     .examine(connection, { ...batch, loads: wishes.map(loadOf) })
-    .catch(adviseOnDamage);
+    .catch((error: unknown) => adviseOnDamage(error, wishes));
   const decided = wishes.flatMap((wish, at) => {
     const finding = findings[at];
     return finding ? { wish, finding, change: changeOf(wish, finding) } : [];
@@ -126,12 +134,13 @@ async function addBatch(plan: Draft, batch: EmptyBatch, wishes: readonly Wish[])
   }
   if (active.length === 0) return;
   // The foreign keys of the others may have counted on a table that now stays as it is.
-  if (idle.length > 0)
-    return addBatch(
-      plan,
-      batch,
-      active.map(({ wish }) => wish),
-    );
+  if (idle.length > 0) {
+    const intact = idle.filter(({ change }) => change.action === 'leave');
+    const intactTables = intact.flatMap(({ wish }) => wish.table ?? []);
+    intactTables.push(...(batch.intactTables ?? []));
+    const remaining = active.map(({ wish }) => wish);
+    return addBatch(plan, { ...batch, intactTables }, remaining);
+  }
   const problem = ignoredErrorsProblem(batch.extract.ignored);
   if (problem) plan.items.push(warning('database.lenient', 'The dump has errors', problem));
   const { emptied = [] } = batch.extract;
@@ -176,12 +185,13 @@ function targetIdOf(wish: Wish, { target, database }: Pick<Batch, 'target' | 'da
   return `${target.id}/${database}${inDump.slice(wish.database.length + 1)}`;
 }
 
-/** Rows that can't be read can be neither compared nor saved. */
-function adviseOnDamage(error: unknown): never {
+/** Rows that can't be read can be neither compared nor saved. A copy does not read them. */
+function adviseOnDamage(error: unknown, wishes: readonly Wish[]): never {
+  if (wishes.every(({ newName }) => newName !== undefined)) throw error;
   if (!isClusterBackupError(error) || error.code !== 'database.failed' || !error.hasDefaultNext)
     throw error;
   throw rewordError(error, ({ next }) => ({
-    next: `${next} If the present table is damaged, restore a copy under another name, or drop the table first.`,
+    next: `${next} If the present table is damaged, restore a copy under another name.`,
   }));
 }
 

@@ -9,38 +9,87 @@ import type { OpenDatabaseSite, SavedDatabase } from '../rehearse/site';
 import type { ServerConnection } from '../serverConnection';
 import { liveEngineOf } from './engines';
 import type { ExtractStore, StoredExtract } from './extractStore';
-import type { Selection, StorePiece } from '../liveEngine';
+import type {
+  LiveEngine,
+  PresentDatabase,
+  ReadExtract,
+  Selection,
+  StorePiece,
+} from '../liveEngine';
 import { selectedUnlogged, withSavedServer } from './savedServer';
+
+/** The running server that gets the extracts. */
+export interface ExtractTarget {
+  id: string;
+  connection: ServerConnection;
+  /** Returns its name for a database of the backup. */
+  nameOf(database: string): string;
+}
 
 interface Reading {
   store: ExtractStore;
   source: DatabaseSource;
   openSite: OpenDatabaseSite;
   isLenient: boolean;
+  target: ExtractTarget;
+}
+
+/** A failure must not keep the selected tables from coming back. */
+async function findRelated(
+  engine: LiveEngine,
+  server: ServerConnection,
+  { database, tables }: Selection,
+  present: PresentDatabase,
+): Promise<{ tables: string[]; read?: ReadExtract; unknown?: string } | undefined> {
+  if (tables === undefined || engine.findRelated === undefined) return undefined;
+  try {
+    return { tables: [], ...(await engine.findRelated(server, { database, tables }, present)) };
+  } catch (error) {
+    if (!hasCode(error, 'database.failed')) throw error;
+    return { tables: [], unknown: messageOf(error) };
+  }
 }
 
 /** Returns an extract for each selection. A temporary server is started only if the store lacks one. */
 export async function readExtracts(
-  { store, source, openSite, isLenient }: Reading,
+  { store, source, openSite, isLenient, target }: Reading,
   dump: string,
   selections: readonly Selection[],
   context: RunContext,
 ): Promise<StoredExtract[]> {
-  const stored = selections.flatMap((selection) => store.find(dump, selection) ?? []);
+  const targetOf = ({ database }: Selection) => `${target.id}/${target.nameOf(database)}`;
+  const stored = selections.flatMap(
+    (selection) => store.find(dump, selection, targetOf(selection)) ?? [],
+  );
   if (stored.length === selections.length) return stored;
   const contents = source.report.databases?.[dump];
   // PostgreSQL loads all rows of a table or none, so its count shows whether an error was about them.
   const countsDecide = hasSchemas(dump) && selections.every(({ tables }) => tables);
-  const extractAll = async (saved: SavedDatabase, server: ServerConnection, ignored: string) => {
+  const extractAll = async (
+    saved: SavedDatabase,
+    server: ServerConnection,
+    ignored: string,
+    keep: PresentDatabase['keep'],
+  ) => {
     const engine = await liveEngineOf(server.type);
     const extracts: StoredExtract[] = [];
     for (const selection of selections) {
       context.progress({ phase: `Reading ${selection.database} from the backup` });
       const emptied = contents ? [] : selectedUnlogged(saved, [selection]);
-      const about = { ...selection, dump, ignored, emptied };
-      const listed = contents?.tables.filter(({ database }) => database === selection.database);
+      const database = target.nameOf(selection.database);
+      const present = { connection: target.connection, database, keep };
+      const found = await findRelated(engine, server, selection, present);
+      const related = found && {
+        target: targetOf(selection),
+        tables: found.tables,
+        unknown: found.unknown,
+      };
+      const about = { ...selection, dump, ignored, emptied, related };
+      const listed = contents?.tables.filter((table) => table.database === selection.database);
       const fill = async (put: StorePiece) => {
-        const doubtful = (await engine.extract(server, selection, put))
+        const read = await (found?.read?.(put) ?? engine.extract(server, selection, put));
+        const doubtful = read
+          .filter(({ name }) => !related?.tables.includes(name))
           .filter(({ name, rows }) => listed?.find((table) => table.name === name)?.rows !== rows)
           .map(({ name }) => name);
         if (doubtful.length === 0) return countsDecide;
@@ -71,7 +120,7 @@ export async function readExtracts(
       contents,
       selections,
       context,
-      (server, ignored) => extractAll(saved, server, ignored),
+      (server, ignored) => store.withScratch((keep) => extractAll(saved, server, ignored, keep)),
       isLenient || (countsDecide && 'verbatim'),
     );
   } catch (error) {

@@ -5,7 +5,7 @@ import { warning } from '../../core/model/planLines';
 import { wishesOf } from './decide';
 import type { SelectedPart } from './selection';
 
-const LIVE_ANSWER = /^(into(:.*)?|intoDatabase|lockSeconds)$/;
+const LIVE_ANSWER = /^(into(:.*)?|intoDatabase|lockSeconds|relatedRows)$/;
 
 /** That adapter would ignore any other choice, and replace the database. */
 export function fitsStoppedWay(parts: readonly SelectedPart[], choices: RestoreChoices): boolean {

@@ -59,8 +59,8 @@ async function examineCollection(
   const notes = notesOnSaved([isCopy ? { ...saved, indexes: [] } : saved]);
   const obstacles: Obstacle[] = [];
 
-  const isAlone =
-    partner !== undefined && !isCopy && !request.loads.some(({ table }) => table === partner);
+  const selected = [...request.loads.map(({ table }) => table), ...(request.intactTables ?? [])];
+  const isAlone = partner !== undefined && !isCopy && !selected.includes(partner);
   if (isAlone && (present !== undefined || !(await target.has(partner)))) {
     const text = `GridFS stores each file in both ${saved.name} and ${partner}.`;
     obstacles.push({ code: 'foreignKeys', text, tables: [partner] });

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
 import type { Extract, LiveEngine } from '../../../liveEngine';
 import { mongoScanner } from '../mongoScanner';
+import { checksumsSchema, readChecksums } from './checksums';
 import { MongoDatabase } from './mongoDatabase';
 import { withoutHold, withoutHolds } from './withoutHolds';
 
@@ -13,7 +14,11 @@ const definitionSchema = z.object({
   options: z.record(z.string(), z.unknown()).default({}),
   indexes: z.array(z.looseObject({ name: z.string() })).default([]),
 });
-const collectionSchema = definitionSchema.extend({ name: z.string(), rows: z.number() });
+const collectionSchema = definitionSchema.extend({
+  name: z.string(),
+  rows: z.number(),
+  checksums: checksumsSchema.optional(),
+});
 const archiveSchema = z.object({
   piece: z.string(),
   table: z.string().optional(),
@@ -88,6 +93,9 @@ export const extract: LiveEngine['extract'] = async (from, { database, tables },
     const partner = table && (await findPartner(source, first));
     archives.push({ piece, table, collections: [first, ...others], partner });
   }
+  const checksums = await readChecksums(source, tables?.map(collectionOf));
+  for (const collection of archives.flatMap(({ collections }) => collections))
+    collection.checksums = checksums.get(collection.name);
   await store(CONTENTS, [Buffer.from(JSON.stringify(archives))]);
   return archives.flatMap(({ table, collections }) =>
     collections

@@ -2,8 +2,10 @@
 # Loads archives from the input into collections whose names begin with $prefix. These get their real names only if
 # the word "complete" follows. With $is_saved, it then waits for the safety backup. It needs tools.sh and load.script.js.
 # $archives has three words for each archive: its bytes, its new name or none for a database, and options.
+# The next $checksum_bytes bytes are for checksums.script.js.
 # $pours has the same for each collection that can't be renamed, and is copied to its place instead.
 : "${database:?}" "${staging:?}" "${load_id:?}" "${archives:?}" "${request:?}" "${pours=}" "${is_trial=}" "${needs_shell=}" "${is_saved=}"
+: "${checksum_bytes:?}"
 # This time is compared with the start of the server, so the caller's clock would not do.
 prefix=$staging$(date +%s)000_${load_id}_
 export PREFIX="$prefix" REQUEST="$request"
@@ -48,7 +50,12 @@ while [ $# -gt 0 ]; do
   first_bytes "$1" | restore_as "$prefix${2:-\$name\$}" "$3" || give_up 'Nothing was changed.'
   shift 3
 done
+checksums=$(first_bytes "$checksum_bytes")
 [ "$(cat)" = complete ] || give_up 'The data did not arrive completely. Nothing was changed.'
+if [ -n "$checksums" ] && has_shell; then
+  printf %s "$checksums" | evaluate 'requireValues()' 5<&0 >/dev/null ||
+    give_up 'Nothing was changed. Restore the files of its server instead.'
+fi
 
 if [ -n "$is_saved" ]; then
   summary=$(evaluate 'holdWriters()') || exit

@@ -8,6 +8,7 @@ import { overwrittenBy } from '../../../liveEngine';
 import type { LiveEngine, Load, Loaded, LoadRequest } from '../../../liveEngine';
 import type { DumpStream } from '../../../serverConnection';
 import { Said } from '../../../scripts';
+import checksumsProgram from './checksums.script.js';
 import { archiveOf, ArchiveScan, collectionOf, extract, type Collection } from './extract';
 import program from './load.script.js';
 import script from './load.sh';
@@ -80,7 +81,7 @@ export async function addsDuplicates(
 
 async function runLoad(
   target: MongoDatabase,
-  { extract: source, loads, lockSeconds }: LoadRequest,
+  { extract: source, loads, lockSeconds, isSafetyBackup }: LoadRequest,
   { isTrial, saveTarget }: { isTrial?: true; saveTarget?: (() => Promise<unknown>) | undefined }
 ): Promise<Said> {
   const streams: DumpStream[] = [];
@@ -97,8 +98,14 @@ async function runLoad(
     for (const saved of collections)
       written.push({ ...saved, name: targetOf(chosen) || saved.name, flags });
   }
+  // Going back must not fail at values that the server itself changes.
+  const summed = isTrial || isSafetyBackup ? [] : written.filter(({ checksums }) => checksums);
+  const expected = Buffer.from(
+    JSON.stringify(summed.map(({ name, checksums }) => [name, checksums]))
+  );
   async function* chunks() {
     for (const stream of streams) yield* stream.chunks;
+    if (summed.length > 0) yield expected;
     yield END;
   }
   const pours = written
@@ -107,8 +114,10 @@ async function runLoad(
   const onlyCreatesTables = loads.every(
     ({ table, mode }) => table !== undefined && mode === 'create'
   );
+  const checksumBytes = summed.length > 0 ? expected.length : 0;
   const variables = {
-    program_js: programOf(unheldWrites, program),
+    program_js: programOf(checksumsProgram, unheldWrites, program),
+    checksum_bytes: checksumBytes,
     load_id: randomUUID().slice(0, 4),
     archives: archives.map(shellWord).join(' '),
     pours: pours.map(shellWord).join(' '),
@@ -123,7 +132,7 @@ async function runLoad(
       lockMs: Math.max(1, Math.round(lockSeconds * 1000)),
     }),
   };
-  const bytes = streams.reduce((sum, stream) => sum + stream.bytes, END.length);
+  const bytes = streams.reduce((sum, stream) => sum + stream.bytes, checksumBytes + END.length);
   const input = { chunks: chunks(), bytes };
   if (!saveTarget) return target.ask(script, variables, input);
   const output = runHolding(

@@ -131,7 +131,9 @@ function tablesOf(said: Said): Table[] {
 function columnOf(fields: readonly string[]): Column {
   const [, name = '', type = '', collation = '', nullable, generated = '', sequenceDefault = ''] =
     fields;
-  return { name, type, collation, isNullable: nullable === 'YES', generated, sequenceDefault };
+  const [extra = '', hasDefault] = fields.slice(7);
+  const traits = { isNullable: nullable === 'YES', hasDefault: hasDefault === '1' };
+  return { name, type, collation, generated, sequenceDefault, extra, ...traits };
 }
 
 function indexOf(rows: readonly string[][]): Index {
@@ -147,7 +149,9 @@ function foreignKeysOf(said: Said): ForeignKey[] {
       const [database = '', table = ''] = rows[0].slice(at);
       return { database, table, columns: rows.map((fields) => fields[at + 2] ?? '') };
     };
-    return { name: rows[0][0] ?? '', child: endAt(1), parent: endAt(4) };
+    const [name = '', , table] = rows[0];
+    const setsNull = said.rows('setsNull').some(([child, key]) => child === table && key === name);
+    return { name, child: endAt(1), parent: endAt(4), setsNull };
   });
 }
 
@@ -161,6 +165,16 @@ export function periodOf(columns: readonly Column[]): { start: Column; end: Colu
 
 export function writableColumns({ columns }: Table): Column[] {
   return columns.filter(({ generated }) => generated === '');
+}
+
+/** Without those of a period, which the server sets. */
+export function ownColumns({ columns }: Table): Column[] {
+  return columns.filter(({ generated }) => !/^ROW (START|END)$/.test(generated));
+}
+
+/** The server computes its value when a row is written. */
+export function isStoredGenerated({ generated, extra }: Column): boolean {
+  return generated !== '' && !/^ROW (START|END)$/.test(generated) && extra.includes('STORED');
 }
 
 /** The index that tells rows apart. A hash may be over values that are too long for another index. */

@@ -2,8 +2,9 @@ import type { RowChanges } from '../../../../core/model/plan';
 import { counted } from '../../../../text/figures';
 import type { Finding, LiveEngine } from '../../../liveEngine';
 import type { Said } from '../../../scripts';
-import { hasOwnRows, isTable, writableColumns } from './catalog';
+import { hasOwnRows, isTable } from './catalog';
 import type { Table } from './format';
+import { writtenColumns } from './migration';
 import { completionOf, notesOf, serverObstacles, tableObstacles } from './obstacles';
 import { RowChecks } from './rowChecks';
 import { exactValue } from './rows';
@@ -22,9 +23,10 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
   const possible = work.jobs.filter(
     (job) => general.length + tableObstacles(work, job).length === 0,
   );
-  const checks = new RowChecks(work).checks.filter(({ jobs }) =>
-    jobs.every((job) => possible.includes(job)),
-  );
+  const isPossible = ({ jobs }: { jobs: Job[] }) => jobs.every((job) => possible.includes(job));
+  const rowChecks = new RowChecks(work);
+  const checks = rowChecks.checks.filter(isPossible);
+  const links = rowChecks.links.filter(isPossible);
   const compared = possible.filter(({ mode }) => mode !== 'create');
   const staged = [...new Set([...compared, ...checks.flatMap(({ jobs }) => jobs)])];
   const loads = isWhole ? [work.jobs] : work.jobs.map((job) => [job]);
@@ -33,10 +35,11 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
   const steps = [
     ...(staged.length > 0 ? [begin(work)] : []),
     ...staged.flatMap((job) => fillTemporary(work, job)),
-    ...checks.map(({ prepare }) => step(...prepare)),
+    ...[...checks, ...links].map(({ prepare }) => step(...prepare)),
     step('START TRANSACTION WITH CONSISTENT SNAPSHOT'),
     ...loads.map((jobs, at) => step(...countRows(`now ${at}`, database, presentOf(jobs)))),
     ...compared.map((job) => step(comparison(work, job))),
+    ...links.map(({ jobs: [child], count }) => step(`SELECT 'links ${child.stage}', ${count}`)),
     ...checks.map(({ counts }, at) =>
       step(...counts.map((count) => `SELECT 'check ${at}', ${count}`)),
     ),
@@ -53,6 +56,9 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
     const saved = jobs
       .filter((job) => isTable(job.saved))
       .reduce((sum, job) => sum + job.saved.rows.count, 0);
+    const [figures] = jobs.flatMap(({ stage }) => said.rows(stage));
+    const rows = changesOf(saved, sumOf(said, `now ${at}`), figures);
+    const related = jobs.find(({ isRelated }) => isRelated);
     const completion = completionOf(work, jobs);
     const promises = [
       ...(completion ? [completion] : []),
@@ -60,11 +66,7 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
     ];
     return {
       exists: isWhole ? catalog.collation !== undefined : presentOf(jobs).length > 0,
-      rows: changesOf(
-        saved,
-        sumOf(said, `now ${at}`),
-        jobs.flatMap(({ stage }) => said.rows(stage))[0],
-      ),
+      rows: related ? { ...rows, changed: sumOf(said, `links ${related.stage}`) } : rows,
       obstacles: [
         ...general,
         ...jobs.flatMap((job) => tableObstacles(work, job)),
@@ -93,14 +95,14 @@ export function sumOf(said: Said, key: string): number {
 
 /** Prints how many rows are in both tables, and how many of those differ. */
 function comparison({ database }: Work, job: Job): string {
-  const { stage, temporary, saved } = job;
+  const { stage, temporary } = job;
   const table = quoted(database, job.name);
   const key = matchingKey(job);
   if (key) {
     return `SELECT '${stage}', COUNT(*), IFNULL(SUM(NOT (${sameValues(job, 'present')})), 0)
       FROM ${temporary} AS saved_row JOIN ${table} AS present ON ${sameKey(key, 'present')}`;
   }
-  const digests = writableColumns(saved).map(
+  const digests = writtenColumns(job.migration).map(
     (column) => `IFNULL(SHA2(${exactValue(column)}, 256), '-')`,
   );
   const digest = `UNHEX(SHA2(CONCAT(${digests.join(', ')}), 256))`;

@@ -2,12 +2,7 @@ import { asError } from '../../../../core/util/catchErrors';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import { NOT_HELD, type Lines } from '../../../hold';
-import {
-  overwrittenBy,
-  type LiveEngine,
-  type Selection,
-  type StorePiece,
-} from '../../../liveEngine';
+import { overwrittenBy, type Selection, type StorePiece } from '../../../liveEngine';
 import {
   findTable,
   hasOwnRows,
@@ -17,27 +12,41 @@ import {
   writableColumns,
   type Catalog,
 } from './catalog';
-import { CONTENTS, type Column, type Contents, type Rows, type Table } from './format';
+import { selectChecksums, summedColumns } from './checksums';
+import { exactDefinition, withExactLabels } from './exactLabels';
+import { CONTENTS, type Column, type Contents, type Rows, type SavedTable } from './format';
 import { readPrograms, showCreate } from './programs';
 import { selectRows, valueLists } from './rows';
 import { resultLines, withoutValues, type Hold } from './session';
 import { quoted } from './sql';
+import { zonedColumns } from './timeZones';
 import type { Work } from './work';
 
 const END_OF_ROWS = 'end';
 
 interface Query {
   columns: Column[];
+  /** Those with a checksum. */
+  summed: Column[];
   /** Undefined if the table only shows the rows of others. */
   source: string | undefined;
   /** Its figures grow while it is read. */
   rows: Rows;
 }
 
+/** Returns a WHERE clause for a table, or nothing for all of its rows. */
+type RowFilter = (table: string) => string;
+const ALL_ROWS: RowFilter = () => '';
+
 /** Reads all rows from one snapshot, which needs no lock. */
-export const extract: LiveEngine['extract'] = async (from, selection, store) => {
+export async function extractFrom(
+  from: ServerConnection,
+  selection: Selection,
+  store: StorePiece,
+  filter = ALL_ROWS,
+) {
   const catalog = await readCatalog(from, selection.database);
-  const { queries, read } = await prepareExtract(from, catalog, selection);
+  const { queries, read } = await prepareExtract(from, catalog, selection, filter);
   const lines = resultLines(from, ['START TRANSACTION WITH CONSISTENT SNAPSHOT', ...queries]);
   try {
     const tables = await read(lines, store);
@@ -46,7 +55,7 @@ export const extract: LiveEngine['extract'] = async (from, selection, store) => 
   } finally {
     await lines.return(undefined);
   }
-};
+}
 
 /** Returns the pause for a load's safety backup, if it has one. The definitions are read now, so check `isUnchanged`. */
 export async function holdOf(to: ServerConnection, work: Work): Promise<Hold[]> {
@@ -68,6 +77,7 @@ async function prepareExtract(
   from: ServerConnection,
   catalog: Catalog,
   { database, tables: names }: Selection,
+  filter = ALL_ROWS,
 ) {
   const { collation, foreignKeys, isSame } = catalog;
   if (collation === undefined)
@@ -84,12 +94,16 @@ async function prepareExtract(
     selected.map(({ name }) => ({ kind: 'TABLE', name })),
   );
   const queries: Query[] = [];
-  const tables = selected.map((table, at) => {
-    const { current, history } = queriesOf(database, table, at, names === undefined);
+  const tables: SavedTable[] = [];
+  const source = { server: from, database, catalog };
+  for (const [at, listedTable] of selected.entries()) {
+    const labelled = await withExactLabels(source, listedTable);
+    const printed = shown[at]?.[0]?.slice(`CREATE TABLE ${quoted(labelled.name)} `.length) ?? '';
+    const table = { ...labelled, definition: await exactDefinition(source, labelled, printed) };
+    const { current, history } = queriesOf(database, table, at, names === undefined, filter);
     queries.push(current, ...(history ? [history] : []));
-    const definition = shown[at]?.[0]?.slice(`CREATE TABLE ${quoted(table.name)} `.length) ?? '';
-    return { ...table, definition, rows: current.rows, history: history?.rows };
-  });
+    tables.push({ ...table, rows: current.rows, history: history?.rows });
+  }
   async function read(lines: Lines, store: StorePiece) {
     await storeRows(lines, database, queries, store);
     await store(CONTENTS, [Buffer.from(JSON.stringify(contents))]);
@@ -98,22 +112,25 @@ async function prepareExtract(
       .map(({ name, rows }) => ({ name, rows: rows.count }));
   }
   const contents: Contents = { version: 1, collation, tables, foreignKeys, programs };
-  const statements = queries.flatMap(({ columns, source }) => [
+  const statements = queries.flatMap(({ columns, summed, source }) => [
     ...(source === undefined ? [] : [selectRows(columns, source)]),
     `SELECT '${END_OF_ROWS}'`,
+    source === undefined ? 'SELECT 0' : selectChecksums(summed, source),
   ]);
   return { queries: statements, read };
 }
 
-/** A single table has its generated values too, because keys may use them. */
+/** A single table has its generated values too, because keys may use them. So has one that needs them to find its zones. */
 function queriesOf(
   database: string,
-  table: Table,
+  table: Omit<SavedTable, 'rows'>,
   at: number,
   isOfDatabase: boolean,
+  filter: RowFilter,
 ): { current: Query; history?: Query } {
-  const queryOf = (kind: string, columns: Column[], clause = ''): Query => ({
+  const queryOf = (kind: string, columns: Column[], clause = filter(table.name)): Query => ({
     columns,
+    summed: summedColumns(kind === 'rows' ? table.columns : []),
     source: hasOwnRows(table) ? `${quoted(database, table.name)} ${clause}` : undefined,
     rows: {
       piece: `${kind}-${at}`,
@@ -121,20 +138,25 @@ function queriesOf(
       count: 0,
       lines: 0,
       longestLine: 0,
+      checksums: {},
     },
   });
   const { start, end } = periodOf(table.columns);
   const writable = writableColumns(table);
-  const columns = isOfDatabase
-    ? writable
-    : table.columns.filter((column) => column !== start && column !== end);
+  const columns =
+    isOfDatabase && zonedColumns(table).length === 0
+      ? writable
+      : table.columns.filter((column) => column !== start && column !== end);
   // No server can load a history that has the IDs of transactions instead of times.
   if (table.type !== 'SYSTEM VERSIONED' || !start.type.startsWith('timestamp'))
     return { current: queryOf('rows', columns) };
   const ended = `FOR SYSTEM_TIME ALL WHERE ${quoted(end.name)} NOT IN ('2038-01-19 03:14:07.999999', '2106-02-07 06:28:15.999999')`;
   return {
     current: queryOf('rows', [...columns, start]),
-    history: queryOf('history', [...writable, start, end], ended),
+    // Only some rows can be added to an existing table, but not their history.
+    ...(filter(table.name) === '' && {
+      history: queryOf('history', [...writable, start, end], ended),
+    }),
   };
 }
 
@@ -144,14 +166,16 @@ async function storeRows(
   queries: readonly Query[],
   store: StorePiece,
 ): Promise<void> {
+  async function nextLine() {
+    const { value: line } = await lines.next();
+    if (line?.startsWith('ERROR'))
+      throw databaseErrors.failed({ message: `The server reports: ${withoutValues(line)}` });
+    if (line === undefined || line === NOT_HELD)
+      throw databaseErrors.failed({ message: `The rows of ${database} have ended early.` });
+    return line;
+  }
   async function* nextResult(rows: Rows) {
-    for (;;) {
-      const { value: line } = await lines.next();
-      if (line === END_OF_ROWS) return;
-      if (line?.startsWith('ERROR'))
-        throw databaseErrors.failed({ message: `The server reports: ${withoutValues(line)}` });
-      if (line === undefined || line === NOT_HELD)
-        throw databaseErrors.failed({ message: `The rows of ${database} have ended early.` });
+    for (let line = await nextLine(); line !== END_OF_ROWS; line = await nextLine()) {
       rows.count++;
       yield line;
     }
@@ -163,5 +187,10 @@ async function storeRows(
       yield Buffer.from(`${list}\n`, 'latin1');
     }
   }
-  for (const query of queries) await store(query.rows.piece, pieceOf(query));
+  for (const query of queries) {
+    await store(query.rows.piece, pieceOf(query));
+    const sums = (await nextLine()).split('\t').slice(1);
+    const names = query.summed.map(({ name }) => name);
+    query.rows.checksums = Object.fromEntries(sums.map((sum, at) => [names[at] ?? '', sum]));
+  }
 }

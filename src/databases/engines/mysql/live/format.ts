@@ -18,6 +18,11 @@ const columnSchema = z.object({
   generated: z.string(),
   /** Its default value, if that uses a sequence. */
   sequenceDefault: z.string(),
+  /** As in information_schema.columns, such as `auto_increment`. An earlier release has stored none of the rest. */
+  extra: z.string().default(''),
+  hasDefault: z.boolean().default(false),
+  /** The type with its true labels, if the catalog prints "?" for some. */
+  exactType: z.string().optional(),
 });
 const indexSchema = z.object({
   name: z.string(),
@@ -42,6 +47,8 @@ const rowsSchema = z.object({
   count: z.number(),
   lines: z.number(),
   longestLine: z.number(),
+  /** By column, as checksums.ts describes them. */
+  checksums: z.record(z.string(), z.string()).default({}),
 });
 const savedTableSchema = tableSchema.extend({
   /** What follows the name in SHOW CREATE TABLE. */
@@ -51,7 +58,13 @@ const savedTableSchema = tableSchema.extend({
   history: rowsSchema.optional(),
 });
 const endSchema = z.object({ database: z.string(), table: z.string(), columns: names });
-const foreignKeySchema = z.object({ name: z.string(), child: endSchema, parent: endSchema });
+const foreignKeySchema = z.object({
+  name: z.string(),
+  child: endSchema,
+  parent: endSchema,
+  /** Whether a deleted parent leaves its children, with NULL. */
+  setsNull: z.boolean().default(false),
+});
 /** A view, routine, trigger or event. */
 const programSchema = z.object({
   kind: z.string(),

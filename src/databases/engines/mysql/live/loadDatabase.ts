@@ -8,6 +8,7 @@ import { failAsUnknown } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { hasOwnRows, isTable, readCatalog } from './catalog';
+import { differingKey, differingText, requireValues } from './checksums';
 import { countRows, sumOf } from './examine';
 import { holdOf } from './extract';
 import type { Program } from './format';
@@ -33,9 +34,11 @@ import { counterOf, literal, quoted, raiseCounter, STAGE } from './sql';
 import {
   begin,
   createFromTemporary,
-  fillTemporary,
+  needsZones,
   requireAllRows,
   requireUnchanged,
+  skipReferredKeys,
+  stageForLoad,
   withSequencesOf,
 } from './stage';
 import type { Job, Work } from './work';
@@ -48,7 +51,7 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
   // The rows of the others go straight into their tables.
   const indirect = new Set([
     ...checks.flatMap((check) => check.jobs),
-    ...jobs.filter(({ saved }) => saved.history),
+    ...jobs.filter((job) => job.saved.history !== undefined || needsZones(job)),
   ]);
   // A trigger whose column was dropped can't be created again, which must not keep the rows from going back.
   const rehearsed = programs.filter(
@@ -64,7 +67,7 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
     ),
     ...jobs.flatMap((job) =>
       indirect.has(job)
-        ? [...fillTemporary(work, job), ...createFromTemporary(work, job, quoted(job.name), STAGE)]
+        ? [...stageForLoad(work, job), ...createFromTemporary(work, job, quoted(job.name), STAGE)]
         : build(work, job),
     ),
     ...rehearsed.map(
@@ -101,10 +104,9 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
   // Views are tried several times, so most errors say that one exists.
   const error =
     said.all(ERROR).findLast((text) => !text.startsWith('ERROR 1050')) ?? 'It gave no reason';
-  return {
-    rows: sumOf(said, 'rows'),
-    problem: missing.length > 0 ? `The server did not create ${names}: ${error}.` : undefined,
-  };
+  const problems = jobs.flatMap((job) => differingText(job, said.all(differingKey(job))));
+  if (missing.length > 0) problems.push(`The server did not create ${names}: ${error}.`);
+  return { rows: sumOf(said, 'rows'), problem: problems.join(' ') || undefined };
 }
 
 function build(work: Work, job: Job): Steps {
@@ -113,6 +115,7 @@ function build(work: Work, job: Job): Steps {
     step(`CREATE TABLE ${table} ${withSequencesOf(STAGE, work, job.saved.definition)}`),
     insertRows(work.extract, job.saved.rows, table),
     ...(hasOwnRows(job.saved) ? [step(requireAllRows(job, table))] : []),
+    step(...requireValues(work, job, { table, columns: job.saved.columns, advice: '' })),
   ];
 }
 
@@ -128,6 +131,19 @@ function alterDefaults(
       ({ name, sequenceDefault }) =>
         `ALTER TABLE ${quoted(table)} ALTER ${quoted(name)} ${changeOf(sequenceDefault)}`,
     );
+}
+
+const isKeptSequence = ({ saved, present }: Job) =>
+  saved.type === 'SEQUENCE' && present?.type === 'SEQUENCE';
+
+/** SETVAL takes only a constant, and never goes back. */
+function advanceSequence(database: string, name: string): string[] {
+  const start = literal(`DO SETVAL(${quoted(STAGE, name)}, `);
+  return [
+    `SELECT CONCAT(${start}, next_not_cached_value, ', 0, ', cycle_count, ')') INTO @advancing FROM ${quoted(database, name)}`,
+    'PREPARE advancing FROM @advancing',
+    'EXECUTE advancing',
+  ];
 }
 
 /** DROP DATABASE first locks all tables. If it fails after it has dropped some, the only way is forward. */
@@ -146,6 +162,8 @@ function makeRoom(work: Work, hold: readonly Hold[]): (string | Hold)[] {
   const dropHeld = held.length > 0 ? [`DROP TABLE ${held.join(', ')}`, 'UNLOCK TABLES'] : [];
   return [
     ...counting.map(({ name }) => step(...raiseCounter(STAGE, name, counterOf(database, name)))),
+    ...counting.map((job) => step(...skipReferredKeys(work, job, STAGE, job.name))),
+    ...jobs.filter(isKeptSequence).map(({ name }) => step(...advanceSequence(database, name))),
     ...lockToDrop(work, held),
     ...hold,
     step(requireUnchanged(work), `SELECT ${tables} INTO @tables`, ...dropHeld, drop),

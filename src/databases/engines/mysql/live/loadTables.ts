@@ -8,6 +8,7 @@ import { failAsUnknown } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
 import type { Loaded } from '../../../liveEngine';
 import { writableColumns } from './catalog';
+import { differingKey, differingText } from './checksums';
 import { sumOf } from './examine';
 import { holdOf } from './extract';
 import type { Program } from './format';
@@ -32,16 +33,14 @@ import { quoted, quotedList, raiseCounter, STAGE } from './sql';
 import {
   begin,
   createFromTemporary,
-  fillTemporary,
-  isMissing,
-  matchingKey,
   plainEngine,
-  requireAllRows,
   requireUnchanged,
-  sameKey,
-  sameValues,
+  skipReferredKeys,
+  stageForLoad,
 } from './stage';
+import { USUAL_ZONE } from './timeZones';
 import type { Job, Work } from './work';
+import { keepNewColumns, writeRows } from './writeRows';
 
 const UNFINISHED = 'The load may be unfinished';
 
@@ -64,8 +63,8 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
   const steps = [
     begin(work),
     step(...cleanUp),
-    ...jobs.flatMap((job) => fillTemporary(work, job)),
-    ...rowChecks.checks.map(({ prepare }) => step(...prepare)),
+    ...jobs.flatMap((job) => stageForLoad(work, job)),
+    ...[...rowChecks.checks, ...rowChecks.links].map(({ prepare }) => step(...prepare)),
     ...defineWhenFree(work, created, 'DO 0'),
     ...created.flatMap((job) => build(work, job)),
   ];
@@ -79,10 +78,11 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
     ...byTable.map(([table, own]) => markTable(table, own)),
     ...changed.flatMap((job) => rehearseTriggers(job, triggers)),
     ...(changed.length > 0 ? lockTables(work, changed, rowChecks, triggers) : []),
-    step(requireUnchanged(work), ...rowChecks.checks.flatMap(enforce)),
+    step(requireUnchanged(work), ...changed.flatMap(keepNewColumns)),
+    step(...rowChecks.checks.flatMap(enforce)),
     ...(await holdOf(to, work)),
     step(`SELECT 'changing', 1`),
-    ...changeRows(work, changed, triggers),
+    ...changeRows(work, changed, triggers, rowChecks),
     ...(created.length > 0 ? renaming : []),
     ...unmark,
   ];
@@ -98,8 +98,11 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
   if (mayHaveChanged && !hasSucceeded(said)) throw unfinishedError(UNFINISHED, said.first(ERROR));
   assertSucceeded(said);
   const error = said.first(ERROR);
-  const problem = error && `A trigger was not created again: ${error}`;
-  return jobs.map(({ stage }) => ({ rows: sumOf(said, stage), problem }));
+  return jobs.map((job) => {
+    const problems = differingText(job, said.all(differingKey(job)));
+    if (error) problems.push(`A trigger was not created again: ${error}`);
+    return { rows: sumOf(said, job.stage), problem: problems.join(' ') || undefined };
+  });
 }
 
 function build(work: Work, job: Job): Steps {
@@ -108,6 +111,7 @@ function build(work: Work, job: Job): Steps {
     // A dropped table of that name may have left it.
     step(`DROP TABLE IF EXISTS ${markOf(name)}`),
     ...createFromTemporary(work, job, stage, work.database),
+    step(...skipReferredKeys(work, job, work.database, stage)),
     ...work.programs
       .filter(({ table }) => table === name)
       .map((trigger) => createProgram({ ...trigger, table: stage })),
@@ -129,11 +133,13 @@ function rehearseTriggers({ stage, name, present }: Job, triggers: readonly Prog
 }
 
 function changeRows(
-  { database }: Work,
+  work: Work,
   jobs: readonly Job[],
   triggers: readonly Program[],
+  { links }: RowChecks,
 ): string[] {
   if (jobs.length === 0) return [];
+  const { database } = work;
   const transactional = jobs.filter(({ present }) => present?.engine === 'INNODB');
   const others = jobs.filter((job) => !transactional.includes(job));
   const undoings = others.map(undoingOf);
@@ -146,36 +152,25 @@ function changeRows(
       // If this fails halfway, they still come back in their order.
       ...triggers.map(({ name }) => `DROP TRIGGER IF EXISTS ${quoted(name)}`).reverse(),
       'SET @writing = 1',
-      ...others.flatMap(writeRows),
+      ...others.flatMap((job) => writeRows(work, job)),
       // START TRANSACTION would release the locks.
       'SET autocommit = 0',
-      ...transactional.flatMap(writeRows),
+      // They look for the parents that are still missing.
+      ...links.map(({ update }) => update),
+      ...transactional.flatMap((job) => writeRows(work, job)),
       ...jobs.map(({ name, stage }) => `SELECT '${stage}', COUNT(*) FROM ${quoted(name)}`),
       'COMMIT',
       `SELECT 'committed', 1`,
     ),
-    always('ROLLBACK', 'SET autocommit = 1', PATIENCE),
+    always('ROLLBACK', 'SET autocommit = 1', USUAL_ZONE, PATIENCE),
     ...undoings.map(({ undo }) => when('@writing AND NOT @ok', ...undo)),
     ...triggers.map((trigger) => createProgram(trigger, '@dropping')),
     always('UNLOCK TABLES'),
   ];
 }
 
-function columnList({ saved }: Job): string {
-  return quotedList(writableColumns(saved).map(({ name }) => name));
-}
-
-/** Rows that are as in the backup stay, which keeps the lock short and the binary log small. */
-function writeRows(job: Job): string[] {
-  const table = quoted(job.name);
-  const key = matchingKey(job);
-  const saved = `${job.temporary} AS saved_row`;
-  const insert = `INSERT INTO ${table} (${columnList(job)}) SELECT ${columnList(job)} FROM ${saved}`;
-  if (!key) return [`DELETE FROM ${table}`, insert, requireAllRows(job, table)];
-  const insertMissing = `${insert} WHERE ${isMissing(key, table, `${job.stage}_now`)}`;
-  if (job.mode === 'add') return [insertMissing];
-  const isSaved = `EXISTS (SELECT 1 FROM ${saved} WHERE ${sameKey(key, table)} AND ${sameValues(job, table)})`;
-  return [`DELETE FROM ${table} WHERE NOT ${isSaved}`, insertMissing, requireAllRows(job, table)];
+function columnList({ saved, present = saved }: Job): string {
+  return quotedList(writableColumns(present).map(({ name }) => name));
 }
 
 /** For a table without transactions. */

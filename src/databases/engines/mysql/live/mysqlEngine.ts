@@ -1,7 +1,8 @@
 import { databaseErrors } from '../../../errors';
 import type { LiveEngine } from '../../../liveEngine';
 import { examine } from './examine';
-import { extract } from './extract';
+import { extractFrom } from './extract';
+import { findRelated } from './findRelated';
 import { loadDatabase } from './loadDatabase';
 import { loadTables } from './loadTables';
 import { serverObstacles, tableObstacles } from './obstacles';
@@ -10,7 +11,8 @@ import { workOf, type Work } from './work';
 
 /** For MySQL and MariaDB. */
 export const mysqlEngine: LiveEngine = {
-  extract,
+  extract: (from, selection, store) => extractFrom(from, selection, store),
+  findRelated,
   examine,
   print,
   async load(to, request) {

@@ -1,9 +1,11 @@
 /* What the catalogs say about a load, without a look at the rows. */
 import { bytesText, truncatedListText } from '../../../../text/figures';
 import type { Obstacle } from '../../../liveEngine';
-import { hasOwnRows, isTable, keyOf } from './catalog';
-import type { Column, ForeignKey, Table } from './format';
+import { hasOwnRows, isTable } from './catalog';
+import type { ForeignKey, Table } from './format';
+import { migrationNotes, migrationObstacles, migrationOf } from './migration';
 import { STAGE } from './sql';
+import { matchingKey } from './stage';
 import { jobAt, type Job, type Work } from './work';
 
 const RESERVED = ['mysql', 'sys', 'information_schema', 'performance_schema', STAGE];
@@ -41,6 +43,7 @@ export function tableObstacles(work: Work, job: Job): Obstacle[] {
     job.present && job.mode !== 'create'
       ? [...againstRows(job, job.present)]
       : [...againstCreation(work, job)];
+  if (job.isRelated && !job.present) obstacles.push(lacks(`${job.name} is missing.`));
   const { rows, history } = job.saved;
   const bytes =
     Math.max(rows.longestLine, history?.longestLine ?? 0) +
@@ -75,36 +78,12 @@ function namesOf(objects: readonly { name: string }[]): string {
   return truncatedListText([...new Set(objects.map(({ name }) => name))]);
 }
 
-/** Versions differ in how they print the same type. */
-function signatureOf({ name, type, collation, isNullable, generated }: Column): string {
-  const plainType = type.replace(/^(\w*int|year)\(\d+\)/, '$1');
-  return JSON.stringify([
-    name,
-    plainType,
-    collation.replace('utf8_', 'utf8mb3_'),
-    isNullable,
-    generated !== '',
-  ]);
-}
-
-function changedColumns(saved: Table, present: Table): Column[] {
-  const onlyIn = (table: Table, other: Table) => {
-    const signatures = new Set(other.columns.map(signatureOf));
-    return table.columns.filter((column) => !signatures.has(signatureOf(column)));
-  };
-  return [...onlyIn(saved, present), ...onlyIn(present, saved)];
-}
-
-function* againstRows({ saved, name, mode }: Job, present: Table): Generator<Obstacle> {
+function* againstRows(job: Job, present: Table): Generator<Obstacle> {
+  const { saved, name, mode } = job;
   if (!isTable(present) || !hasOwnRows(present) || !hasOwnRows(saved))
     yield lacks(`${name} has no rows of its own.`);
-  const changed = changedColumns(saved, present);
-  if (changed.length > 0)
-    yield {
-      code: 'columnsChanged',
-      text: `Columns of ${name} have changed since the backup: ${namesOf(changed)}.`,
-    };
-  if (mode === 'add' && !keyOf(present))
+  yield* migrationObstacles(job.migration);
+  if (mode === 'add' && !job.isRelated && !matchingKey(job))
     yield { code: 'noKey', text: `${name} has no key that tells which rows are missing.` };
 }
 
@@ -135,8 +114,10 @@ function* againstCreation(work: Work, job: Job): Generator<Obstacle> {
 }
 
 function canBeParent({ saved, present }: Job, columns: readonly string[]): boolean {
-  if (present && changedColumns(saved, present).some(({ name }) => columns.includes(name)))
-    return false;
+  const { same } = migrationOf(saved, present ?? saved);
+  const isSame = (name: string) =>
+    same.some((pair) => pair.present.name.toLowerCase() === name.toLowerCase());
+  if (!columns.every(isSame)) return false;
   return saved.indexes.some(({ parts }) =>
     columns.every((name, at) => parts[at]?.column.toLowerCase() === name.toLowerCase()),
   );
@@ -158,8 +139,13 @@ export function* notesOf(work: Work, jobs: readonly Job[]): Generator<string> {
   const isLike = (program: { kind: string; name: string }) => (other: typeof program) =>
     other.kind === program.kind && other.name === program.name;
   const omitted = saved.filter((program) => !after.some(isLike(program)));
-  if (omitted.length > 0)
-    yield `These triggers or events of the backup are not created: ${namesOf(omitted)}.`;
+  const automatic = omitted.filter(({ kind }) => kind === 'TRIGGER' || kind === 'EVENT');
+  if (automatic.length > 0)
+    yield `These triggers or events of the backup are not created: ${namesOf(automatic)}.`;
+  const naming = omitted.filter((program) => !automatic.includes(program));
+  if (naming.length > 0)
+    yield `These routines or views are not created, because they name ${work.extract.database}: ${namesOf(naming)}.`;
+  yield* jobs.flatMap(({ migration }) => migrationNotes(migration));
   const adopted = saved.filter((program) =>
     work.programs.filter(isLike(program)).some(({ definer }) => definer !== program.definer),
   );

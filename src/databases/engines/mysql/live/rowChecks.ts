@@ -1,10 +1,11 @@
 /* Queries that count the rows which would break a key. The plan runs them, and the load again under its locks. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Obstacle } from '../../../liveEngine';
-import type { ForeignKey, Index } from './format';
+import type { Column, ForeignKey, Index } from './format';
+import { drawsNumbers, keptColumns, kindOf } from './migration';
 import { refuseUnless } from './session';
 import { quoted, quotedList, STAGE } from './sql';
-import { isMissing, keyValues, matchingKey } from './stage';
+import { isMissing, keyValues, matchingKey, sameKey, stagedColumn, stagedValue } from './stage';
 import { jobAt, type Job, type Work } from './work';
 
 type End = ForeignKey['child'];
@@ -22,6 +23,16 @@ interface RowCheck {
   isNote?: boolean;
 }
 
+/** The references that a deletion has set to NULL, and that come back with their parents. */
+interface Link {
+  /** The child, and then the parent. */
+  jobs: [Job, Job];
+  prepare: string[];
+  /** An expression. */
+  count: string;
+  update: string;
+}
+
 /** A real table that a query reads. LOCK TABLES must name each alias. */
 interface Use {
   table: string;
@@ -31,6 +42,7 @@ interface Use {
 export class RowChecks {
   readonly uses: Use[] = [];
   readonly checks: RowCheck[];
+  readonly links: Link[];
 
   constructor(private readonly work: Work) {
     this.checks = [
@@ -40,7 +52,9 @@ export class RowChecks {
           ? []
           : (job.present?.indexes ?? []).flatMap((index) => this.#duplicates(job, index) ?? []),
       ),
+      ...work.jobs.flatMap((job) => [...this.#conversions(job), ...this.#newColumns(job)]),
     ];
+    this.links = work.foreignKeys.flatMap((key, at) => this.#link(key, at) ?? []);
   }
 
   #use(database: string, table: string): Use {
@@ -51,10 +65,78 @@ export class RowChecks {
 
   /** A condition for the row with the alias `saved_row`. */
   #isLoaded(job: Job): string {
-    const key = matchingKey(job);
-    if (job.mode !== 'add' || !key) return 'TRUE';
+    return job.mode === 'add' ? this.#isMissing(job) : 'TRUE';
+  }
+
+  #isMissing(job: Job): string {
     const { table, alias } = this.#use(this.work.database, job.name);
-    return isMissing(key, table, alias);
+    return isMissing(job, table, alias);
+  }
+
+  /** The saved values that a column's present type would change. */
+  *#conversions(job: Job): Generator<RowCheck> {
+    const { same, converted } = job.migration;
+    for (const pair of [...same, ...converted]) {
+      const { saved, present } = pair;
+      if (present.generated !== '') continue;
+      const name = quoted(present.name);
+      if (saved.isNullable && !present.isNullable) {
+        const condition = `${name} IS NULL AND ${this.#isLoaded(job)}`;
+        yield columnCheck(job, condition, `would violate NOT NULL in the column ${present.name}`);
+      }
+      if (!converted.includes(pair)) continue;
+      const values =
+        kindOf(present) === 'text'
+          ? [name, stagedValue(job, saved)].map(
+              (value) => `CAST(CONVERT(${value} USING utf8mb4) AS BINARY)`,
+            )
+          : [name, quoted(stagedColumn(job, saved).name)];
+      const text = `would not keep the saved value in the column ${present.name}, which is ${present.type} now`;
+      yield columnCheck(job, `NOT (${values.join(' <=> ')})`, text);
+    }
+  }
+
+  /** The values that a new column would lose, or would have to invent. */
+  *#newColumns(job: Job): Generator<RowCheck> {
+    const hasKey = matchingKey(job) !== undefined;
+    for (const column of keptColumns(job.migration)) {
+      if (!column.isNullable && !column.hasDefault && !drawsNumbers(column)) {
+        const text = `would violate NOT NULL, because the new column ${column.name} has no default`;
+        yield columnCheck(job, hasKey ? this.#isMissing(job) : 'TRUE', text);
+      }
+      if (hasKey || job.mode === 'add') continue;
+      const { table, alias } = this.#use(this.work.database, job.name);
+      const text = `would lose the value in the new column ${column.name}, because the table had no key`;
+      yield columnCheck(job, hasOwnValue(column), text, `${table} AS ${alias}`);
+    }
+  }
+
+  #link({ child, parent, setsNull }: ForeignKey, at: number): Link | undefined {
+    const { database, home } = this.work;
+    const [childJob, parentJob] = [jobAt(this.work, child), jobAt(this.work, parent)];
+    const key = childJob && matchingKey(childJob);
+    if (!setsNull || !childJob?.isRelated || !key || !parentJob?.present) return undefined;
+    const parents = quoted(home, `${STAGE}_linked_${at}`);
+    const own = this.#use(database, childJob.name);
+    const other = this.#use(database, parentJob.name);
+    const saved = valuesOf(child, 'saved_row');
+    const joined = `${own.table} AS ${own.alias} JOIN ${childJob.temporary} AS saved_row ON ${sameKey(key, own.alias)}
+      JOIN ${parents} AS parents ON ${areEqual(valuesOf(parent, 'parents'), saved)}
+      LEFT JOIN ${other.table} AS ${other.alias} ON ${areEqual(valuesOf(parent, other.alias), saved)}`;
+    const cleared = [...valuesOf(child, own.alias), ...valuesOf(parent, other.alias)];
+    const condition = cleared.map((value) => `${value} IS NULL`).join(' AND ');
+    // The deletion has not changed these either.
+    const times = childJob.present?.columns.filter(({ extra }) => /on update/i.test(extra)) ?? [];
+    const assignments = [
+      ...child.columns.map((name) => `${own.alias}.${quoted(name)} = saved_row.${quoted(name)}`),
+      ...times.map(({ name }) => `${own.alias}.${quoted(name)} = ${own.alias}.${quoted(name)}`),
+    ];
+    return {
+      jobs: [childJob, parentJob],
+      prepare: [copyOfKeys(parentJob, parent, parents)],
+      count: `(SELECT COUNT(*) FROM ${joined} WHERE ${condition})`,
+      update: `UPDATE ${joined} SET ${assignments.join(', ')} WHERE ${condition}`,
+    };
   }
 
   #exists({ database, table }: End): boolean {
@@ -126,7 +208,7 @@ export class RowChecks {
       prepare: parentJob ? [copyOfKeys(parentJob, parent, parents)] : [],
       counts,
       obstacle: { code: 'foreignKeys', text, tables: related.map(({ table }) => table) },
-      isNote: lacksParent || (isWhole && isSafetyBackup),
+      isNote: lacksParent || isSafetyBackup,
     };
   }
 
@@ -141,7 +223,10 @@ export class RowChecks {
     const loaded = () =>
       `${job.temporary} AS saved_row WHERE ${[...values.map((value) => `${value} IS NOT NULL`), this.#isLoaded(job)].join(' AND ')}`;
     const counts = [];
-    if (!job.saved.indexes.some((saved) => isDeepStrictEqual(saved, index)))
+    const isConverted = job.migration.converted.some(({ present }) =>
+      index.parts.some(({ column }) => column === present.name),
+    );
+    if (isConverted || !job.saved.indexes.some((saved) => isDeepStrictEqual(saved, index)))
       counts.push(`(SELECT COUNT(*) - COUNT(DISTINCT ${values.join(', ')}) FROM ${loaded()})`);
     if (job.mode === 'add') {
       const { table, alias } = this.#use(this.work.database, job.name);
@@ -158,8 +243,27 @@ export function enforce({ counts, obstacle, isNote }: RowCheck): string[] {
   return isNote ? [] : counts.map((count) => refuseUnless(`${count} = 0`, `Rows ${obstacle.text}`));
 }
 
+function columnCheck(
+  job: Job,
+  condition: string,
+  text: string,
+  source = `${job.temporary} AS saved_row`,
+): RowCheck {
+  const counts = [`(SELECT COUNT(*) FROM ${source} WHERE ${condition})`];
+  const obstacle: Obstacle = { code: 'columnsChanged', text: `of ${job.name} ${text}.` };
+  return { jobs: [job], prepare: [], counts, obstacle };
+}
+
+/** A condition: the column has more than a new row would get. MySQL has no DEFAULT() of an expression. */
+function hasOwnValue({ name, hasDefault, extra }: Column): string {
+  const isConstant = hasDefault && !extra.includes('DEFAULT_GENERATED');
+  return `NOT (${quoted(name)} <=> ${isConstant ? `DEFAULT(${quoted(name)})` : 'NULL'})`;
+}
+
 function copyOfKeys(job: Job, { columns }: End, name: string): string {
-  const own = matchingKey(job)?.parts.map(({ column }) => column) ?? [];
+  const key = matchingKey(job)?.parts.map(({ column }) => column);
+  // Without a key, all values tell whether a row is added.
+  const own = key ?? (job.mode === 'add' ? job.saved.rows.columns : []);
   return `CREATE TEMPORARY TABLE ${name} (KEY (${quotedList(columns)})) ENGINE = InnoDB
     SELECT ${quotedList([...new Set([...columns, ...own])])} FROM ${job.temporary}`;
 }

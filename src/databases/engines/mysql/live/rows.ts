@@ -7,16 +7,18 @@ import { quoted, quotedList } from './sql';
 
 const LINE_BYTES = 256 << 10;
 
-export function isBinary({ type }: Column): boolean {
+type Typed = Pick<Column, 'type' | 'collation'>;
+
+export function isBinary({ type }: Typed): boolean {
   return /^\w*(binary|blob|geom|point|linestring|polygon|vector)/.test(type);
 }
 
 /** Its values are stored as their numbers, because the catalog can't print each label. */
-export function hasLabels({ type }: Column): boolean {
+export function hasLabels({ type }: Typed): boolean {
   return /^(enum|set)\(/.test(type);
 }
 
-function isReadAsNumber(column: Column): boolean {
+function isReadAsNumber(column: Typed): boolean {
   return hasLabels(column) || column.type.startsWith('bit');
 }
 
@@ -25,6 +27,15 @@ export function exactValue(column: Column): string {
   const name = quoted(column.name);
   if (isReadAsNumber(column)) return `CAST(${name} AS UNSIGNED)`;
   return column.type.startsWith('float') ? `${name} + 0e0` : name;
+}
+
+/** Returns an expression for the text of a label's number. */
+export function labelText({ type, exactType = type }: Column, number: string): string {
+  const labels = exactType.slice(exactType.indexOf('(') + 1, -1);
+  const text = type.startsWith('set')
+    ? `MAKE_SET(${number}, ${labels})`
+    : `ELT(${number} + 1, '', ${labels})`;
+  return `CONVERT(${text} USING utf8mb4)`;
 }
 
 /** The client prints NULL like the text "NULL", so a first field tells them apart. */
@@ -43,7 +54,7 @@ export function fieldsOf(line: string): (string | undefined)[] {
   return fields.map((field, at) => (flags[at] === '1' ? undefined : field));
 }
 
-function literalsFor(column: Column): (field: string) => string {
+function literalsFor(column: Typed): (field: string) => string {
   if (isReadAsNumber(column)) return (field) => field;
   const introducer = column.collation !== '' || isBinary(column) ? '_binary' : '';
   return (field) => `${introducer}'${field.replaceAll("'", "''")}'`;
@@ -52,7 +63,7 @@ function literalsFor(column: Column): (field: string) => string {
 /** Turns the lines of `selectRows` into lists of values, each for one INSERT. */
 export async function* valueLists(
   lines: AsyncIterable<string>,
-  columns: readonly Column[],
+  columns: readonly Typed[],
 ): AsyncGenerator<string> {
   const literals = columns.map(literalsFor);
   let list = '';
@@ -70,7 +81,11 @@ export async function* valueLists(
 }
 
 /** Returns the steps that insert stored rows. @param table quoted */
-export function insertRows(extract: Extract, rows: Rows, table: string): DumpStream {
+export function insertRows(
+  extract: Pick<Extract, 'read'>,
+  rows: Pick<Rows, 'piece' | 'columns' | 'lines'>,
+  table: string,
+): DumpStream {
   const template = Buffer.from(
     step(`INSERT INTO ${table} (${quotedList(rows.columns)}) VALUES \0`),
   );

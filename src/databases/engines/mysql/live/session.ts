@@ -70,8 +70,13 @@ export function step(...statements: string[]): string {
 
 /** Returns statements that fail with a sentence. Unlike SET, a SELECT locks no rows. */
 export function refuseUnless(condition: string, sentence: string): string {
+  return refuseWith(condition, literal(sentence));
+}
+
+/** Like `refuseUnless`, with an expression for the sentence. */
+export function refuseWith(condition: string, sentence: string): string {
   return `SELECT (${condition}) IS TRUE INTO @holds;
-    SELECT '${REFUSED}', ${literal(sentence)} FROM DUAL WHERE NOT @holds; ${skipUnless('@holds')}`;
+    SELECT '${REFUSED}', ${sentence} FROM DUAL WHERE NOT @holds; ${skipUnless('@holds')}`;
 }
 
 export function ignoringErrors(steps: string): string {

@@ -1,6 +1,7 @@
 import type { ServerConnection } from '../../../serverConnection';
 import type { Load, LoadRequest } from '../../../liveEngine';
 import { findTable, readCatalog, type Catalog } from './catalog';
+import { withExactLabels } from './exactLabels';
 import {
   readContents,
   type Contents,
@@ -9,6 +10,7 @@ import {
   type SavedTable,
   type Table,
 } from './format';
+import { migrationOf, type Migration } from './migration';
 import { runSession, step } from './session';
 import { literal, quoted, STAGE } from './sql';
 
@@ -21,6 +23,10 @@ export interface Job {
   /** All tables of a whole database are created. */
   mode: Load['mode'];
   isCopy: boolean;
+  /** As in `Load`. */
+  isRelated: boolean;
+  /** A created table has the saved columns. */
+  migration: Migration;
   /** The name of a real table that no program uses. */
   stage: string;
   /** The quoted name of a temporary table for the saved rows. */
@@ -51,20 +57,27 @@ export async function workOf(to: ServerConnection, request: LoadRequest): Promis
   const ofTables = isWhole
     ? contents.tables.map(({ name }): Load => ({ table: name, mode: 'create' }))
     : loads;
-  const jobs = ofTables.map(({ table = '', mode, copyAs }, at): Job => {
+  const jobs: Job[] = [];
+  for (const [at, { table = '', mode, copyAs, isRelated = false }] of ofTables.entries()) {
     const saved = findTable(contents.tables, table, catalog.isSame);
     const name = copyAs ?? saved.name;
     const present = catalog.tables.find((other) => catalog.isSame(other.name, name));
-    return {
+    const isKept = present !== undefined && mode !== 'create';
+    const shape = isKept
+      ? await withExactLabels({ server: to, database, catalog }, present)
+      : saved;
+    jobs.push({
       saved,
       name,
       present,
       mode: present ? mode : 'create',
       isCopy: copyAs !== undefined,
+      isRelated,
+      migration: migrationOf(saved, shape),
       stage: `${STAGE}_${at}`,
       temporary: quoted(home, `${STAGE}_rows_${at}`),
-    };
-  });
+    });
+  }
   const work = { ...request, isWhole, contents, catalog, jobs, home };
   return { ...work, programs: await programsOf(to, work), foreignKeys: foreignKeysOf(work) };
 }
@@ -83,13 +96,32 @@ function isDefinedAnew(job: Job | undefined): boolean {
   return job?.mode === 'create' && !job.isCopy;
 }
 
+/** Triggers and events run by themselves. Any other program reaches the original database only by naming it. */
+function mayReachOriginal({ kind, statement }: Program, { contents, extract }: Base): boolean {
+  if (kind === 'TRIGGER' || kind === 'EVENT') return true;
+  const plain = (text: string) =>
+    text
+      .toLowerCase()
+      .replace(/[`"]/g, '')
+      .replace(/\s*\.\s*/g, '.');
+  const text = plain(statement);
+  const prefix = `${plain(extract.database)}.`;
+  // A view writes the name of a table before each column, and a table may have the name of its database.
+  const names = kind === 'VIEW' ? [...contents.tables, ...contents.programs] : [{ name: '' }];
+  return names.some(({ name }) =>
+    text
+      .split(prefix + plain(name))
+      .slice(0, -1)
+      .some((before) => !/[\w$]$/.test(before)),
+  );
+}
+
 async function programsOf(to: ServerConnection, work: Base): Promise<Program[]> {
   const { contents, catalog, database, extract, isWhole } = work;
   const keepsName = catalog.isSame(database, extract.database);
   const programs = contents.programs
     .filter(({ table }) => isWhole || isDefinedAnew(jobAt(work, { database, table })))
-    // These may name the original database, and would then change it.
-    .filter(({ kind }) => keepsName || !['TRIGGER', 'EVENT'].includes(kind));
+    .filter((program) => keepsName || !mayReachOriginal(program, work));
   // Privileges on the original database do not count for a copy.
   const mayRead = `CAST(select_priv AS BINARY) = 'Y'
     OR (user, host) IN (SELECT user, host FROM mysql.db WHERE ${literal(database)} LIKE db)`;
@@ -113,7 +145,7 @@ function foreignKeysOf(work: Base): Work['foreignKeys'] {
     end.database === extract.database ? { ...end, database } : end;
   const saved = contents.foreignKeys
     .filter(({ child }) => child.database === extract.database)
-    .map(({ name, child, parent }) => ({ name, child: moved(child), parent: moved(parent) }));
+    .map((key) => ({ ...key, child: moved(key.child), parent: moved(key.parent) }));
   const endsOf = ({ child, parent }: ForeignKey) => JSON.stringify([child, parent]);
   const savedEnds = new Set(saved.map(endsOf));
   return [

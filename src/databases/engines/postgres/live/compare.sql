@@ -1,4 +1,4 @@
--- Functions that compare saved rows with present ones, and find obstacles. They only read. It needs stage.sql.
+-- Functions that compare saved rows with present ones, and find obstacles. They change no table of the user. It needs migrate.sql.
 CREATE FUNCTION pg_temp.rows_text(count bigint) RETURNS text LANGUAGE sql AS $$
   SELECT to_char(count, 'FM999,999,999,999') || CASE count WHEN 1 THEN ' row' ELSE ' rows' END
 $$;
@@ -18,8 +18,12 @@ DECLARE
   missing bigint := saved;
   changed bigint := 0;
 BEGIN
-  IF NOT l.has_same_columns THEN
+  IF NOT l.has_fitting_columns THEN
     RETURN jsonb_build_object('saved', saved, 'now', present);
+  ELSIF l."isRelated" THEN
+    missing := pg_temp.count_of('%s', pg_temp.missing_rows(l.stage, l.source, l.same_key));
+    changed := pg_temp.count_of('%s s, %s t WHERE %s AND (%s)', l.stage, l.source, l.same_key,
+      (SELECT coalesce(string_agg(condition, ' OR '), 'false') FROM pg_temp.cleared_references(load_number)));
   ELSIF present > 0 AND l.key IS NULL THEN
     missing := pg_temp.count_of('(SELECT ROW(%1$s)::text FROM %2$s EXCEPT ALL SELECT ROW(%1$s)::text FROM %3$s) s',
       pg_temp.list(l.written), l.stage, l.source);
@@ -47,6 +51,17 @@ CREATE FUNCTION pg_temp.vanishing(id oid, wanted text[]) RETURNS text LANGUAGE s
   SELECT format('SELECT %s FROM %s EXCEPT (%s)', pg_temp.list(wanted), pg_temp.source_of(id), pg_temp.future(id, wanted))
 $$;
 
+-- Returns the columns that a deletion has set to NULL, each with a condition for the rows whose parents come back.
+CREATE FUNCTION pg_temp.cleared_references(load_number int) RETURNS TABLE (name text, condition text) LANGUAGE sql AS $$
+  SELECT cleared, string_agg(format('(pg_catalog.num_nulls(%s) > 0 AND (%s) IN ((%s) EXCEPT SELECT %s FROM %s))',
+    pg_temp.list(child_columns, 't.'), pg_temp.list(child_columns, 's.'),
+    pg_temp.future(parent_id, parent_columns), pg_temp.list(parent_columns), pg_temp.source_of(parent_id)), ' OR ')
+  FROM pg_temp.loads l JOIN pg_temp.foreign_keys ON child_id = l.oid, unnest(child_columns) cleared
+  WHERE number = load_number AND "isRelated" AND key IS NOT NULL AND definition ~ ' ON DELETE SET NULL'
+    AND parent_id IN (SELECT unnest(family) FROM pg_temp.loads)
+  GROUP BY cleared
+$$;
+
 CREATE FUNCTION pg_temp.count_orphans(child oid, child_columns text[], parent oid, parent_columns text[]) RETURNS bigint LANGUAGE sql AS $$
   SELECT pg_temp.count_of('(%1$s) c WHERE (%2$s) IS NOT NULL AND NOT EXISTS (SELECT FROM (%3$s) p WHERE (%4$s) = (%2$s))',
     pg_temp.future(child, child_columns), pg_temp.list(child_columns, 'c.'),
@@ -57,14 +72,14 @@ CREATE TYPE pg_temp.obstacle AS (number int, code text, text text, tables text[]
 
 -- With one of these, the rows can't be compared.
 CREATE FUNCTION pg_temp.table_obstacles() RETURNS SETOF pg_temp.obstacle LANGUAGE sql AS $$
-  SELECT number, code, format(text, pg_temp.short(name), (
-      SELECT string_agg(DISTINCT c ->> 'name', ', ') FROM jsonb_array_elements(columns || (saved -> 'columns')) c
-      WHERE NOT (columns @> jsonb_build_array(c) AND saved -> 'columns' @> jsonb_build_array(c)))), NULL::text[]
-  FROM pg_temp.loads, LATERAL (VALUES
+  SELECT number, code, format(text, pg_temp.short(name), unmatched), NULL::text[]
+  FROM pg_temp.all_loads l, pg_temp.unmatched_columns(l) unmatched, LATERAL (VALUES
     (relkind NOT IN ('r', 'p') OR is_hypertable, 'lacks', '%s is not an ordinary table now.'),
-    (NOT has_same_columns, 'columnsChanged', 'These columns of %s have changed since the backup: %s.'),
-    (mode = 'add' AND key IS NULL, 'noKey', '%s has no key that shows which rows are missing.')) cases (applies, code, text)
-  WHERE applies
+    (unmatched IS NOT NULL, 'columnsChanged', '%s had no key, so its rows would lose their values in the new columns: %s.'),
+    (mode = 'add' AND key IS NULL AND NOT "isRelated", 'noKey', '%s has no key that shows which rows are missing.')) cases (applies, code, text)
+  WHERE applies AND NOT "isCovered"
+  UNION ALL
+  SELECT number, 'columnsChanged', text, NULL FROM pg_temp.column_findings WHERE is_obstacle
 $$;
 
 CREATE FUNCTION pg_temp.row_obstacles(l pg_temp.loads) RETURNS SETOF pg_temp.obstacle LANGUAGE plpgsql AS $$
@@ -84,7 +99,11 @@ BEGIN
     FROM pg_constraint WHERE conrelid = l.oid AND contype = 'c' AND convalidated AND 0 < ALL (conkey)
     UNION ALL
     SELECT 'columnsChanged', attrelid, 'NOT NULL', format('pg_catalog.num_nulls(%s) > 0', string_agg(quote_ident(attname), ') + pg_catalog.num_nulls('))
-    FROM pg_attribute WHERE attrelid = l.oid AND attnum > 0 AND attnotnull GROUP BY attrelid
+    FROM pg_attribute WHERE attrelid = l.oid AND attnum > 0 AND attnotnull
+      AND attname NOT IN (SELECT name FROM pg_temp.added_columns WHERE number = l.number) GROUP BY attrelid
+    UNION ALL
+    SELECT 'columnsChanged', l.oid, format('NOT NULL, because the new column %s has no default', name), format('pg_catalog.num_nulls(%I) > 0', name)
+    FROM pg_temp.added_columns WHERE number = l.number AND attnotnull AND NOT draws_numbers
   LOOP
     broken := pg_temp.count_of('(%s) f WHERE %s', pg_temp.future(rule.id, all_columns), rule.condition);
     CONTINUE WHEN broken = 0;
@@ -94,8 +113,9 @@ END $$;
 
 CREATE FUNCTION pg_temp.key_obstacles(l pg_temp.loads) RETURNS SETOF pg_temp.obstacle LANGUAGE plpgsql AS $$
 DECLARE
-  k record;
+  k pg_temp.pending_keys;
   broken bigint;
+  sentence text;
 BEGIN
   FOR k IN SELECT * FROM (TABLE pg_temp.foreign_keys UNION ALL TABLE pg_temp.pending_keys) keys WHERE ARRAY[child_id, parent_id] && l.family LOOP
     IF k.parent_id IS NULL THEN
@@ -112,8 +132,13 @@ BEGIN
         pg_temp.list(k.child_columns), pg_temp.vanishing(k.parent_id, k.parent_columns));
     END IF;
     CONTINUE WHEN broken = 0;
-    RETURN NEXT (l.number, 'foreignKeys', format('%s of %s would refer to missing rows of %s (foreign key %s).',
-        pg_temp.rows_text(broken), pg_temp.short(k.child_name), pg_temp.short(k.parent_name), k.name),
+    sentence := format('%s of %s would refer to missing rows of %s (foreign key %s).',
+      pg_temp.rows_text(broken), pg_temp.short(k.child_name), pg_temp.short(k.parent_name), k.name);
+    IF pg_temp.given('isSafetyBackup')::boolean THEN
+      INSERT INTO pg_temp.broken_keys VALUES (l.number, sentence || ' No row is deleted for that, and the key then checks only new rows.', k);
+      CONTINUE;
+    END IF;
+    RETURN NEXT (l.number, 'foreignKeys', sentence,
       ARRAY(SELECT unnest(ARRAY[k.child_name, k.parent_name]) EXCEPT SELECT name FROM pg_temp.loads))::pg_temp.obstacle;
   END LOOP;
 END $$;

@@ -51,5 +51,7 @@ SELECT coalesce(jsonb_agg(jsonb_build_object(
     FROM objects LEFT JOIN pg_class c ON (c.tableoid, c.oid, 0) = (class, id, part)
     -- A partition gets its parent's indexes and triggers when it is attached.
     WHERE root = t.oid AND NOT (t.relispartition AND EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'P')))
+      -- A table or a materialized view creates the storage for its long values by itself.
+      AND c.relnamespace IS DISTINCT FROM 'pg_toast'::regnamespace
     ORDER BY id)
 ) ORDER BY name), '[]') FROM chosen t;

@@ -1,6 +1,7 @@
 import type { ServerConnection } from '../../../serverConnection';
 import type { LiveEngine, LoadRequest } from '../../../liveEngine';
 import { Client } from './client';
+import { findRelated } from './findRelated';
 import { examineTables, loadTables } from './loadTables';
 import { extractTables, printTable } from './savedTables';
 import { examineDatabase, extractDatabase, loadDatabase } from './wholeDatabase';
@@ -13,6 +14,7 @@ export const postgresEngine: LiveEngine = {
     const client = new Client(from, database);
     return tables ? extractTables(client, tables, store) : extractDatabase(client, store);
   },
+  findRelated,
   async examine(to, request) {
     if (request.extract.tables) return examineTables(clientFor(to, request), request);
     return [await examineDatabase(to, request)];

@@ -21,6 +21,6 @@ CREATE FUNCTION pg_temp.has_object(address jsonb) RETURNS boolean LANGUAGE plpgs
 BEGIN
   PERFORM pg_get_object_address(address ->> 'type', pg_temp.texts(address -> 'object_names'), pg_temp.texts(address -> 'object_args'));
   RETURN true;
-EXCEPTION WHEN syntax_error_or_access_rule_violation OR invalid_schema_name THEN
+EXCEPTION WHEN syntax_error_or_access_rule_violation OR invalid_schema_name OR invalid_parameter_value THEN
   RETURN false;
 END $$;

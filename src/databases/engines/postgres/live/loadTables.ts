@@ -5,10 +5,13 @@ import { overwrittenBy } from '../../../liveEngine';
 import type { Finding, Loaded, LoadRequest, Obstacle, ReadExtract } from '../../../liveEngine';
 import begin from './begin.sql';
 import { answerIn, type Client, given, identifier, literal, outcomeOf, refusalOf } from './client';
+import checksums from './checksums.sql';
 import commit from './commit.sql';
 import compare from './compare.sql';
 import { definitionsOf } from './definitions';
+import evaluate from './evaluate.sql';
 import examine from './examine.sql';
+import migrate from './migrate.sql';
 import { assertNoObstacles, lacks } from './remarks';
 import roles from './roles.sql';
 import { extractTables } from './savedTables';
@@ -36,8 +39,16 @@ const comparison = z.object({
 });
 const loaded = z.object({ rows: z.number(), problem: z.string().optional() });
 
-async function prepareSession(client: Client, request: LoadRequest, survey: Survey) {
-  const { extract, isOtherServer, lockSeconds } = request;
+const REQUIRE_SAVED_VALUES = `SELECT pg_temp.require_values(stage, saved, 'Restore the files of its server instead.') FROM pg_temp.requested;`;
+
+/** @param checks run when the rows are staged */
+async function prepareSession(
+  client: Client,
+  request: LoadRequest,
+  survey: Survey,
+  checks: readonly string[] = [],
+) {
+  const { extract, isOtherServer, isSafetyBackup = false, lockSeconds } = request;
   const { loads, tables, options } = survey;
   const dependents = loads.flatMap((load) => load.dependents);
   const ids = {
@@ -50,14 +61,18 @@ async function prepareSession(client: Client, request: LoadRequest, survey: Surv
       loads,
       dependents,
       isOtherServer,
+      isSafetyBackup,
       lockSeconds,
       roles: loads.flatMap((load) => load.roles),
       stages: tables.map(({ stage: name, columns }) => ({ name, columns })),
     }),
+    evaluate,
     stage,
-    compare,
     roles,
     extract.read('rows'),
+    ...checks,
+    migrate,
+    compare,
     ...loads.map((load) => `ANALYZE ${load.stage};`),
     begin,
   ];
@@ -134,7 +149,8 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
   assertNoObstacles(survey.loads.flatMap(({ obstacles }) => obstacles));
   const taken = survey.loads.find(({ isTaken }) => isTaken);
   if (taken) throw databaseErrors.failed({ message: `The table ${taken.target} already exists.` });
-  const { start, creating, dependents } = await prepareSession(client, request, survey);
+  const checks = [checksums, REQUIRE_SAVED_VALUES];
+  const { start, creating, dependents } = await prepareSession(client, request, survey, checks);
   const holding = [
     ...start,
     write,

@@ -7,7 +7,8 @@ import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
 import type { Extract, StorePiece, TableFormat } from '../../../liveEngine';
 import { lineScanner } from '../../lines';
-import { type Client, identifier, literal, variable } from './client';
+import { checksumsExpression, SAME_ZONE } from './checksums';
+import { type Client, identifier, literal, type Part, variable } from './client';
 import describeTables from './describeTables.sql';
 
 /** `name` is as in `Table`, and `relation` as in SQL. */
@@ -23,6 +24,8 @@ const describedTable = z.looseObject({
   encoding: z.string(),
   isHypertable: z.boolean(),
   columns: z.array(z.object({ name: z.string(), type: z.string() })),
+  key: z.array(z.string()).nullable(),
+  foreignKeys: z.array(z.looseObject({ parent: z.string() })),
   /** The table and its partitions. */
   tree: z.array(z.string()),
   parents: z.array(relative),
@@ -40,14 +43,20 @@ const describedTable = z.looseObject({
     }),
   ),
 });
-const savedTable = describedTable.extend({ rows: z.number(), stage: z.string() });
+const savedTable = describedTable.extend({
+  rows: z.number(),
+  stage: z.string(),
+  /** For each column. An earlier release has stored none. */
+  checksums: z.array(z.string()).optional(),
+});
+export type DescribedTable = z.infer<typeof describedTable>;
 export type SavedTable = z.infer<typeof savedTable>;
 
 export async function savedTablesOf(extract: Extract): Promise<SavedTable[]> {
   return z.array(savedTable).parse(await json(extract.read('tables').chunks));
 }
 
-async function describe(client: Client, names: readonly string[]) {
+export async function describe(client: Client, names: readonly string[]) {
   const script = [variable('names', JSON.stringify(names)), describeTables];
   const found = (await client.askIfExists(z.array(describedTable), script)) ?? [];
   return names.map((name) => {
@@ -65,21 +74,41 @@ async function describe(client: Client, names: readonly string[]) {
 
 const tableOptions = (relations: readonly string[]) => relations.map((name) => `--table=${name}`);
 
-function printRows({ stage, source, columns, encoding }: SavedTable): string[] {
+/** Chooses some rows of the tables. */
+interface RowFilter {
+  /** Statements that come first in the session. */
+  prepare(): Part[];
+  /** Returns a WHERE clause, or nothing for all rows. */
+  clauseOf(table: DescribedTable): string;
+}
+const ALL_ROWS: RowFilter = { prepare: () => [], clauseOf: () => '' };
+
+/** To psql, it is a comment. */
+const CHECKSUM_LINE = '-- checksum ';
+
+function printChecksums(table: SavedTable, clause: string): string {
+  const sums = `SELECT ${checksumsExpression(table)} FROM ${table.source} ${clause}`;
+  return `SELECT '${CHECKSUM_LINE}' || unnest((${sums} LIMIT 1));`;
+}
+
+function printRows({ stage, source, columns, encoding }: SavedTable, clause: string): string[] {
   const names = columns.map(({ name }) => identifier(name)).join(', ');
   const options = `(ENCODING ${literal(encoding)})`;
   return [
     `SELECT ${literal(`COPY ${stage} FROM stdin ${options};`)};`,
-    `COPY (SELECT ${names} FROM ${source}) TO stdout ${options};`,
+    `COPY (SELECT ${names} FROM ${source} ${clause}) TO stdout ${options};`,
     "SELECT '\\.';",
   ];
 }
 
-/** Reads all rows from one snapshot, and sets `rows` of each table. */
-async function* readRows(client: Client, tables: readonly SavedTable[]) {
+/** Reads all rows from one snapshot, and sets `rows` and `checksums` of each table. */
+async function* readRows(client: Client, tables: readonly SavedTable[], filter: RowFilter) {
   const unread = [...tables];
+  const checksums: string[] = [];
   let lines = 0;
-  const scanner = lineScanner((bytes, start, _end, length) => {
+  const scanner = lineScanner((bytes, start, end, length) => {
+    if (unread.length === 0)
+      checksums.push(bytes.toString('latin1', start + CHECKSUM_LINE.length, end));
     lines++;
     if (length !== 3 || bytes.toString('latin1', start, start + 2) !== '\\.') return;
     const table = unread.shift();
@@ -87,9 +116,12 @@ async function* readRows(client: Client, tables: readonly SavedTable[]) {
     lines = 0;
   });
   const output = client.run([
+    SAME_ZONE,
+    ...filter.prepare(),
     'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY;',
     `LOCK ${tables.map(({ source }) => source).join(', ')} IN ACCESS SHARE MODE;`,
-    ...tables.flatMap(printRows),
+    ...tables.flatMap((table) => printRows(table, filter.clauseOf(table))),
+    ...tables.map((table) => printChecksums(table, filter.clauseOf(table))),
   ]);
   for await (const chunk of output) {
     scanner.push(chunk);
@@ -97,10 +129,19 @@ async function* readRows(client: Client, tables: readonly SavedTable[]) {
   }
   if (unread.length > 0)
     throw databaseErrors.failed({ message: 'PostgreSQL did not print all rows.' });
+  for (const table of tables) table.checksums = checksums.splice(0, table.columns.length);
 }
 
 export async function extractTables(client: Client, names: readonly string[], store: StorePiece) {
-  const described = await describe(client, names);
+  return storeTables(client, await describe(client, names), store);
+}
+
+export async function storeTables(
+  client: Client,
+  described: readonly DescribedTable[],
+  store: StorePiece,
+  filter = ALL_ROWS,
+) {
   const tables = described.map((table, index) => ({
     ...table,
     rows: 0,
@@ -108,7 +149,7 @@ export async function extractTables(client: Client, names: readonly string[], st
   }));
   const objects = tables.flatMap((table) => table.objects);
   const relations = objects.flatMap(({ relation }) => relation ?? []);
-  await store('rows', readRows(client, tables));
+  await store('rows', readRows(client, tables, filter));
   await store('definitions', client.call('dump_definitions', tableOptions(relations)));
   await store('tables', [Buffer.from(JSON.stringify(tables))]);
   return tables.map(({ name, rows }) => ({ name, rows }));

@@ -7,6 +7,7 @@ SET client_min_messages = error;
 SET DateStyle = ISO;
 SET IntervalStyle = postgres;
 SET extra_float_digits = 3;
+SET bytea_output = hex;
 SET lc_monetary = 'C';
 SET xmloption = content;
 SET array_nulls = on;

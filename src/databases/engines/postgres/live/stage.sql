@@ -1,35 +1,25 @@
--- Creates the temporary tables for the saved rows, and what compare.sql and write.sql share. It needs functions.sql.
+-- Creates the temporary tables for the saved rows, and what compare.sql and write.sql share. It needs functions.sql
+-- and evaluate.sql.
 CREATE TEMP VIEW relations AS :catalog_views TABLE relations;
 CREATE TEMP VIEW foreign_keys AS :catalog_views TABLE foreign_keys;
 CREATE TEMP VIEW sequences AS :catalog_views TABLE sequences;
 CREATE TEMP TABLE requested AS SELECT * FROM jsonb_to_recordset(pg_temp.given('loads'))
-  AS (number int, target text, stage text, mode text, "isCopy" boolean, "isCovered" boolean, saved jsonb);
+  AS (number int, target text, stage text, mode text, "isCopy" boolean, "isCovered" boolean, "isRelated" boolean, saved jsonb);
 -- The foreign keys that are added last, and the statements that switch on again what was switched off.
 CREATE TEMP TABLE pending_keys (LIKE pg_temp.foreign_keys);
 CREATE TEMP TABLE suspended (statement text);
+-- What migrate.sql has found about the columns that have changed since the backup.
+CREATE TEMP TABLE column_findings (number int, is_obstacle boolean, text text);
+-- The foreign keys that some rows will break when a table goes back.
+CREATE TEMP TABLE broken_keys (number int, text text, key pg_temp.pending_keys);
 
--- The server may lack the types of a table that is not loaded.
+-- Only a new table needs the saved types. The server may have dropped one with its column.
 SELECT format('CREATE TABLE %s (%s)', name, (
-  SELECT string_agg(format('%I %s', c ->> 'name', CASE WHEN name IN (SELECT stage FROM pg_temp.requested) THEN c ->> 'type' ELSE 'text' END), ', ')
+  SELECT string_agg(format('%I %s', c ->> 'name', CASE WHEN name IN (
+      SELECT stage FROM pg_temp.requested WHERE mode = 'create' OR to_regtype(c ->> 'type') IS NOT NULL)
+    THEN c ->> 'type' ELSE 'text' END), ', ')
   FROM jsonb_array_elements(columns) c))
 FROM jsonb_to_recordset(pg_temp.given('stages')) AS (name text, columns jsonb) \gexec
-
-CREATE FUNCTION pg_temp.list(columns text[], prefix text = '') RETURNS text LANGUAGE sql AS $$
-  SELECT string_agg(prefix || quote_ident(name), ', ') FROM unnest(columns) name
-$$;
-
--- Keys need the operators of extensions, and functions in constraints often count on the usual search path.
--- An operator of another user could run with our privileges.
-SELECT concat_ws(', ', 'pg_catalog', string_agg(quote_ident(nspname), ', '), 'pg_temp') AS usual_path FROM pg_namespace n
-WHERE (nspname = 'public' OR oid IN (SELECT extnamespace FROM pg_extension)) AND NOT EXISTS (
-  SELECT FROM pg_operator JOIN pg_roles r ON r.oid = oprowner WHERE oprnamespace = n.oid AND NOT rolsuper AND rolname <> current_user) \gset
-CREATE FUNCTION pg_temp.evaluate(query text, OUT result bigint) LANGUAGE plpgsql SET search_path = :usual_path AS $$
-BEGIN
-  EXECUTE query INTO result;
-END $$;
-CREATE FUNCTION pg_temp.count_of(template text, VARIADIC parts text[]) RETURNS bigint LANGUAGE sql AS $$
-  SELECT pg_temp.evaluate(format('SELECT count(*) FROM (SELECT FROM %s) counted', format(template, VARIADIC parts)))
-$$;
 
 CREATE FUNCTION pg_temp.suspend(switch_off text[], switch_on text[]) RETURNS void LANGUAGE sql AS $$
   INSERT INTO pg_temp.suspended SELECT unnest(switch_on);
@@ -40,8 +30,9 @@ $$;
 CREATE TEMP VIEW all_loads AS
 SELECT q.*, r.*, written, updatable,
   ARRAY(SELECT unnest(tree) UNION SELECT relid FROM pg_partition_ancestors(r.oid)) AS family,
-  columns @> (saved -> 'columns') AND columns <@ (saved -> 'columns') AS has_same_columns,
-  format('(%s) = (%s)', pg_temp.list(key, 's.'), pg_temp.list(key, 't.')) AS same_key,
+  NOT EXISTS (SELECT FROM pg_temp.column_findings f WHERE f.number = q.number AND is_obstacle) AS has_fitting_columns,
+  CASE WHEN key IS NULL AND "isRelated" THEN format('ROW(%s)::text = ROW(%s)::text', pg_temp.list(written, 's.'), pg_temp.list(written, 't.'))
+    ELSE format('(%s) = (%s)', pg_temp.list(key, 's.'), pg_temp.list(key, 't.')) END AS same_key,
   format('ROW(%s)::text <> ROW(%s)::text', pg_temp.list(written, 's.'), pg_temp.list(written, 't.')) AS differs
 FROM pg_temp.requested q JOIN pg_temp.relations r ON r.oid = to_regclass(target),
   LATERAL (SELECT array_agg(attname::text) AS written, array_agg(attname::text) FILTER (WHERE attidentity <> 'a') AS updatable

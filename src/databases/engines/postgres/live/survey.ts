@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
 import type { Load, LoadRequest, Obstacle } from '../../../liveEngine';
+import { checksumsExpression } from './checksums';
 import { type Client, given, identifier } from './client';
 import { lacks, listNotes, nameObstacles, roleNotes, STANDBY } from './remarks';
 import { type SavedTable, savedTablesOf } from './savedTables';
@@ -103,14 +104,16 @@ function planLoad(load: Target, all: readonly Target[], absent: Absent, isOtherS
     .filter(({ type }) => /^oid$|\.lo$/.test(type))
     .map(({ name }) => name);
   const modeIfExists = load.mode === 'add' ? 'add' : 'replace';
+  if (load.isRelated && !exists) obstacles.push(lacks(`${saved.name} is missing.`));
   return {
-    saved,
+    saved: { ...saved, checksumsExpression: checksumsExpression(saved) },
     target,
     stage: saved.stage,
     exists,
     mode: exists ? modeIfExists : 'create',
     isTaken: exists && load.mode === 'create',
     isCopy,
+    isRelated: load.isRelated === true,
     /** A partition whose rows come with those of its parent. */
     isCovered: !isLeftOut({ relation: target }),
     required: objects.filter(({ tie }) => tie !== 'dependent'),

@@ -7,6 +7,7 @@ import { json, text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { hasCode, messageOf } from '../../../../core/errors';
 import { defined } from '../../../../core/util/defined';
+import { truncatedListText } from '../../../../text/figures';
 import { scannedDump } from '../../../dumpContents';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
@@ -14,6 +15,7 @@ import type { Extract, Finding, Loaded, LoadRequest, StorePiece } from '../../..
 import { rowsOf } from '../../../scripts';
 import countRowsSql from '../countRows.sql';
 import { postgres } from '../postgres';
+import { databaseChecksums, differingColumns, summedTable } from './checksums';
 import { Client, given, identifier, literal, outcomeOf, refusalOf, variable } from './client';
 import configureDatabase from './configureDatabase.sql';
 import { contentsOf } from './contents';
@@ -21,6 +23,7 @@ import contentsSql from './contents.sql';
 import describeDatabase from './describeDatabase.sql';
 import describeServer from './describeServer.sql';
 import dropSubscriptions from './dropSubscriptions.sql';
+import { keepSequences } from './keepSequences';
 import { assertNoObstacles, lacks, listNotes, nameObstacles, roleNotes, STANDBY } from './remarks';
 import roles from './roles.sql';
 import { runAlone, runAloneWhenSaved } from './runAlone';
@@ -49,6 +52,11 @@ const databaseSchema = z.looseObject({
   subscriptions: names,
   slots: names,
 });
+const savedSchema = databaseSchema.extend({
+  rows: z.number(),
+  /** An earlier release has stored none. */
+  checksums: z.array(summedTable).optional(),
+});
 const serverSchema = z.object({
   version: z.number(),
   isStandby: z.boolean(),
@@ -67,7 +75,9 @@ export async function extractDatabase(client: Client, store: StorePiece) {
   });
   await store('contents', dump);
   const rows = tables.reduce((sum, table) => sum + table.rows, 0);
-  await store('database', [Buffer.from(JSON.stringify({ ...described, access: [], rows }))]);
+  const checksums = await databaseChecksums(client);
+  const database = { ...described, access: [], rows, checksums };
+  await store('database', [Buffer.from(JSON.stringify(database))]);
   return tables;
 }
 
@@ -92,7 +102,7 @@ async function presentRows(client: Client): Promise<{ now: number; remarks: stri
 async function surveyServer(to: ServerConnection, request: LoadRequest) {
   const { extract, database, lockSeconds } = request;
   const stored = await json(extract.read('database').chunks);
-  const saved = databaseSchema.extend({ rows: z.number() }).parse(stored);
+  const { checksums = [], ...saved } = savedSchema.parse(stored);
   const prefix = `cluster_backup_${createHash('sha256').update(database).digest('hex').slice(0, 8)}`;
   const admin = new Client(to, MAINTENANCE, lockSeconds);
   const server = await admin.ask(serverSchema, [variable('prefix', prefix), describeServer]);
@@ -113,7 +123,7 @@ async function surveyServer(to: ServerConnection, request: LoadRequest) {
     obstacles.push({ code: 'needsStop', text: reason });
   }
   const isCopy = request.isOtherServer || database !== extract.database;
-  return { saved, server, present, obstacles, prefix, admin, isCopy };
+  return { saved, checksums, server, present, obstacles, prefix, admin, isCopy };
 }
 type Survey = Awaited<ReturnType<typeof surveyServer>>;
 
@@ -137,7 +147,10 @@ export async function examineDatabase(
     ...(request.isLenient ? ['Errors are ignored, so it may lack objects or rows.'] : []),
     ...roleNotes(missing, request.isOtherServer),
     ...listNotes(`These subscriptions ${fate}`, saved.subscriptions),
-    ...listNotes('These replication slots are deleted', present?.slots ?? []),
+    ...listNotes(
+      'These replication slots are deleted, so create their subscriptions again afterwards',
+      present?.slots ?? [],
+    ),
   ];
   return { exists: present !== null, rows: { saved: saved.rows, now }, obstacles, notes };
 }
@@ -178,6 +191,21 @@ async function fill(client: Client, request: LoadRequest, { saved, present, isCo
   return problems;
 }
 
+/** @returns the problem of a load that goes on in spite of differing values */
+async function compareValues(client: Client, request: LoadRequest, { checksums }: Survey) {
+  const differing = await differingColumns(client, checksums).catch((error: unknown) => {
+    // An ignored error may have left out a table, which is reported already.
+    if (request.isLenient && hasCode(error, 'database.failed')) return [];
+    throw error;
+  });
+  if (differing.length === 0 || request.isLenient || request.isSafetyBackup)
+    return listNotes('These columns have other values than in the backup', differing);
+  throw databaseErrors.failed({
+    message: `Nothing was changed, because these columns would get other values than in the backup: ${truncatedListText(differing)}.`,
+    next: 'To load it anyway, restore again with the answer ignoreLoadErrors=yes.',
+  });
+}
+
 async function drop(to: ServerConnection, admin: Client, database: string) {
   const query = `SELECT to_jsonb(ARRAY(SELECT subname FROM pg_subscription, pg_database d
     WHERE subdbid = d.oid AND datname = ${literal(database)}));`;
@@ -215,6 +243,7 @@ async function loadAside<T>(
           : 'To load the rest, restore again with the answer ignoreLoadErrors=yes.',
       });
     });
+    problems.push(...(await compareValues(client, request, survey)));
     return await finish(client, problems);
   } catch (error) {
     // If this fails too, the next load drops it.
@@ -225,7 +254,13 @@ async function loadAside<T>(
 
 /** Returns why a safety backup does not load. It leaves nothing behind. */
 async function trialProblem(to: ServerConnection, request: LoadRequest, extract: Extract) {
-  const goingBack = { ...request, extract, isOtherServer: false, isLenient: false };
+  const goingBack = {
+    ...request,
+    extract,
+    isOtherServer: false,
+    isLenient: false,
+    isSafetyBackup: false,
+  };
   try {
     const survey = await surveyServer(to, goingBack);
     await loadAside(to, goingBack, survey, ({ database }) => drop(to, survey.admin, database));
@@ -284,7 +319,9 @@ export async function loadDatabase(to: ServerConnection, request: LoadRequest): 
     let safety: Extract | undefined;
     const saveTarget = async () => {
       safety = await save?.((store) => extractDatabase(target, store));
+      await keepSequences(target, client);
     };
+    if (present && !save) await keepSequences(target, client);
     const swapping =
       present && save
         ? runAloneWhenSaved(admin, target, saveTarget, swap)

@@ -85,6 +85,11 @@ BEGIN
       EXECUTE format('LOCK %s IN EXCLUSIVE MODE', l.source);
       steps := steps || format('DELETE FROM %s WHERE true', l.source);
       inserted := l.stage;
+    ELSE
+      steps := steps || ARRAY(SELECT format('UPDATE %s t SET %s FROM %s s WHERE %s AND (%s)', l.source,
+          string_agg(format('%1$I = CASE WHEN %2$s THEN s.%1$I ELSE t.%1$I END', name, condition), ', '),
+          l.stage, l.same_key, string_agg(condition, ' OR '))
+        FROM pg_temp.cleared_references(l.number) HAVING count(*) > 0);
     END IF;
     steps := steps || format('INSERT INTO %s %s OVERRIDING SYSTEM VALUE SELECT %s FROM %s',
       l.target, '(' || pg_temp.list(l.written) || ')', pg_temp.list(l.written), inserted);
@@ -129,11 +134,20 @@ BEGIN
   PERFORM pg_temp.run(array_agg(format('LOCK %s IN %s MODE', source,
     CASE WHEN mode = 'replace' AND key IS NULL THEN 'EXCLUSIVE' ELSE 'SHARE ROW EXCLUSIVE' END))) FROM pg_temp.loads;
   IF EXISTS (SELECT FROM pg_temp.table_obstacles()) THEN RETURN; END IF;
+  PERFORM pg_temp.fill_new_columns(false);
   -- A transaction that locks a row and then waits for its table would keep us from writing that row.
   PERFORM pg_temp.lock_referenced_rows();
   PERFORM pg_temp.count_of('%s t WHERE NOT EXISTS (SELECT FROM %s s WHERE %s AND NOT (%s)) FOR NO KEY UPDATE OF t', source, stage, same_key, differs)
   FROM pg_temp.loads WHERE mode = 'replace' AND key IS NOT NULL;
 END $$;
+
+-- They come back only for new rows. Until then, they must not delete the rows that break them.
+CREATE FUNCTION pg_temp.postpone_broken_keys() RETURNS void LANGUAGE sql AS $$
+  DELETE FROM pg_temp.pending_keys WHERE (child, name) IN (SELECT (key).child, (key).name FROM pg_temp.broken_keys);
+  INSERT INTO pg_temp.pending_keys SELECT DISTINCT (key).* FROM pg_temp.broken_keys;
+  UPDATE pg_temp.pending_keys SET is_valid = false WHERE (child, name) IN (SELECT (key).child, (key).name FROM pg_temp.broken_keys);
+  SELECT pg_temp.run(array_agg(format('ALTER TABLE %s DROP CONSTRAINT IF EXISTS %I', (key).child, (key).name))) FROM pg_temp.broken_keys;
+$$;
 
 CREATE TEMP TABLE counts (number int, count bigint);
 CREATE FUNCTION pg_temp.write_tables() RETURNS void LANGUAGE plpgsql AS $$
@@ -141,9 +155,11 @@ DECLARE
   refusal text;
 BEGIN
   PERFORM pg_temp.run(array_agg(format('LOCK %s IN SHARE ROW EXCLUSIVE MODE', source))) FROM pg_temp.loads;
+  PERFORM pg_temp.fill_new_columns(true);
   PERFORM pg_temp.lock_referenced_rows() WHERE NOT EXISTS (SELECT FROM pg_temp.table_obstacles());
   refusal := (SELECT string_agg(DISTINCT text, ' ') FROM pg_temp.obstacles());
   IF refusal IS NOT NULL THEN RAISE '%', refusal; END IF;
+  PERFORM pg_temp.postpone_broken_keys();
   SET CONSTRAINTS ALL IMMEDIATE;
   BEGIN
     PERFORM pg_temp.write_rows(true);
@@ -151,6 +167,9 @@ BEGIN
     -- UPDATE can't swap unique values, or set an identity.
     PERFORM pg_temp.write_rows(false);
   END;
+  -- The server has computed the generated columns again.
+  PERFORM pg_temp.require_values(source, saved, 'A copy under another name gets the saved values.')
+  FROM pg_temp.loads l WHERE mode = 'create' AND EXISTS (SELECT FROM pg_temp.present_columns WHERE attrelid = l.oid AND is_generated);
   PERFORM pg_temp.advance_sequences();
   INSERT INTO pg_temp.counts SELECT number, pg_temp.count_of('%s', source) FROM pg_temp.all_loads;
   PERFORM pg_temp.run(array_agg(statement)) FROM pg_temp.suspended;

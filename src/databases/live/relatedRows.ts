@@ -1,0 +1,97 @@
+/* A deletion usually cascades. The plan names the rows that went with the missing ones, and one answer brings them back. */
+import type { RestoreChoices } from '../../core/model/model';
+import type { PlanLine } from '../../core/model/plan';
+import { warning } from '../../core/model/planLines';
+import { selectorOfId } from '../../core/model/restoreChoices';
+import { tablePath } from '../../core/model/tablePaths';
+import { counted } from '../../text/figures';
+import type { Finding, LoadRequest } from '../liveEngine';
+import { loadOf, shortName, type Wish } from './decide';
+import { liveEngineOf } from './engines';
+import type { StoredExtract } from './extractStore';
+import type { LiveTarget } from './targets';
+
+interface Destination extends Omit<LoadRequest, 'loads'> {
+  extract: StoredExtract;
+  target: LiveTarget;
+}
+
+interface Examined {
+  wish: Wish;
+  finding: Finding;
+}
+
+/** Returns the further tables that the user has chosen, or else the line that offers them. */
+export async function planRelated(
+  batch: Destination,
+  selected: readonly Wish[],
+  choices: RestoreChoices,
+): Promise<{ wishes: Wish[]; items: PlanLine[] }> {
+  const { tables = [], unknown } = batch.extract.related ?? {};
+  const originals = selected.filter(({ newName }) => newName === undefined);
+  const [first] = originals;
+  if (first === undefined || (tables.length === 0 && unknown === undefined))
+    return { wishes: [], items: [] };
+  const candidates = tables.map((table) => relatedWish(first, table, choices));
+  const examined = await examineExisting(batch, [...originals, ...candidates]);
+  const own = examined.filter(({ wish }) => !wish.isRelated);
+  if (own.every(({ finding }) => finding.rows.missing === 0)) return { wishes: [], items: [] };
+  if (unknown !== undefined) {
+    const title = 'It is not known whether rows of other tables were deleted too';
+    return { wishes: [], items: [warning('database.afterRestore', title, unknown)] };
+  }
+  const affected = examined.filter((table) => table.wish.isRelated && lossText(table) !== '');
+  const isWanted = choices.answers?.['relatedRows'] === 'yes';
+  const offer = withRelatedRows(choices, originals);
+  const left = affected.filter(({ wish }) => !isWanted || !wish.change.chosen);
+  return {
+    wishes: isWanted ? affected.map(({ wish }) => wish) : [],
+    items: left.length > 0 ? [leftOutLine(left, isWanted ? undefined : offer)] : [],
+  };
+}
+
+function relatedWish(parent: Wish, table: string, { except = [] }: RestoreChoices): Wish {
+  const id = tablePath(parent.dump, { database: parent.database, name: table }, parent);
+  const change = { id, ...selectorOfId(id), chosen: !except.includes(id) };
+  return { ...parent, change, table, policy: 'add', isRelated: true };
+}
+
+/** A dropped table is another loss, and must not come back with only some of its rows. */
+async function examineExisting(batch: Destination, wishes: readonly Wish[]): Promise<Examined[]> {
+  if (wishes.length === 0) return [];
+  const { connection } = batch.target;
+  const engine = await liveEngineOf(connection.type);
+  const findings = await engine.examine(connection, { ...batch, loads: wishes.map(loadOf) });
+  const examined = wishes.flatMap((wish, at) => {
+    const finding = findings[at];
+    return finding?.exists ? { wish, finding } : [];
+  });
+  if (examined.length === wishes.length) return examined;
+  const existing = examined.map(({ wish }) => wish);
+  return examineExisting(batch, existing);
+}
+
+function lossText({ finding: { rows } }: Examined): string {
+  const { missing = rows.saved, changed = 0 } = rows;
+  const losses = [
+    missing > 0 && counted(missing, 'row'),
+    changed > 0 && counted(changed, 'reference'),
+  ];
+  return losses.filter(Boolean).join(' and ');
+}
+
+/** The related rows need their parents. A table without a choice gets its missing rows, which replaces nothing. */
+function withRelatedRows(choices: RestoreChoices, parents: readonly Wish[]): RestoreChoices {
+  const undecided = parents.filter(({ policy }) => policy === 'skip');
+  const conflicts = { ...choices.conflicts };
+  for (const { change } of undecided) conflicts[change.id] = 'add';
+  return { conflicts, answers: { ...choices.answers, relatedRows: 'yes' } };
+}
+
+function leftOutLine(left: readonly Examined[], offer: RestoreChoices | undefined): PlanLine {
+  const losses = left.map((table) => `${shortName(table.wish.table ?? '')}: ${lossText(table)}`);
+  const detail = `${losses.join(', ')}. After this restore, you can only add all missing rows of these tables.`;
+  const title = 'Rows of other tables went with the deleted rows, and stay missing';
+  const more = offer && { instead: [{ action: 'Restore These Rows Too', choices: offer }] };
+  return warning('database.afterRestore', title, detail, more);
+}
