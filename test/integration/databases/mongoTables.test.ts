@@ -6,7 +6,7 @@ import type { Extract, Load, LoadRequest } from '../../../src/databases/liveEngi
 import { changesOnly, type Recording } from '../../support/bystanders/watch';
 import { DatabaseMachine } from './support/databaseMachine';
 import { liveMongo, PASSWORD, STATE } from './support/liveMongo';
-import { withSafety } from './support/memoryExtract';
+import { withChangedText, withSafety } from './support/memoryExtract';
 import { mongoWithLogin } from './support/mongo';
 import { DB, startServer } from './support/serverTrials';
 
@@ -230,10 +230,23 @@ describe('Collections and databases of a running MongoDB', function () {
     const [files] = await mongoEngine.examine(app, requestOf('replace', 'fs.files'));
     assert.deepEqual(files?.obstacles[0]?.tables, ['fs.chunks']);
     assert.deepEqual(await obstaclesOf(requestOf('replace', 'fs.files', 'fs.chunks')), []);
+    const besideIntact = { ...requestOf('replace', 'fs.files'), intactTables: ['fs.chunks'] };
+    assert.deepEqual(await obstaclesOf(besideIntact), []);
     assert.deepEqual(await obstaclesOf({ ...requestOf('create', 'people'), database: 'local' }), [
       'lacks',
     ]);
     await assert.rejects(extract(['nothing']), { code: 'database.notFound' });
+  });
+
+  it('changes nothing if a staged value differs from the saved one, and names its field', async () => {
+    // An archive has its own CRC, so the saved checksum is changed instead.
+    const extractWithFault = withChangedText(saved, '["money",', '["monex",');
+    const request = { ...requestOf('replace', 'people'), extract: extractWithFault };
+    await assert.rejects(
+      mongoEngine.load(app, request),
+      /backup: monex, money\..*Nothing was changed/,
+    );
+    assert.deepEqual(await run(STATE), original);
   });
 
   it('only creates collections where no shell is installed', async () => {

@@ -145,8 +145,8 @@ describe('Loads into a running PostgreSQL', () => {
 
   it('makes a copy of a table whose columns have changed', async () => {
     const request = requestOf(await saved(CUSTOMERS), 'replace');
-    await sql('ALTER TABLE customers DROP born, ADD phone text');
-    assert.match((await obstaclesOf(request))[0]?.text ?? '', /have changed .*: born, phone\./);
+    await sql('ALTER TABLE customers RENAME born TO birthday');
+    assert.match((await obstaclesOf(request))[0]?.text ?? '', /born may have been renamed/);
     await restore({ ...request, loads: [{ table: CUSTOMERS, mode: 'create', copyAs: 'Old' }] });
     assert.equal(await sql('SELECT loud, born FROM "Old" WHERE id = 1'), 'FIRST|03/02/2001');
   });

@@ -38,3 +38,19 @@ export function withSafety(
   }
   return { ...request, save };
 }
+
+/** Returns an extract in which one text has become another of the same length. */
+export function withChangedText(extract: Extract, from: string, to: string): Extract {
+  return {
+    ...extract,
+    read(piece) {
+      const { chunks, bytes } = extract.read(piece);
+      async function* changed() {
+        const all: Buffer[] = [];
+        for await (const chunk of chunks) all.push(chunk);
+        yield Buffer.from(Buffer.concat(all).toString('latin1').replace(from, to), 'latin1');
+      }
+      return { chunks: changed(), bytes };
+    },
+  };
+}

@@ -211,8 +211,10 @@ export function mysqlEngineTrials(type: 'mysql' | 'mariadb'): void {
     assert.deepEqual(await saved.load(replacing('customers', 'orders')), [3, 2]);
     assert.match(await obstacleAfter('SET GLOBAL read_only = 1'), /read-only/);
     assert.match(
-      await obstacleAfter('SET GLOBAL read_only = 0; ALTER TABLE customers ADD age INT'),
-      /have changed.*age/,
+      await obstacleAfter(
+        'SET GLOBAL read_only = 0; ALTER TABLE customers RENAME COLUMN boss TO chief',
+      ),
+      /boss may have been renamed/,
     );
     assert.match(await obstacleAfter('RENAME TABLE customers TO former'), /Another table.*welcome/);
     await assert.rejects(save(['customers']), { code: 'database.notFound' });
