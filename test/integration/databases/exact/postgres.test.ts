@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { exactTrials } from './support/exactTrials';
 import { randomTableTrials } from './support/randomTables';
-import { requestOf, restore, save, usePostgres } from './support/site';
+import { requestOf, requestWithRelated, restore, save, usePostgres } from './support/site';
 
 describe('Exact tables in PostgreSQL', () => {
   const site = usePostgres();
@@ -35,6 +35,19 @@ describe('Exact tables in PostgreSQL', () => {
       ALTER TABLE people ADD number int GENERATED ALWAYS AS IDENTITY UNIQUE`);
     await restore(site, request);
     assert.equal(await site.sql('TABLE people ORDER BY id'), '1|2\n2|1');
+  });
+
+  it('gives rows the references back that a deletion has set to their default', async () => {
+    const posts = `CREATE TABLE authors (id int PRIMARY KEY); INSERT INTO authors VALUES (0), (1), (2);
+      CREATE TABLE posts (id int PRIMARY KEY, author int DEFAULT 0 REFERENCES authors ON DELETE SET DEFAULT);
+      INSERT INTO posts VALUES (1, 1), (2, 1), (3, 0);`;
+    await site.create('saved', posts);
+    await site.create(
+      'shop',
+      `${posts} DELETE FROM authors WHERE id = 1; UPDATE posts SET author = 2 WHERE id = 2`,
+    );
+    await restore(site, await requestWithRelated(site, 'authors', 'add'));
+    assert.equal(await site.sql('SELECT author FROM posts ORDER BY id'), '1\n2\n0');
   });
 
   it('refuses a generated column that would get other values', async () => {

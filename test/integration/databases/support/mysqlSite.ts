@@ -9,11 +9,15 @@ import { FUNCTIONS, runCommand, type Shell } from '../../../../src/databases/scr
 import { shellScript, type ScriptVariables } from '../../../../src/text/script';
 import { DatabaseMachine } from './databaseMachine';
 import { mariadbServer, mysqlServer } from './mysql';
-import { DB, startServer } from './serverTrials';
+import { DB, startServer, type ServerUnderTest } from './serverTrials';
 
-/** Starts a server with the database `shop` before the tests of the calling suite, and returns the ways to reach it. */
-export function useMysqlSite(id: 'mysql' | 'mariadb') {
-  const server = id === 'mysql' ? mysqlServer() : mariadbServer();
+/**
+ * Starts a server with the database `shop` before the tests of the calling suite, and returns the ways to reach it.
+ *
+ * @param changes for example, a `service` without the unusual options
+ */
+export function useMysqlSite(id: 'mysql' | 'mariadb', changes: Partial<ServerUnderTest> = {}) {
+  const server = { ...(id === 'mysql' ? mysqlServer() : mariadbServer()), ...changes };
   const type = databaseTypeOf(server);
   const { signal } = new AbortController();
   const client = `${id} -NB --binary-mode --comments --unbuffered shop`;

@@ -112,6 +112,8 @@ async function searchIn(from: ServerConnection, database: string, ties: Ties, ma
   );
   const steps = [
     step(
+      // With GTIDs, a server would refuse these tables.
+      'SET sql_log_bin = OFF',
       `USE ${quoted(database)}`,
       `DROP DATABASE IF EXISTS ${SCRATCH}`,
       `CREATE DATABASE ${SCRATCH}`,

@@ -51,13 +51,16 @@ CREATE FUNCTION pg_temp.vanishing(id oid, wanted text[]) RETURNS text LANGUAGE s
   SELECT format('SELECT %s FROM %s EXCEPT (%s)', pg_temp.list(wanted), pg_temp.source_of(id), pg_temp.future(id, wanted))
 $$;
 
--- Returns the columns that a deletion has set to NULL, each with a condition for the rows whose parents come back.
+-- Returns the columns that a deletion has set to NULL or to their default, each with a condition for the rows whose parents come back.
 CREATE FUNCTION pg_temp.cleared_references(load_number int) RETURNS TABLE (name text, condition text) LANGUAGE sql AS $$
-  SELECT cleared, string_agg(format('(pg_catalog.num_nulls(%s) > 0 AND (%s) IN ((%s) EXCEPT SELECT %s FROM %s))',
-    pg_temp.list(child_columns, 't.'), pg_temp.list(child_columns, 's.'),
+  SELECT cleared, string_agg(format('(%s AND (%s) IN ((%s) EXCEPT SELECT %s FROM %s))',
+    CASE WHEN definition ~ ' ON DELETE SET DEFAULT' AND expression IS NOT NULL THEN format('t.%I = (%s)', cleared, expression)
+      ELSE format('pg_catalog.num_nulls(%s) > 0', pg_temp.list(child_columns, 't.')) END,
+    pg_temp.list(child_columns, 's.'),
     pg_temp.future(parent_id, parent_columns), pg_temp.list(parent_columns), pg_temp.source_of(parent_id)), ' OR ')
-  FROM pg_temp.loads l JOIN pg_temp.foreign_keys ON child_id = l.oid, unnest(child_columns) cleared
-  WHERE number = load_number AND "isRelated" AND key IS NOT NULL AND definition ~ ' ON DELETE SET NULL'
+  FROM pg_temp.loads l JOIN pg_temp.foreign_keys ON child_id = l.oid, unnest(child_columns) cleared, pg_temp.present_columns c
+  WHERE number = load_number AND "isRelated" AND key IS NOT NULL AND definition ~ ' ON DELETE SET '
+    AND (c.attrelid, c.name) = (l.oid, cleared)
     AND parent_id IN (SELECT unnest(family) FROM pg_temp.loads)
   GROUP BY cleared
 $$;

@@ -45,7 +45,10 @@ export function mysqlTrials(site: Site): void {
       CREATE PROCEDURE empty_own() DELETE FROM shop; CREATE PROCEDURE empty_original() DELETE FROM shop.shop`,
     );
     const { notes } = await restore(site, { ...requestOf(await save(site)), database: 'copied' });
-    assert.match(notes, /because they name shop: empty_original, mixed\./);
+    assert.match(notes, /because they name shop: empty_original/);
+    const readingOriginal = `SELECT table_schema, table_name FROM information_schema.views
+      WHERE view_definition REGEXP 'from .?.shop...shop' ORDER BY 1, 2`;
+    assert.equal(await site.sql(readingOriginal), 'shop|mixed\nshop|own');
     assert.equal(
       await site.sql('CALL empty_own(); SELECT COUNT(*) FROM own; DROP DATABASE copied', 'copied'),
       '0',

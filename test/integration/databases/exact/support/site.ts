@@ -13,6 +13,7 @@ import { DatabaseMachine } from '../../support/databaseMachine';
 import { LivePostgres } from '../../support/livePostgres';
 import { memoryExtract, withSafety } from '../../support/memoryExtract';
 import { useMysqlSite } from '../../support/mysqlSite';
+import type { ServerUnderTest } from '../../support/serverTrials';
 
 /** A running server with the databases `shop`, and `saved`, which stands for the temporary server of a backup. */
 export interface Site {
@@ -52,8 +53,8 @@ export function usePostgres(): Site {
   };
 }
 
-export function useMysql(type: 'mysql' | 'mariadb'): Site {
-  const { own, sql, dump } = useMysqlSite(type);
+export function useMysql(type: 'mysql' | 'mariadb', changes: Partial<ServerUnderTest> = {}): Site {
+  const { own, sql, dump } = useMysqlSite(type, changes);
   return {
     type,
     engine: mysqlEngine,
