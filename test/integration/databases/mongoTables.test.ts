@@ -242,11 +242,12 @@ describe('Collections and databases of a running MongoDB', function () {
     // An archive has its own CRC, so the saved checksum is changed instead.
     const extractWithFault = withChangedText(saved, '["money",', '["monex",');
     const request = { ...requestOf('replace', 'people'), extract: extractWithFault };
+    const before = await run(STATE);
     await assert.rejects(
       mongoEngine.load(app, request),
       /backup: monex, money\..*Nothing was changed/,
     );
-    assert.deepEqual(await run(STATE), original);
+    assert.deepEqual(await run(STATE), before);
   });
 
   it('only creates collections where no shell is installed', async () => {
