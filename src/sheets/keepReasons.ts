@@ -1,6 +1,6 @@
 /** The labels for the reasons to keep a backup, other than a schedule. */
 export const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
-  manual: 'made by hand',
+  manual: 'manual or safety backup',
   pin: 'pinned',
   scheduled: 'no limit set',
   newestVerified: 'newest intact backup',

@@ -21,7 +21,7 @@ export async function showClusterPage(services: Services, argument?: ClusterArgu
   if (entry !== undefined) await panels.of(services, entry).show();
 }
 
-/** *Edit Policy (Schedule, Retention)…*: opens the cluster's page at its form. */
+/** *Edit Policy (Schedule, Retention, How Long to Keep)…*: opens the cluster's page at its form. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
   if (entry !== undefined) await showPolicyForm(services, entry);

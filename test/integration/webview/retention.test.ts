@@ -44,7 +44,7 @@ describe('The page of a platform’s retention in a browser @repeatable', functi
     assert.match(await drawing().innerText(), /every day: 7 · every week: 4 · every month: \d/);
     await drawing().getByRole('listbox').press('Home');
     await drawing()
-      .getByRole('option', { name: /exists today · made by hand/ })
+      .getByRole('option', { name: /exists today · manual or safety backup/ })
       .waitFor();
   });
 

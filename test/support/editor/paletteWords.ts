@@ -10,6 +10,7 @@ export const PALETTE_WORDS = {
   'open snapshot': 'Open Snapshot',
   retention: 'Edit Policy',
   schedule: 'Edit Policy',
+  'how long': 'Edit Policy',
   encrypt: 'Encrypt Backups',
   'pin backup': 'Pin Backup',
   'delete backup': 'Delete Backup',

@@ -147,7 +147,7 @@ describe('the timeline of a retention policy', () => {
     assert.deepEqual(
       [marks[0], marks.at(-1)].map((mark) => [mark?.style, mark?.text]),
       [
-        ['info', 'exists today · made by hand'],
+        ['info', 'exists today · manual or safety backup'],
         ['good', 'future · every day · every month'],
       ],
     );
@@ -155,7 +155,7 @@ describe('the timeline of a retention policy', () => {
   });
 
   it('counts a backup for each rule that keeps it', () => {
-    assert.equal(ruleCountsText(present, at), 'every day: 7 · every month: 3 · made by hand: 1');
+    assert.equal(ruleCountsText(present, at), 'every day: 7 · every month: 3 · manual or safety backup: 1');
   });
 
   it('begins at the oldest scheduled backup, not at an older manual one', () => {

@@ -108,7 +108,7 @@ describe('retention on the command line', () => {
     assert.match(out, /^At the end of 2026-11-22: 3 backups$/m);
     assert.match(out, /^2026-11-22 03:00:00Z +future +every day$/m);
     assert.match(out, /^2026-11-21 03:00:00Z +bk3 +every day$/m);
-    assert.match(out, /^2026-11-20 09:00:00Z +bk2 +made by hand$/m);
+    assert.match(out, /^2026-11-20 09:00:00Z +bk2 +manual or safety backup$/m);
     const json = await run([...argv, '--json'], world());
     const { previews, kind } = JSON.parse(json.out) as {
       kind: string;
