@@ -48,12 +48,12 @@ export function useMysqlSite(id: 'mysql' | 'mariadb', changes: Partial<ServerUnd
   }
   const sql = (statements: string | Buffer) => run(client, statements);
 
-  /** MariaDB keeps the head of a trigger as it was typed, so its quotes may differ. */
+  /** MariaDB keeps the head of a trigger as it was typed, so its quotes, spaces and letter case may differ. */
   async function dump(options: string) {
     const dumper = id === 'mysql' ? 'mysqldump --set-gtid-purged=OFF' : 'mariadb-dump';
     const output = await run(`${dumper} --routines --events --hex-blob --skip-comments ${options}`);
-    return output.replace(/TRIGGER .* FOR EACH ROW/g, (head) =>
-      head.replaceAll('`', '').replace(/ +/g, ' '),
+    return output.replace(/\b50003 TRIGGER .*\sFOR EACH ROW/gi, (head) =>
+      head.replaceAll('`', '').replace(/\s+/g, ' ').toUpperCase(),
     );
   }
 
