@@ -125,6 +125,8 @@ export interface PresentDatabase {
 /** The saved rows of other tables that refer to the lacking rows, directly or through each other. */
 export interface RelatedRows {
   tables: string[];
+  /** The tables of other databases whose keys refer to the tables that have lost rows, as `DATABASE.TABLE`. */
+  elsewhere?: string[];
   /** Reads the selection, and these rows. */
   read: ReadExtract;
 }

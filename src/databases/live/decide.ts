@@ -202,5 +202,6 @@ export function linesOf(decided: Decided, instead: NonNullable<PlanLine['instead
     change.action === 'conflict'
       ? warning(code, `${name} can't be replaced as it is now`, detail, { instead })
       : blocker(code, `${name} can't be restored in this way`, detail, { instead });
-  return [line, ...lines];
+  // The notes describe a load that does not happen.
+  return change.action === 'conflict' ? [line, ...lines] : [line];
 }

@@ -37,7 +37,12 @@ const storedSchema = z.object({
   hasAllRows: z.boolean().optional(),
   /** The tables of which it also has `RelatedRows`, or why that is not known. `target` is the database that was asked. */
   related: z
-    .object({ target: z.string(), tables: z.array(z.string()), unknown: z.string().optional() })
+    .object({
+      target: z.string(),
+      tables: z.array(z.string()),
+      elsewhere: z.array(z.string()).optional(),
+      unknown: z.string().optional(),
+    })
     .optional(),
   pieces: z.array(pieceSchema),
 });

@@ -11,12 +11,14 @@ type Offer = NonNullable<PlanLine['instead']>[number];
 const relatedTo = ({ finding }: Decided) => finding.obstacles.flatMap(({ tables = [] }) => tables);
 const needsDefinition = ({ finding }: Decided) =>
   finding.obstacles.some(({ code }) => code === 'definition');
-export const canBeCopied = ({ wish, change }: Decided): boolean =>
-  change.code === 'nameTaken' ||
-  (wish.table !== undefined &&
-    !wish.isRelated &&
-    wish.newName === undefined &&
-    change.action !== 'leave');
+
+export function canBeCopied({ wish, change, finding }: Decided): boolean {
+  if (change.code === 'nameTaken') return true;
+  if (wish.isRelated || wish.newName !== undefined || change.action === 'leave') return false;
+  // The other obstacles of a database apply to its copy too.
+  const isTied = finding.obstacles.some(({ code }) => code === 'foreignKeys');
+  return wish.table !== undefined || (wish.canCopyDatabase && isTied);
+}
 
 export function offersOf(own: Decided, all: readonly Decided[], choices: RestoreChoices): Offer[] {
   const only = [selectorOfId(databasePath(own.wish.dump, own.wish.database))];

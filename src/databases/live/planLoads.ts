@@ -104,8 +104,23 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
   );
   for (const own of hasOffers ? plan.decided.filter(canBeCopied) : [])
     own.unusedName = await findUnusedName(own.wish, own.batch);
-  const lines = plan.decided.flatMap((own) => linesOf(own, offersOf(own, plan.decided, choices)));
+  const decided = plan.decided.map((own) => withSavedTablesOnly(own, content));
+  const lines = decided.flatMap((own) => linesOf(own, offersOf(own, decided, choices)));
   return { changes, items: [...plan.items, ...lines], batches: plan.batches };
+}
+
+/** An obstacle names tables as the server does now. One that was renamed or created since the backup can't be selected. */
+function withSavedTablesOnly(own: Decided, content: Planning['content']): Decided {
+  const { dump, database } = own.wish;
+  const { tables, unlisted, isSelection } = content.tables?.[dump] ?? {};
+  if (tables === undefined || unlisted || isSelection) return own;
+  const isSaved = (name: string) =>
+    tables.some((table) => table.database === database && table.name === name);
+  const obstacles = own.finding.obstacles.map((obstacle) => ({
+    ...obstacle,
+    tables: obstacle.tables?.filter(isSaved) ?? [],
+  }));
+  return { ...own, finding: { ...own.finding, obstacles } };
 }
 
 function selectionsOf(parts: readonly SelectedPart[]): Selection[] {

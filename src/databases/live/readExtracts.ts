@@ -12,7 +12,7 @@ import type { ExtractStore, StoredExtract } from './extractStore';
 import type {
   LiveEngine,
   PresentDatabase,
-  ReadExtract,
+  RelatedRows,
   Selection,
   StorePiece,
 } from '../liveEngine';
@@ -40,7 +40,7 @@ async function findRelated(
   server: ServerConnection,
   { database, tables }: Selection,
   present: PresentDatabase,
-): Promise<{ tables: string[]; read?: ReadExtract; unknown?: string } | undefined> {
+): Promise<(Partial<RelatedRows> & { tables: string[]; unknown?: string }) | undefined> {
   if (tables === undefined || engine.findRelated === undefined) return undefined;
   try {
     return { tables: [], ...(await engine.findRelated(server, { database, tables }, present)) };
@@ -82,6 +82,7 @@ export async function readExtracts(
       const related = found && {
         target: targetOf(selection),
         tables: found.tables,
+        elsewhere: found.elsewhere,
         unknown: found.unknown,
       };
       const about = { ...selection, dump, ignored, emptied, related };

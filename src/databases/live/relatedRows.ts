@@ -1,10 +1,10 @@
 /* A deletion usually cascades. The plan names the rows that went with the missing ones, and one answer brings them back. */
 import type { RestoreChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
-import { warning } from '../../core/model/planLines';
+import { applicableLines, warning } from '../../core/model/planLines';
 import { selectorOfId } from '../../core/model/restoreChoices';
 import { tablePath } from '../../core/model/tablePaths';
-import { counted } from '../../text/figures';
+import { counted, truncatedListText } from '../../text/figures';
 import type { Finding, LoadRequest } from '../liveEngine';
 import { loadOf, shortName, type Wish } from './decide';
 import { liveEngineOf } from './engines';
@@ -27,15 +27,19 @@ export async function planRelated(
   selected: readonly Wish[],
   choices: RestoreChoices,
 ): Promise<{ wishes: Wish[]; items: PlanLine[] }> {
-  const { tables = [], unknown } = batch.extract.related ?? {};
+  const { tables = [], elsewhere = [], unknown } = batch.extract.related ?? {};
   const originals = selected.filter(({ newName }) => newName === undefined);
   const [first] = originals;
-  if (first === undefined || (tables.length === 0 && unknown === undefined))
-    return { wishes: [], items: [] };
+  const hasNone = tables.length + elsewhere.length === 0 && unknown === undefined;
+  if (first === undefined || hasNone) return { wishes: [], items: [] };
   const candidates = tables.map((table) => relatedWish(first, table, choices));
-  const examined = await examineExisting(batch, [...originals, ...candidates]);
+  const { examined, reasons } = await examinePossible(batch, [
+    ...originals.map(withDefaultPolicy),
+    ...candidates,
+  ]);
   const own = examined.filter(({ wish }) => !wish.isRelated);
-  if (own.every(({ finding }) => finding.rows.missing === 0)) return { wishes: [], items: [] };
+  if (own.some(isBlocked) || own.every(({ finding }) => finding.rows.missing === 0))
+    return { wishes: [], items: [] };
   if (unknown !== undefined) {
     const title = 'It is not known whether rows of other tables were deleted too';
     return { wishes: [], items: [warning('database.afterRestore', title, unknown)] };
@@ -46,9 +50,29 @@ export async function planRelated(
   const left = affected.filter(({ wish }) => !isWanted || !wish.change.chosen);
   return {
     wishes: isWanted ? affected.map(({ wish }) => wish) : [],
-    items: left.length > 0 ? [leftOutLine(left, isWanted ? undefined : offer)] : [],
+    items: applicableLines(
+      left.length > 0 && leftOutLine(left, isWanted ? undefined : offer),
+      reasons.length > 0 &&
+        warning(
+          'database.afterRestore',
+          "Some rows that went with the deleted rows can't come back with them",
+          `${reasons.join(' ')} To get their saved rows, restore these tables under other names.`,
+        ),
+      elsewhere.length > 0 &&
+        warning(
+          'database.afterRestore',
+          'Rows of other databases may have gone with the deleted rows, and stay missing',
+          `Afterwards, add the missing rows of ${truncatedListText(elsewhere)}.`,
+        ),
+    ),
   };
 }
+
+/** The related rows need their parents. A table without a choice gets its missing rows, which replaces nothing. */
+const withDefaultPolicy = (wish: Wish): Wish =>
+  wish.policy === 'skip' ? { ...wish, policy: 'add' } : wish;
+
+const isBlocked = ({ finding }: Examined) => finding.obstacles.length > 0;
 
 function relatedWish(parent: Wish, table: string, { except = [] }: RestoreChoices): Wish {
   const id = tablePath(parent.dump, { database: parent.database, name: table }, parent);
@@ -56,19 +80,37 @@ function relatedWish(parent: Wish, table: string, { except = [] }: RestoreChoice
   return { ...parent, change, table, policy: 'add', isRelated: true };
 }
 
-/** A dropped table is another loss, and must not come back with only some of its rows. */
-async function examineExisting(batch: Destination, wishes: readonly Wish[]): Promise<Examined[]> {
-  if (wishes.length === 0) return [];
+/**
+ * Leaves out the related tables that can't get their rows, so that they block nothing, and says why. A dropped table is
+ * another loss, and must not come back with only some of its rows.
+ */
+async function examinePossible(
+  batch: Destination,
+  wishes: readonly Wish[],
+): Promise<{ examined: Examined[]; reasons: string[] }> {
+  if (wishes.length === 0) return { examined: [], reasons: [] };
   const { connection } = batch.target;
   const engine = await liveEngineOf(connection.type);
   const findings = await engine.examine(connection, { ...batch, loads: wishes.map(loadOf) });
   const examined = wishes.flatMap((wish, at) => {
     const finding = findings[at];
-    return finding?.exists ? { wish, finding } : [];
+    return finding ? { wish, finding } : [];
   });
-  if (examined.length === wishes.length) return examined;
-  const existing = examined.map(({ wish }) => wish);
-  return examineExisting(batch, existing);
+  const dropped = examined.filter(({ finding }) => !finding.exists);
+  const blocked = examined.filter((table) => table.wish.isRelated && isBlocked(table));
+  const impossible = dropped.length > 0 ? dropped : blocked;
+  if (impossible.length === 0) return { examined, reasons: [] };
+  const others = examined.filter((table) => !impossible.includes(table)).map(({ wish }) => wish);
+  const rest = await examinePossible(batch, others);
+  const reasons = impossible.filter(({ wish }) => wish.isRelated).map(impossibleText);
+  return { ...rest, reasons: [...reasons, ...rest.reasons] };
+}
+
+function impossibleText({ wish, finding }: Examined): string {
+  const name = shortName(wish.table ?? '');
+  if (!finding.exists)
+    return `${name}, with ${counted(finding.rows.saved, 'such row')}, was dropped or renamed.`;
+  return `${name}: ${finding.obstacles.map(({ text }) => text).join(' ')}`;
 }
 
 function lossText({ finding: { rows } }: Examined): string {
@@ -80,7 +122,6 @@ function lossText({ finding: { rows } }: Examined): string {
   return losses.filter(Boolean).join(' and ');
 }
 
-/** The related rows need their parents. A table without a choice gets its missing rows, which replaces nothing. */
 function withRelatedRows(choices: RestoreChoices, parents: readonly Wish[]): RestoreChoices {
   const undecided = parents.filter(({ policy }) => policy === 'skip');
   const conflicts = { ...choices.conflicts };

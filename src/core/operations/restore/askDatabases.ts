@@ -203,7 +203,7 @@ export function judgeReplication(
       replicas < expected &&
         `had ${countedText(expected, 'replica')} ${when}, and has ${replicas} now. Restore or start each replica, or clone it again.`,
       subscribers < subscribed &&
-        `had ${countedText(subscribed, 'subscriber')} ${when}, and has ${subscribers} now. Empty the subscribed tables of each subscriber, and create its subscription again.`,
+        `had ${countedText(subscribed, 'subscriber')} ${when}, and has ${subscribers} now. The log of each subscriber names the cause. To start one again, run ALTER SUBSCRIPTION with DISABLE and with SET (slot_name = NONE), and drop the subscription. If its publication exists, empty its tables and subscribe again.`,
     ].filter(Boolean);
     if (losses.length === 0) return answer;
     return {

@@ -76,6 +76,19 @@ describe('A table of a PostgreSQL whose program has another name', () => {
     assert.equal(await sql('shop', 'SELECT count(*) FROM orders'), '0');
   });
 
+  it('names a renamed table that has lost rows, and offers no table that the backup lacks', async () => {
+    await sql('shop', 'ALTER TABLE orders RENAME TO purchases');
+    const plan = await restore('accounts', '--conflict', 'add', '--answer', 'relatedRows=yes');
+    assert.equal(plan.code, 0, plan.text);
+    assert.match(plan.text, /Restored "shop".*orders, with 2 such rows, was dropped or renamed/);
+
+    await sql('shop', 'INSERT INTO accounts VALUES (9); INSERT INTO purchases VALUES (9, 9)');
+    const blocked = await restore('accounts', '--conflict', 'replace');
+    assert.match(blocked.text, /BLOCKED.*purchases would refer.*Make a copy/);
+    assert.doesNotMatch(blocked.text, /Restore with purchases/);
+    await sql('shop', 'ALTER TABLE purchases RENAME TO orders');
+  });
+
   it('says in its result which saved rows stay out, because new rows have their keys', async () => {
     await sql(
       'shop',
@@ -100,5 +113,12 @@ describe('A table of a PostgreSQL whose program has another name', () => {
     const { code, text } = await restore('tickets', '--conflict', 'rename');
     assert.equal(code, 4, text);
     assert.match(text, /go to the subscribers.*had 1 subscriber before the restore, and has 0 now/);
+
+    await sql(
+      'reports',
+      `ALTER SUBSCRIPTION reports DISABLE; ALTER SUBSCRIPTION reports SET (slot_name = NONE); DROP SUBSCRIPTION reports`,
+    );
+    const whole = await at.tryRestore(backup, '--only', SHOP, '--dry-run');
+    assert.match(whole.out + whole.err, /publications are deleted[^]*everything/);
   });
 });

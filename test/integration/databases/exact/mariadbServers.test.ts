@@ -40,7 +40,8 @@ describe('A MariaDB with a replica', () => {
     await at.exec(
       PRIMARY,
       client(
-        'CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY); INSERT INTO shop.orders VALUES (1), (2)',
+        'CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY); INSERT INTO shop.orders VALUES (1), (2);' +
+          'CREATE DATABASE crm; CREATE TABLE crm.leads (id INT REFERENCES shop.orders (id) ON DELETE CASCADE)',
       ),
     );
     await replicated(2);
@@ -48,13 +49,22 @@ describe('A MariaDB with a replica', () => {
   });
   after(() => at.remove());
 
-  it('asks the replica after a table was restored', async () => {
+  it('asks the replica after a table was restored, and names the other database that refers to it', async () => {
     await at.exec(PRIMARY, client('DELETE FROM shop.orders'));
     await replicated(0);
     const { code, text } = await restore(`dump/${PRIMARY}/mariadb/shop/orders`);
     assert.equal(code, 0, text);
     assert.match(text, /answers as a replica/);
+    assert.match(text, /Restored "shop".*other databases.*missing rows of crm\.leads/);
     await replicated(2);
+  });
+
+  it('offers a copy of a database to whose newer rows another database refers', async () => {
+    const insertions = 'INSERT INTO shop.orders VALUES (3); INSERT INTO crm.leads VALUES (3)';
+    await at.exec(PRIMARY, client(insertions));
+    const { code, text } = await restore(`dump/${PRIMARY}/mariadb/shop`);
+    assert.equal(code, 3, text);
+    assert.match(text, /Make a copy.*--rename \S+shop=shop_restored/);
   });
 
   it('says in the plan that its files would stop the replica, and ends with 4', async () => {

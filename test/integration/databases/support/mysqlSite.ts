@@ -52,7 +52,7 @@ export function useMysqlSite(id: 'mysql' | 'mariadb', changes: Partial<ServerUnd
   async function dump(options: string) {
     const dumper = id === 'mysql' ? 'mysqldump --set-gtid-purged=OFF' : 'mariadb-dump';
     const output = await run(`${dumper} --routines --events --hex-blob --skip-comments ${options}`);
-    return output.replace(/\b50003 TRIGGER .*\sFOR EACH ROW/gi, (head) =>
+    return output.replace(/\b50003 TRIGGER\s.*?\sFOR EACH ROW/gis, (head) =>
       head.replaceAll('`', '').replace(/\s+/g, ' ').toUpperCase(),
     );
   }

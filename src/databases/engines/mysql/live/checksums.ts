@@ -21,13 +21,24 @@ export function summedValue(column: Column): string {
 
 const sumOf = (value: string) => `IFNULL(SUM(CRC32(${value}) + 1), 0)`;
 
-/** Prints the checksums of these columns in one line. JSON counts as it is after a load, which turns decimals into doubles. */
+export const isJson = ({ type }: Column): boolean => type === 'json';
+
+/** MySQL stores SQL's own types in JSON, such as DECIMAL and DATE. No statement can load them again from their text. */
+const reloadedJson = (column: Column) => `JSON_EXTRACT(CAST(${summedValue(column)} AS CHAR), '$')`;
+
+/**
+ * Prints one line: the number of rows, the checksum of each column, and for each JSON column the number of values that a
+ * load changes. JSON counts as it is after a load.
+ */
 export function selectChecksums(columns: readonly Column[], source: string): string {
-  const sums = columns.map((column) => {
-    const value = summedValue(column);
-    return sumOf(column.type === 'json' ? `JSON_EXTRACT(CAST(${value} AS CHAR), '$')` : value);
+  const sums = columns.map((column) =>
+    sumOf(isJson(column) ? reloadedJson(column) : summedValue(column)),
+  );
+  const changed = columns.filter(isJson).map((column) => {
+    const [stored, reloaded] = [quoted(column.name), reloadedJson(column)];
+    return `IFNULL(SUM(CRC32(${stored}) <> CRC32(${reloaded}) OR ${stored} <> ${reloaded}), 0)`;
   });
-  return `SELECT ${['COUNT(*)', ...sums].join(', ')} FROM ${source}`;
+  return `SELECT ${['COUNT(*)', ...sums, ...changed].join(', ')} FROM ${source}`;
 }
 
 interface Comparison {

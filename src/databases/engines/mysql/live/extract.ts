@@ -12,7 +12,7 @@ import {
   writableColumns,
   type Catalog,
 } from './catalog';
-import { selectChecksums, summedColumns } from './checksums';
+import { isJson, selectChecksums, summedColumns } from './checksums';
 import { exactDefinition, withExactLabels } from './exactLabels';
 import { CONTENTS, type Column, type Contents, type Rows, type SavedTable } from './format';
 import { readPrograms, showCreate } from './programs';
@@ -139,6 +139,7 @@ function queriesOf(
       lines: 0,
       longestLine: 0,
       checksums: {},
+      typedJson: [],
     },
   });
   const { start, end } = periodOf(table.columns);
@@ -189,8 +190,13 @@ async function storeRows(
   }
   for (const query of queries) {
     await store(query.rows.piece, pieceOf(query));
-    const sums = (await nextLine()).split('\t').slice(1);
+    const figures = (await nextLine()).split('\t').slice(1);
     const names = query.summed.map(({ name }) => name);
+    const sums = figures.slice(0, names.length);
+    const changed = figures.slice(names.length).map(Number);
     query.rows.checksums = Object.fromEntries(sums.map((sum, at) => [names[at] ?? '', sum]));
+    query.rows.typedJson = query.summed
+      .filter(isJson)
+      .flatMap(({ name }, at) => (changed[at] ? name : []));
   }
 }

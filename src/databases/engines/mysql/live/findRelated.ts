@@ -130,14 +130,24 @@ async function searchIn(from: ServerConnection, database: string, ties: Ties, ma
   return said.all('reached').flatMap((at) => ties.keys[Number(at)] ?? []);
 }
 
+/** The temporary server may have only the selected database, so the running server is asked. */
+function childrenElsewhere(
+  { foreignKeys, isSame }: Catalog,
+  database: string,
+  parents: readonly string[],
+): string[] {
+  const children = foreignKeys
+    .filter(({ child }) => !isSame(child.database, database))
+    .filter(({ parent }) => parents.some((name) => isSame(parent.table, name)))
+    .map(({ child }) => `${child.database}.${child.table}`);
+  return [...new Set(children)];
+}
+
 export const findRelated: FindRelated = async (from, selection, present) => {
   const { database } = selection;
   const catalog = await readCatalog(from, database);
   const selected = selection.tables.map((name) => findTable(catalog.tables, name, catalog.isSame));
-  const parents = selected.filter(
-    (table) =>
-      keyOf(table) && catalog.foreignKeys.some(({ parent }) => parent.table === table.name),
-  );
+  const parents = selected.filter(keyOf);
   if (parents.length === 0) return undefined;
   // A dropped table has deleted no rows elsewhere.
   const target = await readCatalog(present.connection, present.database);
@@ -148,15 +158,16 @@ export const findRelated: FindRelated = async (from, selection, present) => {
   const marking: Steps = [];
   for (const root of existing.filter(({ name }) => ties.parents.includes(name)))
     marking.push(...(await markMissing(present, root, ties)));
-  if (marking.length === 0) return undefined;
-  const reached = await searchIn(from, database, ties, marking);
+  const reached = marking.length === 0 ? [] : await searchIn(from, database, ties, marking);
   const further = reached.filter(({ child }) => !selected.some(({ name }) => name === child.table));
   const tables = [...new Set(further.map(({ child }) => child.table))];
-  if (tables.length === 0) return undefined;
+  const losing = [...existing.map(({ name }) => name), ...tables];
+  const elsewhere = childrenElsewhere(target, present.database, losing);
+  if (tables.length + elsewhere.length === 0) return undefined;
   const clauseOf = (table: string) => {
     const own = further.filter(({ child }) => child.table === table);
     return own.length === 0 ? '' : `WHERE ${own.map((key) => ties.refersToLost(key)).join(' OR ')}`;
   };
   const all = { database, tables: [...selection.tables, ...tables] };
-  return { tables, read: (store) => extractFrom(from, all, store, clauseOf) };
+  return { tables, elsewhere, read: (store) => extractFrom(from, all, store, clauseOf) };
 };

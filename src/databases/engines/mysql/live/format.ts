@@ -49,6 +49,8 @@ const rowsSchema = z.object({
   longestLine: z.number(),
   /** By column, as checksums.ts describes them. */
   checksums: z.record(z.string(), z.string()).default({}),
+  /** The JSON columns with values that a load changes. */
+  typedJson: names.default([]),
 });
 const savedTableSchema = tableSchema.extend({
   /** What follows the name in SHOW CREATE TABLE. */

@@ -146,6 +146,11 @@ export function* notesOf(work: Work, jobs: readonly Job[]): Generator<string> {
   if (naming.length > 0)
     yield `These routines or views are not created, because they name ${work.extract.database}: ${namesOf(naming)}.`;
   yield* jobs.flatMap(({ migration }) => migrationNotes(migration));
+  const typedJson = jobs.flatMap(({ name, saved: { rows } }) =>
+    rows.typedJson.map((column) => (isWhole ? `${name}.${column}` : column)),
+  );
+  if (typedJson.length > 0)
+    yield `DECIMAL, date and binary values in the JSON of ${truncatedListText(typedJson)} come back as plain numbers and texts. Only the server's files keep their types.`;
   const adopted = saved.filter((program) =>
     work.programs.filter(isLike(program)).some(({ definer }) => definer !== program.definer),
   );

@@ -24,6 +24,7 @@ SELECT jsonb_build_object(
       UNION SELECT 10)),
   'tables', ARRAY(SELECT schemaname || '.' || tablename FROM pg_tables WHERE schemaname !~ '^(pg_|information_schema$)' ORDER BY 1),
   'extensions', ARRAY(SELECT extname FROM pg_extension),
+  'publications', ARRAY(SELECT pubname FROM pg_publication),
   'subscriptions', ARRAY(SELECT subname FROM pg_subscription WHERE subdbid = d.oid),
   'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE datoid = d.oid))
 FROM pg_database d, to_jsonb(d) fields WHERE datname = current_database();

@@ -49,6 +49,8 @@ const databaseSchema = z.looseObject({
   roles: z.array(z.looseObject({ name: z.string() })),
   tables: names,
   extensions: names,
+  /** An earlier release has not stored them. */
+  publications: names.optional(),
   subscriptions: names,
   slots: names,
 });
@@ -139,11 +141,15 @@ export async function examineDatabase(
     .map(({ name }) => name)
     .filter((name) => !server.roles.includes(name));
   const lost = present?.tables.filter((name) => !saved.tables.includes(name)) ?? [];
+  const unpublished = present?.publications?.filter(
+    (name) => saved.publications?.includes(name) === false,
+  );
   const fate = isCopy ? 'are left out' : 'come back disabled';
   const notes = [
     ...(present ? ['Its open connections are closed, so programs must connect again.'] : []),
     ...remarks,
     ...listNotes('These tables are deleted, because the backup lacks them', lost),
+    ...listNotes('These publications are deleted, so create them again', unpublished ?? []),
     ...(request.isLenient ? ['Errors are ignored, so it may lack objects or rows.'] : []),
     ...roleNotes(missing, request.isOtherServer),
     ...listNotes(`These subscriptions ${fate}`, saved.subscriptions),
