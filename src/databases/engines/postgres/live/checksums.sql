@@ -1,5 +1,5 @@
 -- Compares rows with the checksums that checksums.ts has stored of a table. It needs functions.sql.
-CREATE FUNCTION pg_temp.require_values(source text, saved jsonb, advice text) RETURNS void LANGUAGE plpgsql SET TimeZone = 'UTC' AS $$
+CREATE FUNCTION pg_temp.require_values(source text, saved jsonb, advice text) RETURNS void LANGUAGE plpgsql SET TimeZone = 'GMT' AS $$
 DECLARE
   sums text[];
   differing text;

@@ -13,8 +13,8 @@ export const summedTable = listedTable.extend({ checksums: z.array(z.string()) }
 type ListedTable = z.infer<typeof listedTable>;
 export type SummedTable = z.infer<typeof summedTable>;
 
-/** Times are printed in the zone of the session. */
-export const SAME_ZONE = "SET TimeZone = 'UTC';";
+/** Times are printed in the zone of the session. Only GMT needs no file of time zones. */
+export const SAME_ZONE = "SET TimeZone = 'GMT';";
 
 /** Returns an array with a sum for each column. A value counts as COPY prints it, in the encoding of the backup. */
 export function checksumsExpression({ columns, encoding }: Omit<ListedTable, 'relation'>): string {
