@@ -140,7 +140,7 @@ describe('A person with a policy @repeatable', function () {
       'Compare Backups (Diff)…',
       'Verify Backup',
       'Manage',
-      'Delete Backup (Remove)…',
+      'Delete Backup (Remove Backup)…',
     ]);
   });
 

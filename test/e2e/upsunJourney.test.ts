@@ -141,7 +141,7 @@ describe('A person with a project on Upsun @repeatable', function () {
   it('permanently deletes a backup on the platform', async () => {
     const row = rowOf(site.backups('staging').at(-1));
     await workbench.expand(VIEW, /^staging/);
-    await workbench.contextMenu(VIEW, row, 'Delete Backup (Remove)…', workbench.dialog());
+    await workbench.contextMenu(VIEW, row, 'Delete Backup (Remove Backup)…', workbench.dialog());
     assert.match(await workbench.dialogText(), /There is no other copy of this backup/);
     await workbench.answerDialog('Delete Permanently');
     await workbench.page.locator('.statusbar').getByText('Deleted').waitFor();

@@ -28,7 +28,7 @@ import { fitDialog, MAX_LOSS_LINES } from '../ui/messages/dialog';
 import { flashStatusMessage } from '../ui/progress';
 
 /**
- * *Delete Backup (Remove)…*: deletes one backup or all selected ones, in backup folders and on platforms.
+ * *Delete Backup (Remove Backup)…*: deletes one backup or all selected ones, in backup folders and on platforms.
  *
  * @throws `editor.deleteBlocked`
  */

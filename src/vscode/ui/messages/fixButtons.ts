@@ -72,7 +72,7 @@ export const FIX_BUTTONS: Readonly<Record<FixType, FixButton>> = {
 const PALETTE_TITLES: Readonly<Record<string, string>> = {
   [commands.acknowledgeLoss]: 'Acknowledge Vanished Backups…',
   [commands.copyBackups]: 'Copy Backups Now',
-  [commands.deleteBackup]: 'Delete Backup (Remove)…',
+  [commands.deleteBackup]: 'Delete Backup (Remove Backup)…',
   [commands.dumpDatabases]: 'Protect Databases…',
   [commands.planRestore]: 'Restore a Backup (Rollback)…',
   [commands.refillFolder]: 'Refill Backup Folder from Copies…',
