@@ -102,7 +102,11 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.customEditorFrame().getByRole('heading', { name: 'Verified' }).waitFor();
     await (await workbench.row(VIEW, older)).click({ modifiers: ['Shift'] });
     const menu = await workbench.contextMenuEntries(VIEW, time);
-    assert.deepEqual(menu, ['Compare Backups (Diff)…', 'Verify Backup', 'Delete Backup (Remove Backup)…']);
+    assert.deepEqual(menu, [
+      'Compare Backups (Diff)…',
+      'Verify Backup',
+      'Delete Backup (Remove Backup)…',
+    ]);
     await workbench.pressUntil('Delete', workbench.dialog());
     assert.match(await workbench.dialogText(), /Delete 2 backups\?/);
     await workbench.answerDialog('Delete 2 Backups');

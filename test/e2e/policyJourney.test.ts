@@ -73,7 +73,12 @@ describe('A person with a policy @repeatable', function () {
     await workbench.row(VIEW, { spoken: /^Cluster prod, No backup, healthy/ });
     await statusIs('prod: No backup', 'error');
     const nothing = page().getByText('No automatic backups yet.');
-    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', nothing);
+    await workbench.contextMenu(
+      VIEW,
+      /^prod/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      nothing,
+    );
     await page().getByText('none will be made').waitFor();
     assert.equal(await page().getByRole('textbox').count(), 0, 'no fields before the forecast');
     await page().getByRole('combobox', { name: 'Back up' }).focus();
@@ -99,7 +104,12 @@ describe('A person with a policy @repeatable', function () {
     // The draft survives closing the editor by mistake.
     await workbench.runCommand('View: Close Editor');
     const again = page().getByRole('heading', { name: 'Not saved yet' });
-    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', again);
+    await workbench.contextMenu(
+      VIEW,
+      /^prod/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      again,
+    );
     await page().getByText('every day: 10 · every week: 4').waitFor();
   });
 

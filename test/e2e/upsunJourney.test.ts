@@ -154,7 +154,12 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.runCommand('View: Close All Editors');
     const page = workbench.customEditorFrame();
     const limits = page.getByText('manual backups (Production: 2, Staging: not reported');
-    await workbench.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', limits);
+    await workbench.contextMenu(
+      VIEW,
+      /^shop/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      limits,
+    );
     await workbench.screenshotsInThemes('upsun-policy');
     await page.getByRole('tab', { name: /^Production/ }).click();
     await page.getByText('7 daily; 2 manual; 20 in total').waitFor();
@@ -217,7 +222,12 @@ describe('A person with a project on Upsun @repeatable', function () {
     const before = site.backups('main').length;
     const page = workbench.customEditorFrame();
     const often = page.getByRole('combobox', { name: 'Back up' });
-    await workbench.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', often);
+    await workbench.contextMenu(
+      VIEW,
+      /^shop/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      often,
+    );
     await often.selectOption('every day');
     await workbench.page.getByRole('tab', { name: 'Cluster: shop (unsaved)' }).waitFor();
     await often.press('Control+s');

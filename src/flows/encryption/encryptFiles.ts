@@ -66,7 +66,7 @@ export async function encryptFiles(
   const verb = isReencryption(plan) ? 'Re-encrypt' : 'Encrypt';
   const secret =
     cluster.encryption.kind === 'openpgp' ? 'one of the private keys' : "the cluster's passphrase";
-  const neededSecret = `Afterwards, the backups open only with ${secret}.`;
+  const neededSecret = `The backups then need ${secret}.`;
   const warnings = plan.warnings.map(({ message, next }) => `${message} ${next}`);
   await caller.confirm({ plan, verb, neededSecret, warnings });
   try {
