@@ -15,6 +15,7 @@ export const databasePlanCodes = {
       "A table or a database can't be loaded, for example because foreign keys would break.",
     otherProjects: 'A database shares a network with other projects.',
     otherServer: 'Tables or databases go into another server.',
+    relatedRows: 'Rows of other tables come back with the deleted rows.',
     running: 'Tables or databases go into a server that keeps running.',
     severalServers: 'Several running servers could get a table or a database.',
     single: 'A single database can be restored instead.',

@@ -50,6 +50,7 @@ describe('A person who has deleted an account with its invoices', function () {
     await page()
       .getByText(/2\srows that went with the deleted rows/)
       .waitFor(PATIENT);
+    assert.equal(await page().getByRole('radio', { name: 'Replace its rows' }).count(), 1);
     await workbench.screenshot('cascade-plan');
     await page().getByRole('button', { name: 'Restore…', exact: true }).click();
     await workbench.answerDialog('Restore');

@@ -1,7 +1,7 @@
 /* A deletion usually cascades. The plan names the rows that went with the missing ones, and one answer brings them back. */
 import type { RestoreChoices } from '../../core/model/model';
-import type { PlanLine } from '../../core/model/plan';
-import { applicableLines, warning } from '../../core/model/planLines';
+import type { ListedQuestion, PlanLine } from '../../core/model/plan';
+import { applicableLines, info, warning } from '../../core/model/planLines';
 import { selectorOfId } from '../../core/model/restoreChoices';
 import { tablePath } from '../../core/model/tablePaths';
 import { counted, truncatedListText } from '../../text/figures';
@@ -10,6 +10,15 @@ import { loadOf, shortName, type Wish } from './decide';
 import { liveEngineOf } from './engines';
 import type { StoredExtract } from './extractStore';
 import type { LiveTarget } from './targets';
+
+const RELATED_QUESTION: ListedQuestion = {
+  answer: 'relatedRows',
+  title: 'Rows that went with the deleted rows',
+  options: [
+    { value: 'yes', label: 'Restore them too' },
+    { value: 'no', label: 'Leave them out' },
+  ],
+};
 
 interface Destination extends Omit<LoadRequest, 'loads'> {
   extract: StoredExtract;
@@ -51,6 +60,10 @@ export async function planRelated(
   return {
     wishes: isWanted ? affected.map(({ wish }) => wish) : [],
     items: applicableLines(
+      affected.length > left.length &&
+        info('database.relatedRows', 'Other tables get rows back too', undefined, {
+          questions: [RELATED_QUESTION],
+        }),
       left.length > 0 && leftOutLine(left, isWanted ? undefined : offer),
       reasons.length > 0 &&
         warning(

@@ -227,6 +227,8 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
   const part = loadedPart(state.shown.plan, id);
   const title = objects.changeTitle(part ? { ...change, name: part.name } : change);
   const isLoaded = part !== undefined && change.rows !== undefined;
+  // A table that only gets the rows that went with another table's can't be replaced or copied.
+  const hasWays = isLoaded && change.renamable !== false;
   const differences = objects.listedDifferences(change);
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
@@ -283,7 +285,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
         <Icon name={icon} class={`inline ${tone}`} /> {badge}
       </td>
       <td>
-        {isEditable && isLoaded && <LoadChoice state={state} change={change} />}
+        {isEditable && hasWays && <LoadChoice state={state} change={change} />}
         <p>{withUnbrokenCounts(objects.changeReasonText(change) ?? '')}</p>
         {objects.sideEffectGroups(change).map(({ title, lines }) => (
           <CollapsibleLines
