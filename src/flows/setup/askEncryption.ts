@@ -1,9 +1,7 @@
 import type { SystemDefinition } from '../../core/ports';
 import type { Dialog } from '../dialog';
+import type { EncryptionAnswer } from './proposal';
 import { ROW_STEP } from './summary';
-
-export type EncryptionAnswer =
-  { kind: 'none' } | { kind: 'key'; file: string } | { kind: 'passphrase'; typed?: string };
 
 const title = 'Encryption';
 

@@ -12,9 +12,11 @@ import { zoneForNewSchedule } from '../../core/schedule/newScheduleZone';
 import { defined } from '../../core/util/defined';
 import { mayBecomeNightly, withNightlySchedule } from '../../runtime/setup/nightlySchedule';
 import type { NewRecipient } from './askAlerts';
-import type { EncryptionAnswer } from './askEncryption';
 import type { SetupCaller, TypedSecrets } from './caller';
 import { connectionFields, type Draft } from './draft';
+
+export type EncryptionAnswer =
+  { kind: 'none' } | { kind: 'key'; file: string } | { kind: 'passphrase'; typed?: string };
 
 /** The entry of a cluster that is not in the configuration yet. */
 export interface NewEntry {
