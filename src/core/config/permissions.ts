@@ -9,7 +9,7 @@ export const PERMISSIONS = {
     title: 'Allow the relay',
     question: 'Back up the other nodes through a relay?',
     effect:
-      'The relay is a temporary service with root access to each node, only while Cluster Backup works.',
+      'The relay is a temporary service with root access to each node, only while Cluster Backup works. With a drained manager, it opens one port on each node.',
     button: 'Allow Relay',
     gain: 'include the data of all nodes',
   },

@@ -88,9 +88,7 @@ export function createDockerAdapter(
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
     reuse: () => swarm.reuse(),
-    expectRoutineCheck() {
-      swarm.startsRelay = false;
-    },
+    expectRoutineCheck: () => swarm.expectRoutineCheck(),
     close: () => swarm.close(),
   };
 }

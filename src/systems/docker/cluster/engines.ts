@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { isCancellation, messageOf } from '../../../core/errors';
 import type { ConnectedCluster, Log } from '../../../core/ports';
 import { callEngine } from '../engine/callEngine';
@@ -6,10 +7,11 @@ import type { DockerEngine } from '../engine/engine';
 import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/connectionFields';
 import { resolveEngineTarget, type EngineTarget } from '../engine/target';
 import { swarmErrors } from '../errors';
+import { timeoutText } from '../../shared/http/httpErrors';
 import { journalFolder } from '../../shared/journal';
 import { objectAt, textAt } from '../../shared/jsonValues';
+import { withTimeLimit } from '../../../core/util/timeLimit';
 import { untilCancelled } from '../../../core/util/untilCancelled';
-import { RELAY_IMAGE } from '../config/schema';
 import { Relay, type RelayedNode } from '../relay/relay';
 import { nodeNames } from './nodeNames';
 import { infoSchema, nodesSchema } from '../engine/apiSchemas';
@@ -21,6 +23,8 @@ import type { Environment } from '../../../core/util/environment';
 
 /** How many nodes are asked at once. */
 export const PARALLEL_NODES = 8;
+/** The share of `timeouts.connect` that a routine check gives to a further engine, so that it has time left to name it. */
+const ROUTINE_SHARE = 0.5;
 
 /** A reachable engine and the identity of its node. */
 export interface NodeEngine {
@@ -58,12 +62,13 @@ export interface ReachedEngines {
 /** The configured engines of one cluster. They connect on first use, and are closed together. */
 export class ClusterEngines {
   readonly folderNames = new FolderNames();
-  /** Work that runs often and needs no other node, such as a health check, turns this off. */
+  /** Work that needs no other node turns this off. */
   startsRelay: boolean;
   readonly #entries: readonly [EngineEntry, ...EngineEntry[]];
   readonly #backgroundWork = new Set<Promise<void>>();
   readonly #opened = new Map<number, Promise<DockerEngine>>();
   readonly #targets = new WeakMap<DockerEngine, EngineTarget>();
+  #routineAttempts: Map<number, Promise<EngineAttempt>> | undefined;
   #relay: Relay | undefined;
   #relayed: Promise<RelayedNode[]> | undefined;
 
@@ -75,6 +80,12 @@ export class ClusterEngines {
   ) {
     this.#entries = engineEntries(cluster.connection);
     this.startsRelay = objectAt(cluster, 'connection')['relay'] === true;
+  }
+
+  /** As `Adapter.expectRoutineCheck`. Each further engine is tried once, and briefly. */
+  expectRoutineCheck(): void {
+    this.startsRelay = false;
+    this.#routineAttempts = new Map();
   }
 
   /** The folder with this cluster's journals. */
@@ -118,11 +129,7 @@ export class ClusterEngines {
         mainError = error;
         return undefined;
       }),
-      Promise.all(
-        additional.map(({ node }, index) =>
-          tryEngine(this.#open(index + 1), { where: `engines[${index}]`, node }, signal, log),
-        ),
-      ),
+      Promise.all(additional.map(({ node }, index) => this.#tryListed(index, node, signal, log))),
     ]);
     const main = first ?? others.find(({ found }) => found !== undefined)?.found;
     if (main === undefined) throw mainError;
@@ -141,6 +148,22 @@ export class ClusterEngines {
     }
     for (const attempt of await this.#reachRelayed(all, signal, log)) add(attempt);
     return { main, all, manager: newestManager(all), unreached };
+  }
+
+  /** @param index in the field `engines` */
+  #tryListed(index: number, node: string | undefined, signal: AbortSignal, log: Log | undefined) {
+    const listed = { where: `engines[${index}]`, node };
+    const attempts = this.#routineAttempts;
+    if (attempts === undefined) return tryEngine(this.#open(index + 1), listed, signal, log);
+    const tryBriefly = async () => {
+      const opening = this.#open(index + 1);
+      const engine = await opening.catch(() => undefined);
+      const usualMs = engine && this.targetOf(engine)?.timeouts.connect;
+      return tryEngine(opening, listed, signal, log, usualMs && usualMs * ROUTINE_SHARE);
+    };
+    const attempt = attempts.get(index) ?? tryBriefly();
+    attempts.set(index, attempt);
+    return attempt;
   }
 
   /** Tries the nodes that have no configured engine. Their relay starts once, and runs until `close`. */
@@ -179,8 +202,11 @@ export class ClusterEngines {
     const own = nodes.find(({ ID }) => ID === nodeId);
     // Another stage may have started it meanwhile.
     if (this.#relay !== undefined || target === undefined || own === undefined) return;
-    const image = textAt(this.cluster.connection, 'relayImage') ?? RELAY_IMAGE;
-    const relay = new Relay({ engine, target, node: own }, image, this.env, log);
+    const image = {
+      configured: textAt(this.cluster.connection, 'relayImage'),
+      folder: join(this.state, 'relay-images', this.cluster.name),
+    };
+    const relay = new Relay({ engine, target, node: own, nodes }, image, this.env, log);
     const names = nodeNames(nodes);
     const skipped = reached.flatMap((known) => known.nodeId ?? []);
     const others = nodes.filter(({ ID }) => !skipped.includes(ID));
@@ -262,15 +288,20 @@ async function tryEngine(
   { where, node }: Pick<UnreachedEngine, 'where' | 'node'>,
   signal: AbortSignal,
   log: Log | undefined,
+  limitMs?: number,
 ): Promise<EngineAttempt> {
+  const limited = limitMs === undefined ? signal : withTimeLimit(signal, Math.ceil(limitMs));
   let address = where;
   try {
     const engine = await opening;
     address = engine.where;
-    return { where: address, node, reason: '', found: await identifyNode(engine, signal) };
+    return { where: address, node, reason: '', found: await identifyNode(engine, limited) };
   } catch (error) {
-    if (isCancellation(error)) throw error;
-    const reason = messageOf(error);
+    const isLate = limited.aborted && !signal.aborted;
+    if (isCancellation(error) && !isLate) throw error;
+    const reason = isLate
+      ? `${address} did not respond within ${timeoutText(limitMs ?? 0)}.`
+      : messageOf(error);
     log?.info(`Could not connect to the engine ${address}: ${reason}`);
     return { where: address, node, reason };
   }

@@ -10,6 +10,8 @@ import { runInContainer } from './exec';
 import type { RelayHost } from './target';
 
 export const RELAY_PORT = 2376;
+/** On a node's own network, each relay takes one of these ports, so that several can run. */
+export const NODE_PORTS = { first: 23700, last: 23799 };
 export const RELAY_HEARTBEAT_MS = 10_000;
 /** A node that missed the news of a new address gets it within 30 seconds (moby libnetwork/networkdb). */
 const FIRST_DIAL_SECONDS = 40;
@@ -72,11 +74,11 @@ export class RelayPool extends ConnectionPool {
   }
 
   async #connect(): Promise<ClientHttp2Session> {
-    const { gateway, address, node } = this.host;
+    const { gateway, address, port, node } = this.host;
     const seconds = this.#hasConnected ? LATER_DIAL_SECONDS : FIRST_DIAL_SECONDS;
     const input = new PassThrough();
     const dial = await runInContainer(this.manager, gateway, {
-      command: ['node', '-e', dialScript, address, String(RELAY_PORT), String(seconds)],
+      command: ['node', '-e', dialScript, address, String(port), String(seconds)],
       purpose: `reach the relay on ${node}`,
       signal: this.#closed.signal,
       input,
@@ -109,9 +111,13 @@ export class RelayPool extends ConnectionPool {
     for (const part of [dial.output, channel, session]) part.on('error', end).on('close', end);
     await once(session, 'remoteSettings').catch(async () => {
       const { errors } = await dial.end();
+      const ports =
+        port === RELAY_PORT
+          ? '7946 (TCP and UDP) and 4789 (UDP)'
+          : `${NODE_PORTS.first} to ${NODE_PORTS.last} (TCP), which a drained manager needs,`;
       const advice = this.#hasConnected
         ? 'Check that the node is running.'
-        : 'Check that the ports 7946 (TCP and UDP) and 4789 (UDP) are open between the nodes.';
+        : `Check that the ports ${ports} are open between the nodes.`;
       this.#failure = dockerErrors.unreachable({
         message: `The manager does not reach the relay on ${node} (${errors}). ${advice}`,
       });

@@ -32,8 +32,9 @@ export interface RelayHost {
   manager: EngineTarget;
   /** The name of the relay's container on that manager. */
   gateway: string;
-  /** Of the node's task, on the relay's network. */
+  /** Of the node's task on the relay's network, or of the node itself. */
   address: string;
+  port: number;
   node: string;
 }
 

@@ -14,10 +14,12 @@ export interface RelayIdentity {
   name: string;
   image: string;
   managerId: string;
+  /** A drained or paused manager can't join an overlay network, so each task listens at its node's own address instead. */
+  onNodes: { port: number; addresses: readonly string[] } | undefined;
 }
 
 /** A plain container, because it has to outlast the service. */
-export function gatewayDefinition({ name, image, managerId }: RelayIdentity) {
+export function gatewayDefinition({ name, image, managerId, onNodes }: RelayIdentity) {
   return {
     Image: image,
     Labels: { [RELAY_LABEL]: managerId },
@@ -28,12 +30,12 @@ export function gatewayDefinition({ name, image, managerId }: RelayIdentity) {
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       AutoRemove: true,
-      NetworkMode: 'none',
+      NetworkMode: onNodes ? 'host' : 'none',
       Mounts: [ENGINE_SOCKET, { Type: 'tmpfs', Target: '/run/secrets' }],
       ReadonlyRootfs: true,
       LogConfig: { Type: 'none' },
       // SELinux and remapped users would keep it from the socket.
-      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      SecurityOpt: ['label=disable'],
       UsernsMode: 'host',
     },
   };
@@ -55,11 +57,12 @@ export function networkDefinition({ name, managerId }: RelayIdentity) {
 
 /** @param skippedNodes the IDs of the nodes that need no task */
 export function serviceDefinition(
-  { name, image, managerId }: RelayIdentity,
+  { name, image, managerId, onNodes }: RelayIdentity,
   secretId: string,
   skippedNodes: readonly string[],
 ) {
   const Labels = { [RELAY_LABEL]: managerId };
+  const { port = RELAY_PORT, addresses = [] } = onNodes ?? {};
   const File = { Name: 'key', UID: '0', GID: '0', Mode: 0o400 };
   return {
     Name: name,
@@ -70,7 +73,7 @@ export function serviceDefinition(
       ContainerSpec: {
         Image: image,
         Labels,
-        Command: ['node', '-e', taskScript, String(RELAY_PORT), String(LEASE_SECONDS)],
+        Command: ['node', '-e', taskScript, String(port), String(LEASE_SECONDS), ...addresses],
         User: '0:0',
         ReadOnly: true,
         Mounts: [ENGINE_SOCKET],
@@ -78,7 +81,7 @@ export function serviceDefinition(
         Privileges: { SELinuxContext: { Disable: true } },
         Healthcheck: { Test: ['NONE'] },
       },
-      Networks: [{ Target: name }],
+      Networks: [{ Target: onNodes ? 'host' : name }],
       Placement: { Constraints: skippedNodes.map((id) => `node.id!=${id}`) },
       RestartPolicy: { Condition: 'none' },
       LogDriver: { Name: 'none' },

@@ -22,14 +22,14 @@ export class Gateway {
 
   constructor(
     private readonly engine: DockerEngine,
-    private readonly relay: RelayIdentity,
+    readonly name: string,
   ) {
-    this.#path = `/containers/${relay.name}`;
+    this.#path = `/containers/${name}`;
   }
 
   /** @returns the ID of the secret with the key */
-  async start(signal: AbortSignal): Promise<string> {
-    const { engine, relay } = this;
+  async start(relay: RelayIdentity, signal: AbortSignal): Promise<string> {
+    const { engine } = this;
     const body = gatewayDefinition(relay);
     await this.post('/containers/create', { query: { name: relay.name }, body });
     const connection = await this.#attach();
@@ -48,7 +48,7 @@ export class Gateway {
   }
 
   async joinNetwork(): Promise<void> {
-    const { name } = this.relay;
+    const { name } = this;
     const body = { Container: name };
     await this.post('/networks/none/disconnect', { body });
     await this.post(`/networks/${name}/connect`, { body });

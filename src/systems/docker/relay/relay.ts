@@ -1,14 +1,15 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { listAt, textAt } from '../../shared/jsonValues';
+import { RELAY_IMAGE } from '../config/schema';
 import { tasksSchema, type SwarmNode } from '../engine/apiSchemas';
 import { openEngine } from '../engine/client';
 import { readRegistryLogin } from '../engine/dockerFiles';
 import type { DockerEngine } from '../engine/engine';
-import { EngineStatusError, isFound } from '../engine/errors';
-import { pullImage } from '../engine/pullImage';
+import { EngineStatusError } from '../engine/errors';
+import { NODE_PORTS, RELAY_PORT } from '../engine/relayPool';
 import { dockerConfigFolder, type EngineTarget } from '../engine/target';
 import {
   LEASE_SECONDS,
@@ -17,6 +18,7 @@ import {
   type RelayIdentity,
 } from './definitions';
 import { Gateway } from './gateway';
+import { ensureRelayImage, IMAGE_ADVICE, type ImageChoice } from './image';
 import type { Environment } from '../../../core/util/environment';
 
 const POLL_MS = 150;
@@ -24,12 +26,13 @@ const START_SECONDS = 60;
 /** For a task that is "preparing", which pulls the image. */
 const PULL_SECONDS = 600;
 const ENDED_STATES = ['complete', 'shutdown', 'failed', 'rejected', 'orphaned'];
-const IMAGE_ADVICE = 'Set "relayImage" to an image of Node.js that each node has or can pull.';
 
 interface Manager {
   engine: DockerEngine;
   target: EngineTarget;
   node: SwarmNode;
+  /** All nodes of its swarm. */
+  nodes: readonly SwarmNode[];
 }
 
 /** A node's engine, or why the relay does not reach it. */
@@ -39,8 +42,8 @@ export type RelayedNode = { node: string; where: string } & (
 
 /** A temporary service through which a manager reaches the engines of the other nodes.  */
 export class Relay {
-  readonly #identity: RelayIdentity;
   readonly #gateway: Gateway;
+  readonly #onNodes: RelayIdentity['onNodes'];
   readonly #closed = new AbortController();
   readonly #request = { purpose: 'start the relay', signal: this.#closed.signal };
   readonly #engines: DockerEngine[] = [];
@@ -49,13 +52,15 @@ export class Relay {
 
   constructor(
     private readonly manager: Manager,
-    image: string,
+    private readonly image: ImageChoice,
     private readonly env: Environment,
     private readonly log: Log | undefined,
   ) {
     const name = `cluster-backup-relay-${randomBytes(6).toString('hex')}`;
-    this.#identity = { name, image, managerId: manager.node.ID };
-    this.#gateway = new Gateway(manager.engine, this.#identity);
+    this.#gateway = new Gateway(manager.engine, name);
+    const port = randomInt(NODE_PORTS.first, NODE_PORTS.last + 1);
+    const addresses = manager.nodes.flatMap((node) => addressOf(node) ?? []);
+    this.#onNodes = manager.node.Spec.Availability === 'active' ? undefined : { port, addresses };
   }
 
   /**
@@ -77,9 +82,17 @@ export class Relay {
         throw new Error(`The relay did not start: ${problem.replace(/\.?$/, '.')}`, { cause });
       });
       await this.#started;
-      const address = await this.#waitForTask(swarmNode.ID, node);
+      const address = await this.#waitForTask(swarmNode, node);
+      const port = this.#onNodes?.port ?? RELAY_PORT;
       const manager = this.manager.target;
-      const host = { kind: 'relay', manager, gateway: this.#identity.name, address, node } as const;
+      const host = {
+        kind: 'relay',
+        manager,
+        gateway: this.#gateway.name,
+        address,
+        port,
+        node,
+      } as const;
       const target = { ...manager, where, host, headers: {}, tls: undefined, warnings: [] };
       const engine = openEngine(target, this.env);
       this.#engines.push(engine);
@@ -107,39 +120,33 @@ export class Relay {
   async #start(skippedNodes: readonly string[]): Promise<void> {
     const { engine } = this.manager;
     const { signal } = this.#closed;
-    const { name, image } = this.#identity;
-    const { Spec, Description, ID } = this.manager.node;
-    // The swarm's scheduler also has to admit a plain container that joins an overlay network.
-    if (Spec.Availability !== 'active') {
-      throw new Error(
-        `It needs an active manager. Set "host" to one, or run "docker node update --availability active ${Description?.Hostname ?? ID}", or list the nodes in "engines"`,
-      );
-    }
-    this.log?.info(`Starting the relay ${name}.`);
-    const headers = await readRegistryLogin(dockerConfigFolder(this.env), image);
-    if (!(await isFound(engine.json(`/images/${image}/json`, this.#request)))) {
-      const context = { signal, progress: () => undefined };
-      await pullImage(engine, image, context, { headers }).catch((cause: unknown) => {
-        throw new Error(`${messageOf(cause)}. ${IMAGE_ADVICE}`, { cause });
-      });
-    }
     const gateway = this.#gateway;
-    const secretId = await gateway.start(signal);
-    await gateway.post('/networks/create', { body: networkDefinition(this.#identity) });
+    const { log } = this;
+    log?.info(`Starting the relay ${gateway.name}.`);
+    const wanted = this.image.configured ?? RELAY_IMAGE;
+    const headers = await readRegistryLogin(dockerConfigFolder(this.env), wanted);
+    const image = await ensureRelayImage(this.image, { manager: engine, headers, signal, log });
+    const onNodes = this.#onNodes;
+    const identity = { name: gateway.name, image, managerId: this.manager.node.ID, onNodes };
+    const secretId = await gateway.start(identity, signal);
+    if (!onNodes) await gateway.post('/networks/create', { body: networkDefinition(identity) });
     throwIfCancelled(signal);
-    const body = serviceDefinition(this.#identity, secretId, skippedNodes);
+    const body = serviceDefinition(identity, secretId, skippedNodes);
     await gateway.post('/services/create', { body, headers });
-    await gateway.joinNetwork();
+    if (!onNodes) await gateway.joinNetwork();
   }
 
   /** @returns the address of the node's task, when that runs */
-  async #waitForTask(nodeId: string, node: string): Promise<string> {
+  async #waitForTask(swarmNode: SwarmNode, node: string): Promise<string> {
     let state = 'missing';
     let since = performance.now();
     for (;;) {
-      const task = (await this.#pollTasks()).find((listed) => textAt(listed, 'NodeID') === nodeId);
+      const task = (await this.#pollTasks()).find(
+        (listed) => textAt(listed, 'NodeID') === swarmNode.ID,
+      );
       const current = textAt(task, 'Status', 'State') ?? 'missing';
-      const [address] = listAt(listAt(task, 'NetworksAttachments')[0], 'Addresses');
+      const [onNetwork] = listAt(listAt(task, 'NetworksAttachments')[0], 'Addresses');
+      const address = this.#onNodes ? addressOf(swarmNode) : onNetwork;
       if (current === 'running' && typeof address === 'string') return address.replace(/\/.*/, '');
       if (current !== state) since = performance.now();
       state = current;
@@ -156,7 +163,7 @@ export class Relay {
 
   /** All nodes wait for the same request. */
   #pollTasks(): Promise<unknown[]> {
-    const query = { filters: { service: [this.#identity.name] } };
+    const query = { filters: { service: [this.#gateway.name] } };
     const request = { ...this.#request, query, listsRelay: true };
     this.#nextTasks ??= sleepUnlessCancelled(POLL_MS, request.signal)
       .then(() => this.manager.engine.json('/tasks', request, tasksSchema))
@@ -165,6 +172,12 @@ export class Relay {
       });
     return this.#nextTasks;
   }
+}
+
+/** Returns the address by which the swarm knows a node. For a manager, that in its status can be 0.0.0.0. */
+function addressOf(node: SwarmNode): string | undefined {
+  const ofManager = textAt(node, 'ManagerStatus', 'Addr')?.replace(/^\[|\]?:\d+$/g, '');
+  return ofManager ?? textAt(node, 'Status', 'Addr');
 }
 
 /** Says why a node can't get a task of the relay. */

@@ -1,8 +1,9 @@
 // The relay's task on one node. Each HTTP/2 stream of a peer that has the key is a connection to the node's engine.
-// Run it with "node -e", the port, and the seconds without a ping after which it ends.
+// Run it with "node -e", the port, the seconds without a ping after which it ends, and perhaps the nodes' addresses.
 /* global process, require, setTimeout */
 
 const [port, leaseSeconds] = process.argv.slice(1).map(Number);
+const addresses = process.argv.slice(3);
 const key = require('fs').readFileSync('/run/secrets/key');
 const lease = setTimeout(() => process.exit(), leaseSeconds * 1000);
 const WINDOW_BYTES = 2 * 1024 * 1024;
@@ -37,4 +38,7 @@ server.on('stream', (stream) => {
 });
 
 process.on('SIGTERM', () => process.exit());
-server.listen(port, '0.0.0.0');
+// On its node's own network, it stays off the public addresses. A node behind NAT has none of the given ones.
+const interfaces = Object.values(require('os').networkInterfaces()).flat();
+const own = interfaces.find(({ address }) => addresses.includes(address));
+server.listen(port, own?.address ?? '0.0.0.0');

@@ -16,7 +16,7 @@ describe('A relay behind ssh, from a registry with a login @repeatable', functio
   useQuickResticKeys();
   after(() => Promise.all(started.map((program) => program.stop())));
 
-  it('makes an incremental backup of a worker, and restores it', async () => {
+  it('makes an incremental backup of a worker, and restores it with the same image although its tag has moved', async () => {
     const registry = await startRegistry(undefined, { needsLogin: true });
     started.push(registry);
     const swarm = await startSwarm(2, { workers: 1, engine: { args: registry.trusted } });
@@ -51,8 +51,13 @@ describe('A relay behind ssh, from a registry with a login @repeatable', functio
       prod: { system: 'swarm', host, relay: true, relayImage, incremental: true, encryption },
     });
     await cli.json(['backup', 'prod']);
+    await manager.importBusybox(relayImage);
+    await manager.docker('--config', logins, 'push', relayImage);
     await worker.docker('volume', 'rm', 'data');
     await cli.json(['restore', 'prod', '--yes']);
     assert.equal(await inVolume(worker, 'data', 'md5sum file'), sum);
+
+    await registry.stop();
+    await cli.json(['backup', 'prod']);
   });
 });

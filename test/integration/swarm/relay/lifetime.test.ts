@@ -161,11 +161,9 @@ describe('The relay of a swarm @repeatable', function () {
       await problems({ relayImage: 'own:1' }),
       new RegExp(`^${worker.hostname}: .*own:1.*Set "relayImage"`),
     );
-    for (const { hostname } of [worker, manager]) {
-      await manager.docker('node', 'update', '--availability', 'drain', hostname);
-      const [, printed = ''] = /"docker ([^"]+)"/.exec(await problems()) ?? [];
-      await manager.docker(...printed.split(' '));
-    }
+    await manager.docker('node', 'update', '--availability', 'drain', worker.hostname);
+    const [, printed = ''] = /"docker ([^"]+)"/.exec(await problems()) ?? [];
+    await manager.docker(...printed.split(' '));
     await reachWorker();
   });
 });

@@ -94,6 +94,8 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
     });
     await mkdir(cli.folder);
     await startNewSwarm();
+    // As Docker advises. The new swarm of the last test has an active manager.
+    await manager.docker('node', 'update', '--availability', 'drain', manager.hostname);
     const [db, web] = swarm.workers;
     assert.ok(db && web);
     const file = join(folder.path, 'stack.yaml');

@@ -1,0 +1,84 @@
+/* The relay gives root access to its image. So a tag is resolved once, and later runs use that digest. */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import type { Log } from '../../../core/ports';
+import { jsonRecordText, readJsonRecord, writePrivateFile } from '../../../host/fs/jsonRecord';
+import { RELAY_IMAGE } from '../config/schema';
+import type { DockerEngine } from '../engine/engine';
+import { isFound } from '../engine/errors';
+import { parseImageName, withTag } from '../engine/imageNames';
+import { pullImage } from '../engine/pullImage';
+
+export const IMAGE_ADVICE =
+  'Set "relayImage" to an image of Node.js that each node has or can pull.';
+/** The default of earlier releases. A swarm without a registry may have only this image. */
+const FORMER_IMAGE = 'node:22-alpine';
+const REGISTRY_SECONDS = 20;
+const PURPOSE = 'find the image of the relay';
+
+const digestSchema = z.string().regex(/^\w+:[\da-f]+$/);
+const recordSchema = z.object({ image: z.string() });
+const distributionSchema = z.object({ Descriptor: z.object({ digest: digestSchema }) });
+
+export interface ImageChoice {
+  /** The field `relayImage`. */
+  configured: string | undefined;
+  /** Where this cluster's digests are recorded. */
+  folder: string;
+}
+
+interface Lookup {
+  manager: DockerEngine;
+  /** The login at the registry. */
+  headers: Record<string, string>;
+  signal: AbortSignal;
+  log: Log | undefined;
+}
+
+/** Returns the name by which all nodes run the relay, and pulls that image to the manager if it lacks it. */
+export async function ensureRelayImage(choice: ImageChoice, lookup: Lookup): Promise<string> {
+  const { manager, headers, signal } = lookup;
+  const isOnManager = (name: string) =>
+    isFound(manager.json(`/images/${name}/json`, { purpose: PURPOSE, signal }));
+  const image = await withDigest(choice, lookup);
+  if (await isOnManager(image)) return image;
+  try {
+    await pullImage(manager, image, { signal, progress: () => undefined }, { headers });
+    return image;
+  } catch (cause) {
+    if (image === RELAY_IMAGE && (await isOnManager(FORMER_IMAGE))) return FORMER_IMAGE;
+    throw new Error(`${messageOf(cause)}. ${IMAGE_ADVICE}`, { cause });
+  }
+}
+
+/** An image that no registry has keeps its name, and can't change by a pull. */
+async function withDigest({ configured, folder }: ImageChoice, lookup: Lookup): Promise<string> {
+  const name = configured ?? RELAY_IMAGE;
+  if (parseImageName(name).digest !== undefined) return name;
+  // The default has one record, whichever tag a later release uses.
+  const key = createHash('sha256').update(configured ?? '');
+  const path = join(folder, `${key.digest('hex').slice(0, 16)}.json`);
+  const recorded = await readJsonRecord(path, recordSchema, 'read the digest of the relay');
+  if (recorded !== undefined) return recorded.image;
+  const digest = await askRegistry(name, lookup);
+  if (digest === undefined) return name;
+  const image = `${withTag(name)}@${digest}`;
+  await writePrivateFile(path, jsonRecordText({ image }));
+  lookup.log?.info(`From now on, the relay runs ${image}.`);
+  return image;
+}
+
+async function askRegistry(name: string, { manager, headers, signal, log }: Lookup) {
+  const request = { purpose: PURPOSE, signal, headers, timeout: REGISTRY_SECONDS };
+  try {
+    const path = `/distribution/${withTag(name)}/json`;
+    const { Descriptor } = await manager.json(path, request, distributionSchema);
+    return Descriptor.digest;
+  } catch (error) {
+    throwIfCancelled(signal);
+    log?.info(`No registry has reported the digest of ${name}: ${messageOf(error)}`);
+    return undefined;
+  }
+}
