@@ -84,6 +84,7 @@ export const storedDatabaseSchema = serverSchema.extend({
   catalog: dumpContentsSchema.optional(),
   /** See `ServerTables`. */
   otherFiles: text.optional(),
+  acceptsClients: z.boolean().optional(),
   replication: z
     .object({
       follows: z.boolean().optional(),

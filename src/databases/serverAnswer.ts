@@ -12,9 +12,8 @@ import postgresQuestions from './engines/postgres/ask.sql';
 import redis from './engines/redis/ask.sh';
 
 /**
- * By the ID of a type. A script says `role`, and may say `replicas`, `subscribers`, `position`, `resyncs`, `archives` and `rows`.
- * Unless all is well, it says
- * the state of a `ServerAnswer` with its text.
+ * By the ID of a type. A script says `role`, and may say `replicas`, `subscribers`, `position`, `resyncs`, `archives`,
+ * `acceptsClients` and `rows`. Unless all is well, it says the state of a `ServerAnswer` with its text.
  */
 export const ASK_SCRIPTS: Record<string, { functions: string; questions?: string }> = {
   postgres: { functions: postgres, questions: withoutComments(postgresQuestions, '--') },
@@ -31,12 +30,17 @@ export function parseAnswer(said: Said): ServerAnswer {
   if (said.keys().includes('starting')) return { state: 'starting', text: 'It is still starting.' };
   const role = said.first('role');
   const replicas = sumOf(said.all('replicas'));
-  const archives = said.keys().includes('archives') ? said.first('archives') === 't' : undefined;
+  const flagAt = (key: string) => (said.keys().includes(key) ? said.first(key) === 't' : undefined);
+  const archives = flagAt('archives');
   const subscribers = sumOf(said.all('subscribers'));
   const facts = {
     role,
     replicas,
-    ...defined({ subscribers, position: positionOf(said) }),
+    ...defined({
+      subscribers,
+      position: positionOf(said),
+      acceptsClients: flagAt('acceptsClients'),
+    }),
     archives,
     estimatedRows: sumOf(said.all('rows')),
   };

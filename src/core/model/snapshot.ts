@@ -54,6 +54,8 @@ export interface ServerTables {
   isPartial?: true | undefined;
   /** Whether it followed a primary, and who got its log. A restore has to bring that back. */
   replication?: Replication | undefined;
+  /** As in `ServerAnswer`, when the backup was made. */
+  acceptsClients?: boolean | undefined;
   /** A restore of its place loads the dump in which these rows were counted. */
   isLoaded?: true | undefined;
   /** Equal if all else in the place is, such as the settings. Absent unless all of that was read. */
@@ -137,6 +139,8 @@ export interface ServerAnswer {
   subscribers?: number | undefined;
   /** The number of the last transaction of each source, from a server whose replicas connect although they are ahead. */
   position?: Readonly<Record<string, number>> | undefined;
+  /** Whether it accepts the password in the environment of its container, which its clients usually have too. */
+  acceptsClients?: boolean | undefined;
   /** False if its last attempt to archive its log has failed. */
   archives?: boolean | undefined;
   /** Of all tables, from a server whose list of tables has no figures after a restore. 0 if it has no estimate. */

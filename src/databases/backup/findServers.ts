@@ -16,7 +16,7 @@ import describeServer from '../scripts/describeServer.sh';
 import findByData from '../scripts/findByData.sh';
 import findMappings from '../scripts/findMappings.sh';
 import listProcesses from '../scripts/listProcesses.sh';
-import { ASK_SCRIPTS, replicationOf } from '../serverAnswer';
+import { ASK_SCRIPTS, parseAnswer, replicationOf } from '../serverAnswer';
 import { type ServerAccess, callCommand, serverCommand } from '../serverCommands';
 import { DATABASE_TYPES } from '../engines/types';
 import { withTimeLimit } from '../../core/util/timeLimit';
@@ -230,9 +230,10 @@ async function describe(
   if (type.dumpsOwnFiles && found.dumpProblem) return unasked(found.dumpProblem);
   const isAlone = !found.sharesPlace && found.places.length === 1;
   const otherFiles = isAlone ? otherFilesOf(server, said) : undefined;
+  const { acceptsClients } = parseAnswer(said);
   const database = {
     ...found.database,
-    ...defined({ otherFiles, replication: replicationOf(said) }),
+    ...defined({ otherFiles, replication: replicationOf(said), acceptsClients }),
     ...parseCatalog(new Said(catalog)),
   };
   const wantsDump = type.dumpsOwnFiles ?? container.settings.filesOnly !== true;

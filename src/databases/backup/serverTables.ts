@@ -24,7 +24,7 @@ export function tablesByServer(servers: readonly ReadServer[]): TablesByServer {
 }
 
 function tablesOf({
-  database: { place, catalog, caveat, otherFiles, replication },
+  database: { place, catalog, caveat, otherFiles, replication, acceptsClients },
   contents,
   isLoaded,
 }: ReadServer): ServerTables {
@@ -48,7 +48,7 @@ function tablesOf({
     place,
     tables: [...(contents?.isEstimate ? estimated(dumped) : dumped), ...estimated(omitted)],
     ...defined({ unlisted: (contents ?? catalog)?.unlisted, otherFiles }),
-    ...defined({ digest: contents?.digest, replication }),
+    ...defined({ digest: contents?.digest, replication, acceptsClients }),
     ...(isLoaded && { isLoaded }),
     ...(!isComplete && { isPartial: true }),
   };

@@ -35,5 +35,6 @@ say uid "$uid"
 say gid "$gid"
 say setting.programs "$programs"
 ! have ask || (ask) 2>/dev/null
+! have ask_as_client || ask_as_client
 # Both run at the same time. The catalog waits in the pipe.
 print_catalog | { print_description </dev/null; cat; }

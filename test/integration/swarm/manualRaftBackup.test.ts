@@ -226,5 +226,10 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
     assert.match(error.next, /--part raft --no-part definitions --no-part volumes.*swarmFolder/);
     const cold = await save(adapter, { mode: 'live', scope: { parts: ['raft'] } });
     assert.ok(cold.notes.some((note) => note.includes(`at ${engine.address}`)));
+
+    const cli = new CliWorkspace(join(engine.folder, 'operator'));
+    await cli.configure({ prod: { system: 'swarm', host: engine.host, swarmFolder } });
+    const section = await sectionOf('swarm.md', 'Back up the Raft state');
+    assert.match(await runPrinted(cli, callsIn(section)), /Backed up "prod"/);
   });
 });

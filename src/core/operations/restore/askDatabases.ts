@@ -109,7 +109,7 @@ async function earlyAnswers(
   const began = performance.now();
   const over = Promise.allSettled([ended]);
   for (;;) {
-    const answers = await deps.adapter.askDatabases(servers, folders, quiet);
+    const answers = judgeLogins(await deps.adapter.askDatabases(servers, folders, quiet), servers);
     if (ids.some((id) => answers[id]?.isIndirect)) return undefined;
     if (ids.every((id) => answers[id]?.state === 'yes')) {
       for (const id of ids) answered.add(id);
@@ -142,7 +142,7 @@ async function awaitAnswers(
       const askedAt = performance.now();
       const latest = await deps.adapter.askDatabases(servers, folders, quiet);
       signal.throwIfAborted();
-      answers = judgeReplication(latest, servers, firstPlaces);
+      answers = judgeLogins(judgeReplication(latest, servers, firstPlaces), servers);
       // The others may be waiting for the server that starts.
       if (hasState('starting')) refusedSince = undefined;
       else {
@@ -155,6 +155,18 @@ async function awaitAnswers(
     context.log.info(`Not all databases have answered: ${messageOf(error)}`);
     return answers;
   }
+}
+
+/** A server gets the passwords of the backup, but its container may have a newer one. */
+function judgeLogins(answers: Answers, saved: TablesByServer): Answers {
+  const judge = (id: string, answer: ServerAnswer): ServerAnswer => {
+    const isLockedOut = saved[id]?.acceptsClients === true && answer.acceptsClients === false;
+    if (answer.state !== 'yes' || !isLockedOut) return answer;
+    const text =
+      'It has the password from the time of the backup, and refuses the one that its container has now. Restore that secret or variable too, or set the new password in the database.';
+    return { ...answer, state: 'no', text };
+  };
+  return Object.fromEntries(Object.entries(answers).map(([id, answer]) => [id, judge(id, answer)]));
 }
 
 /** Replication has to work as well as it did, and no better. */

@@ -8,6 +8,7 @@ import { UNDUMPED } from '../../protection/reasons';
 /** The causes that have lines of their own, or that do not mean that data is missing. */
 const OTHER_CAUSES = new Set([
   ...UNDUMPED,
+  'helperFails',
   'imageNotSaved',
   'noFiles',
   'noSecretValue',

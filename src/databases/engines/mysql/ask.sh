@@ -7,6 +7,14 @@ replica_field() { printf '%s\n' "$status" | sed -En "s/^ *$1: (.+)/\\1/p" | head
 read_status() {
   status=$(connect "$client" --vertical -e 'SHOW REPLICA STATUS' || connect "$client" --vertical -e 'SHOW SLAVE STATUS')
 }
+ask_as_client() (
+  account=$(value_of MARIADB_USER MYSQL_USER)
+  MYSQL_PWD=$(value_of MARIADB_PASSWORD MYSQL_PASSWORD)
+  [ -n "$account" ] && [ -n "$MYSQL_PWD" ] || exit 0
+  export MYSQL_PWD
+  if reply=$(sql -e 'DO 1' 2>&1); then say acceptsClients t
+  else case $reply in *'ERROR 1045'*) say acceptsClients f ;; esac; fi
+)
 # A replica fails only when it comes to the statement that it can't apply.
 await_replication() {
   for _ in 1 2 3 4 5 6 7 8 9 10; do

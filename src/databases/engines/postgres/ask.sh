@@ -5,6 +5,15 @@
 # A replica that allows no connections has the status "standby".
 is_starting() { ! $as sed -n 8p "$data/postmaster.pid" | grep -Eq '^(ready|standby)' && ! $as pg_isready -q; }
 ask() { printf '%s\n' "$questions" | sql; }
+# The images trust a connection from 127.0.0.1, so this uses the address that clients use.
+ask_as_client() (
+  PGUSER=$(value_of POSTGRESQL_USERNAME POSTGRES_USER POSTGRESQL_USER)
+  PGPASSWORD=$(value_of POSTGRESQL_PASSWORD POSTGRES_PASSWORD)
+  [ -n "$PGPASSWORD" ] && read -r PGHOST </proc/sys/kernel/hostname || exit 0
+  export PGUSER="${PGUSER:-postgres}" PGPASSWORD PGHOST PGCONNECT_TIMEOUT=3
+  if reply=$(sql -c '' 2>&1); then say acceptsClients t
+  else case $reply in *'password authentication failed'*) say acceptsClients f ;; esac; fi
+)
 # A subscriber fails only when it comes to the change that it can't apply.
 await_replication() {
   position=$(sql -c 'SELECT pg_current_wal_lsn()' 2>/dev/null) || return 0

@@ -29,6 +29,7 @@ import type { DockerConnections } from '../cluster/connections';
 import { writeContents } from './writeContents';
 import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
 import { DatabaseWatch } from './databaseWatch';
+import { findHelperGaps } from './helperGaps';
 import { inventoryOf } from './inventory';
 import { recordOfStopped } from './serviceParts';
 
@@ -58,7 +59,9 @@ export async function startBackup(
       },
     );
     if (connectError !== undefined) {
-      if (parts.length > 1 || swarmFolder === undefined) throw withColdBackupHint(connectError);
+      // Dumps and images belong to definitions and volumes.
+      const needsEngine = parts.includes('definitions') || parts.includes('volumes');
+      if (needsEngine || swarmFolder === undefined) throw withColdBackupHint(connectError);
       return startColdBackup(connections, swarmFolder, context);
     }
   }
@@ -106,6 +109,7 @@ function streamBackup(
   const needsStop =
     incomplete.length === 0 && (plan.groups.length > 0 || plan.definitions.some(isMountedFile));
   let readLive: ReadonlyMap<string, string> = new Map();
+  let helperGaps: BackupSource['gaps'] = [];
   const databases = purpose
     ? undefined
     : new DatabaseWatch(plan, connections.connection, knownDatabases);
@@ -141,6 +145,7 @@ function streamBackup(
         if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
           throw purpose === 'safety' ? safetyBackupError(reason) : reason;
       }
+      if (!purpose) helperGaps = await findHelperGaps(connections, plan, run);
       const outcomes = databases?.outcomes(readLive) ?? [];
       const { missing, warnings } = streamFailures(outcomes);
       for (const [id, { message }] of missing) lose(id, message);
@@ -167,7 +172,8 @@ function streamBackup(
     incomplete,
     get gaps() {
       const dumps = purpose ? [] : plan.serviceParts.dumps;
-      return uncheckedDumpGaps(dumps.flatMap(({ id, isUnchecked }) => (isUnchecked ? id : [])));
+      const unchecked = dumps.flatMap(({ id, isUnchecked }) => (isUnchecked ? id : []));
+      return [...uncheckedDumpGaps(unchecked), ...(helperGaps ?? [])];
     },
     halfRestored: halfRestoredIn(plan),
     get readLive() {

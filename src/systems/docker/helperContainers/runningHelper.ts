@@ -5,6 +5,7 @@ import { messageOf } from '../../../core/errors';
 import { callEngine } from '../engine/callEngine';
 import { Demultiplexer } from '../engine/demultiplex';
 import type { DockerEngine } from '../engine/engine';
+import { dockerErrors } from '../engine/errors';
 import type { HelperContainers, HelperMount } from './helperContainers';
 
 const HEARTBEAT_SECONDS = 20;
@@ -92,8 +93,8 @@ function settingsOf(Image: string, { greeting, Env = [], HostConfig }: HelperReq
     HostConfig: {
       AutoRemove: true,
       LogConfig: { Type: 'none' },
-      // SELinux would keep it from the data of other containers.
-      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      // SELinux would keep it from the data of other containers. With no-new-privileges, Ubuntu's snap would not run it.
+      SecurityOpt: ['label=disable'],
       // If the machine runs out of memory, the helper should fail, and not a database.
       OomScoreAdj: 1000,
       ...HostConfig,
@@ -104,9 +105,12 @@ function settingsOf(Image: string, { greeting, Env = [], HostConfig }: HelperReq
 /** Starts the container, which runs until the signal is aborted. */
 async function start(engine: DockerEngine, container: string, signal: AbortSignal) {
   const request = { purpose: 'start a helper container', signal };
-  const query = { stream: true, stdin: true, stdout: true };
+  const query = { stream: true, stdin: true, stdout: true, stderr: true };
   const connection = await engine.attach(`/containers/${container}/attach`, { ...request, query });
-  const output = connection.pipe(new Demultiplexer(engine.where, () => undefined));
+  let complaint = '';
+  const output = connection.pipe(
+    new Demultiplexer(engine.where, (chunk) => (complaint ||= chunk.toString().trim())),
+  );
   const heartbeat = setInterval(() => connection.write('.'), HEARTBEAT_SECONDS * 1000).unref();
   connection.once('close', () => clearInterval(heartbeat));
   output.on('error', () => connection.destroy());
@@ -115,5 +119,10 @@ async function start(engine: DockerEngine, container: string, signal: AbortSigna
     Promise.race([once(output, 'data'), finished(output)]),
     callEngine(engine, (docker) => docker.getContainer(container).start(), request),
   ]);
+  if (greeting === undefined)
+    throw dockerErrors.status({
+      message: `A helper container on ${engine.where} has ended at once: ${complaint || 'it gave no reason'}`,
+      next: 'Check that the engine runs other containers, and see its log (`journalctl -u docker`).',
+    });
   return { greeting: String(greeting), hasEnded: () => !connection.readable };
 }

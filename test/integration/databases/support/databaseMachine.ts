@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { loadDatabaseImages, type DatabaseImage } from '../../../programs/databases/images';
+import type { RunningEngine } from '../../../programs/docker/engine';
 import { importResticImage } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
@@ -24,8 +25,13 @@ export class DatabaseMachine {
   }
 
   /** Call `remove` at the end. */
-  static async make(...images: DatabaseImage[]): Promise<DatabaseMachine> {
-    const made = new DatabaseMachine(await ComposeMachine.make());
+  static make(...images: DatabaseImage[]): Promise<DatabaseMachine> {
+    return DatabaseMachine.makeOn(undefined, ...images);
+  }
+
+  /** @param own default: the engine that the tests of this process share */
+  static async makeOn(own: RunningEngine | undefined, ...images: DatabaseImage[]) {
+    const made = new DatabaseMachine(await ComposeMachine.make(own));
     const { engine } = made.machine;
     const known = await engine.docker('images', '--format', '{{.Repository}}:{{.Tag}}');
     await loadDatabaseImages(engine, ...images.filter((one) => !known.split('\n').includes(one)));

@@ -117,7 +117,7 @@ function settingsOf(args: readonly string[], Labels: Record<string, string>) {
       ReadonlyRootfs: true,
       LogConfig: { Type: 'none' },
       // SELinux and remapped users would keep it from the socket.
-      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      SecurityOpt: ['label=disable'],
       UsernsMode: 'host',
     },
   };

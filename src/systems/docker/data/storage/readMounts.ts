@@ -22,7 +22,6 @@ const SETTINGS = {
     CapDrop: ['ALL'],
     ReadonlyRootfs: true,
     LogConfig: { Type: 'none' },
-    SecurityOpt: ['no-new-privileges'],
   },
 };
 
