@@ -3,6 +3,7 @@
 
 export const corePlanCodes = {
   lines: {
+    afterRestore: 'A workload and the settings that it reads do not come back together.',
     databaseFiles: 'A selected folder is the data folder of a database.',
     emptied: 'This backup was made after data was emptied or unmounted.',
     halfRestoredBackup: 'The backup was made during an unfinished restore.',

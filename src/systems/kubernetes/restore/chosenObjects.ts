@@ -17,6 +17,7 @@ import { PRIORITY_CLASSES, priorityClassOf } from './resources/platform';
 import { claimsOf } from '../objects/pods';
 import type { KubernetesObject } from '../objects/object';
 import { NODES, processorOf } from '../objects/nodes';
+import { digestsOf, SETTINGS, type SettingDigests } from '../objects/settings';
 
 /** The chosen objects are kept in memory, so their total size is limited. */
 const MAX_CHOSEN_BYTES = 256 << 20;
@@ -31,6 +32,8 @@ export interface ChosenObjects {
   excepted: Selectable[];
   /** Helm's records, chosen or not, without their data. */
   records: SourceObject[];
+  /** Of all ConfigMaps and Secrets, chosen or not, by their paths. */
+  savedSettings: Map<string, SettingDigests>;
 }
 
 function releasePathOf({ ref, object }: SourceObject): string | undefined {
@@ -64,6 +67,7 @@ export async function readChosen<Facts>(
 
   const records: SourceObject[] = [];
   const processors = new Set<string>();
+  const savedSettings = new Map<string, SettingDigests>();
   let bytes = 0;
   const documents = await read(({ ref, resource, object, json }) => {
     const source = { id: pathOf(ref), ref, resource, object };
@@ -71,6 +75,8 @@ export async function readChosen<Facts>(
     if (processor) processors.add(processor);
     if (isReleaseRecord(ref)) {
       records.push({ ...source, object: { metadata: structuredClone(object.metadata) } });
+    } else if (SETTINGS.includes(ref.resource)) {
+      savedSettings.set(source.id, digestsOf(object));
     }
     const named = namesOf(source, releasePathOf(source));
     const isCandidate =
@@ -112,6 +118,7 @@ export async function readChosen<Facts>(
     ...documents,
     names,
     records,
+    savedSettings,
     processors,
     excepted: [...names.values()].filter((one) => isIn(unwanted, one)),
     objects: [...objects, ...dependencies.map((one) => ({ ...one, isDependency: true }))],

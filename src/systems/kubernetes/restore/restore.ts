@@ -49,6 +49,7 @@ import type { Restored } from './check/checkRestored';
 import { missingData, foreignData } from './check/missingData';
 import { workloadOfUser } from '../data/site/workloads';
 import { processorLines } from './plan/processors';
+import { settingLines } from './plan/readers';
 
 /** The core plans again under the lock, with the same adapter that then writes. */
 export function objectRestore(
@@ -85,7 +86,7 @@ export function objectRestore(
         content.format === 'etcd' && loadFormats
           ? new (await import('./etcdSource')).EtcdSource(stream, connections, await loadFormats())
           : undefined;
-      const { objects, names, excepted, records, ...backup } = await readChosen(
+      const { objects, names, excepted, records, savedSettings, ...backup } = await readChosen(
         snapshot?.read ?? archiveSource(stream),
         choices.only,
         choices.except,
@@ -159,6 +160,7 @@ export function objectRestore(
           interruptedWarning(await interruptedWork(connections), connections.name),
           ...patches.lines(steps),
           ...dataItems,
+          ...(await settingLines(cluster, { steps, restarted: expected.restarted, savedSettings })),
           ...unknownMarkLines(steps),
           ...fallbackLines(fills, written.records),
           ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),

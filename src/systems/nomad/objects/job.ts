@@ -16,6 +16,7 @@ import {
 } from './jobPlan';
 import { MISSING } from './object';
 import type { Access, LiveObject, NomadObject, Obstacle } from './object';
+import { variablesReadBy } from './readers';
 
 const liveSchema = z.looseObject({
   JobModifyIndex: z.number(),
@@ -45,6 +46,7 @@ export class Job implements NomadObject {
   readonly namespace: string;
   readonly index: number;
   readonly hasStickyVolumes: boolean;
+  readonly variables: readonly string[];
   readonly deletion = {
     reason: 'Its allocations are stopped, and it is purged with all its versions.',
   };
@@ -59,6 +61,7 @@ export class Job implements NomadObject {
     this.#path = `/v1/job/${encodeURIComponent(spec.ID)}`;
     this.namespace = spec.Namespace;
     this.index = spec.JobModifyIndex;
+    this.variables = spec.Stop ? [] : variablesReadBy(spec, spec.Namespace);
     this.hasStickyVolumes = (groupsSchema.safeParse(stored.Job['TaskGroups']).data ?? []).some(
       ({ Volumes }) => Object.values(Volumes ?? {}).some(({ Sticky }) => Sticky),
     );

@@ -28,6 +28,8 @@ export interface NomadObject {
   index: number;
   /** Whether it is a job that loses its claims when it is purged. */
   hasStickyVolumes?: boolean;
+  /** The paths of the variables that a job reads. */
+  variables?: readonly string[];
   /** Changes nothing. @param hasNamespace false if the namespace is yet to be created */
   compare(access: Access, hasNamespace: boolean): Promise<LiveObject>;
   /** @returns false if the object in the cluster does not have this index; 0 means that it must not exist */

@@ -18,6 +18,7 @@ import type { CheckedObject, PlannedWrite } from './checks';
 import { leaveReason, notAloneReason, parseObject, rankOf } from './kinds';
 import { MISSING } from './object';
 import type { NomadObject } from './object';
+import { variableLines } from './readers';
 import { ObjectWriter } from './writer';
 
 /** Plans a restore of the selected objects, and of their namespaces if those are missing. */
@@ -62,6 +63,11 @@ export async function planObjects(
     conflictPolicies: REPLACE_BY_DEFAULT,
     items: [
       ...(await checks.planLines(writes, [content])),
+      ...(await variableLines(
+        access,
+        writes.map(({ path }) => path),
+        objects,
+      )),
       info(
         'nomad.rest',
         'Everything else in the cluster stays as it is',
@@ -114,18 +120,21 @@ function otherChange(
     : { ...changeAt(path, choices), action: 'leave', reason };
 }
 
-/** `kinds` has the selected paths. `objects` has those that can be written, and all namespaces. */
+/** `kinds` has the selected paths. `objects` has those that can be written, all namespaces, and the variables that selected jobs read. */
 async function readSelected(snapshot: Readable, { only }: RestoreChoices) {
   const selection = new Selection(only);
   const kinds = new Map<string, string>();
   const objects = new Map<string, NomadObject>();
+  // A snapshot has its jobs before its variables.
+  const read = new Set<string>();
   const createWalker = (visitor: ObjectVisitor) => new NomadWalker(visitor);
   await walkObjects(snapshot, createWalker, ({ path, kind, original }) => {
     if (selection.has(path)) kinds.set(path, kind);
-    else if (kind !== 'namespace') return;
+    else if (kind !== 'namespace' && !read.has(path)) return;
     const object = parseObject(kind, original);
     selection.addBytes(path.length + (object && original ? original.length : 0));
     if (object !== undefined) objects.set(path, object);
+    for (const variable of object?.variables ?? []) read.add(variable);
   });
   return { kinds, objects };
 }

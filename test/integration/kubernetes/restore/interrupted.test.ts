@@ -213,7 +213,7 @@ describe('A Kubernetes restore that is killed', function () {
     const edits = {
       [CRON_JOB]: { spec: { schedule: '1 2 3 4 *' } },
       [JOB]: { spec: { backoffLimit: 17 } },
-      [VOLUME]: { spec: { capacity: { storage: '17Gi' } } },
+      [VOLUME]: { spec: { accessModes: ['ReadWriteMany'] } },
       [CLAIM]: edit,
     };
     for (const [path, change] of Object.entries(edits)) {

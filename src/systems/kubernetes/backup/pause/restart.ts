@@ -7,6 +7,7 @@ import { StepError } from '../../cluster/waitFor';
 import { kubernetesErrors } from '../../errors';
 import type { KubernetesObject } from '../../objects/object';
 import { PODS } from '../../objects/pods';
+import { quantityOf } from '../../objects/quantity';
 
 /** A workload with ready pods, as it was before its stop. */
 export interface RunningWorkload extends Located {
@@ -64,10 +65,7 @@ export function fitsAfterStop(refusal: string): boolean {
 
 /** @param entry such as `limits.memory=512Mi` */
 function amountOf(entry: string): number {
-  const [, number, unit, isBinary] = /=(.*?)(?:([mkKMGTPE])(i?))?$/.exec(entry) ?? [];
-  if (unit === 'm') return Number(number) / 1000;
-  const power = unit === undefined ? 0 : 'KMGTPE'.indexOf(unit.toUpperCase()) + 1;
-  return Number(number) * (isBinary ? 1024 : 1000) ** power;
+  return quantityOf(entry.slice(entry.indexOf('=') + 1));
 }
 
 /** Waits until they have as many ready pods as before. @throws `kubernetes.notStarted` */

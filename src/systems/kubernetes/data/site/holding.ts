@@ -1,11 +1,11 @@
 import { messageOf } from '../../../../core/errors';
 import type { User } from '../../../../core/model/restoreRecord';
 import { againAfterBreak } from '../../../shared/http/link';
-import { objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
+import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { kubernetesErrors } from '../../errors';
-import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import type { Cluster, Located } from '../../cluster/cluster';
 import { isSame } from '../../cluster/differences';
 import { StepError, waitFor } from '../../cluster/waitFor';
@@ -113,7 +113,12 @@ export async function hold(
   try {
     for (const user of users) await stop(cluster, user, stopId);
     for (const name of users.flatMap(awaitedClaims)) {
-      const isUnused = async () => (await podsUsing(cluster, name)).length === 0;
+      const isUnused = async () => {
+        const pods = await podsUsing(cluster, name);
+        // A pod that is not ending may have been started again.
+        if (!pods.every(isBeingDeleted)) await assertStillStopped(cluster, users);
+        return pods.length === 0;
+      };
       await waitFor(
         `the pods that use ${name.claim} did not end`,
         isUnused,
@@ -127,6 +132,28 @@ export async function hold(
       message: `The workloads could not be stopped: ${error.message}.`,
     });
   }
+}
+
+/** @throws `kubernetes.notStopped` if somebody has undone a stop */
+async function assertStillStopped(cluster: Cluster, users: readonly User[]): Promise<void> {
+  for (const user of users) {
+    const workload = workloadOfUser(user);
+    const live = workload && (await cluster.get(workload));
+    if (!live || replicasOf(live) === 0) continue;
+    const manager = lastScalerOf(live);
+    throw kubernetesErrors.notStopped({
+      message: `${user.name} was stopped, but ${manager ?? 'another program'} has started it again.`,
+      next: 'Suspend that program for this workload, such as the automatic sync of Argo CD or Flux. Then try again.',
+    });
+  }
+}
+
+/** The server records which client has set each field. */
+function lastScalerOf({ metadata }: KubernetesObject): string | undefined {
+  const scaling = listAt(metadata, 'managedFields').findLast((entry) =>
+    ['f:replicas', 'f:suspend'].some((field) => valueAt(entry, 'fieldsV1', 'f:spec', field)),
+  );
+  return textAt(scaling, 'manager');
 }
 
 export async function release(

@@ -8,6 +8,7 @@ import type { Planning } from '../planning';
 import { awaitProvider, isWritten } from '../step';
 import type { Provider, SourceObject, Step } from '../step';
 import { coversPodsOf, namespaceOf } from './webhookRules';
+import { settingsReadBy } from '../../objects/settings';
 
 const RBAC = '.rbac.authorization.k8s.io';
 const MUTATING = 'mutatingwebhookconfigurations.admissionregistration.k8s.io';
@@ -45,31 +46,16 @@ export async function serverOf(
   return isBack ? { title, steps: [...new Set(steps)], workloads } : undefined;
 }
 
-const REFERENCES: Record<string, [resource: string, field: string]> = {
-  configMap: ['configmaps', 'name'],
-  configMapRef: ['configmaps', 'name'],
-  configMapKeyRef: ['configmaps', 'name'],
-  secret: ['secrets', 'secretName'],
-  secretRef: ['secrets', 'name'],
-  secretKeyRef: ['secrets', 'name'],
-};
-
 /** The steps without which the pods of a workload don't start. */
 function usedBy({ ref: { namespace }, wanted, needs }: Step, planning: Planning): Step[] {
   const stepAt = (resource: string, name: string | undefined) =>
     (name === undefined ? undefined : planning.stepAt({ resource, namespace, name })) ?? [];
-  const within = (value: unknown): Step[] =>
-    Object.entries(typeof value === 'object' ? (value ?? {}) : {}).flatMap(([key, inner]) => {
-      const [resource, field] = (Object.hasOwn(REFERENCES, key) && REFERENCES[key]) || [];
-      if (resource === undefined || field === undefined) return within(inner);
-      const name = textAt(inner, field) ?? textAt(inner, 'name');
-      return valueAt(inner, 'optional') === true ? [] : stepAt(resource, name);
-    });
+  const settings = settingsReadBy(wanted).filter(({ isOptional }) => !isOptional);
   const spec = podSpecOf(wanted);
   return [
     needs,
     wantedClaims(wanted).flatMap((name) => stepAt(CLAIMS, name)),
-    within(spec),
+    settings.flatMap(({ resource, name }) => stepAt(resource, name)),
     stepAt('serviceaccounts', textAt(spec, 'serviceAccountName')),
   ].flat();
 }

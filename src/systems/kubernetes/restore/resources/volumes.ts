@@ -21,6 +21,7 @@ import { CLAIMS, VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
 import { FILLING, FILLED_FROM } from '../../objects/marks';
 import { isBound } from '../../data/chosenClaims';
 import { NODES, selectsNode } from '../../objects/nodes';
+import { quantityOf } from '../../objects/quantity';
 
 /*
  * The cluster releases a volume whose `claimRef` has a UID that is gone, and then applies its reclaim policy. So a
@@ -77,6 +78,7 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
       ...BINDING_ANNOTATIONS,
     ),
   };
+  keepLargerSize(step, 'resources', 'requests');
   const ref = volumeOfClaim(wanted);
   const isRenamed = step.id !== pathOf(step.ref);
   const storageClass = step.isFilled ? planning.choices.answers?.[STORAGE_CLASS_ANSWER] : undefined;
@@ -148,6 +150,17 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
   }
 }
 
+/** A claim or a volume can grow, but never shrink. @param path of the amounts in its spec */
+function keepLargerSize(step: Step, ...path: string[]): void {
+  const amounts = objectAt(step.wanted, 'spec', ...path);
+  const saved = textAt(amounts, 'storage');
+  const present = textAt(step.live, 'spec', ...path, 'storage');
+  if (saved === undefined || present === undefined) return;
+  if (quantityOf(present) <= quantityOf(saved)) return;
+  amounts['storage'] = present;
+  note(step, `It keeps its size of ${present}, and had ${saved} in the backup.`);
+}
+
 /** A missing volume whose disk is gone or belongs to another cluster: a provisioner has made it, or its node is gone. */
 async function isReplaceable(volume: Step | undefined, planning: Planning): Promise<boolean> {
   if (volume === undefined || volume.live) return false;
@@ -209,6 +222,7 @@ export async function adaptVolume(step: Step, planning: Planning): Promise<void>
   const isClaimed =
     claim !== undefined && (volumeOfClaim(claim)?.name === step.ref.name || isAwaited);
   step.meanwhile = { [POLICY]: 'Retain' };
+  keepLargerSize(step, 'capacity');
 
   if (live === undefined) {
     const wantsNew = planning.choices.answers?.[VOLUMES_ANSWER] === 'new' && planned !== undefined;
