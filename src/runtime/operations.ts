@@ -1,4 +1,4 @@
-import { throwIfCancelled } from '../core/errors';
+import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../core/errors';
 import { planUndecidedFolders, surveyFolders } from '../core/operations/backup/surveyFolders';
 import type { BackupChoices, HostedRef } from '../core/model/model';
 import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
@@ -303,16 +303,22 @@ export function createOperations(options: OperationsOptions) {
           const comparison = new SourceComparison(stored, deps, c);
           const compare: CompareWithSource = async (safetyBackup) =>
             comparison.differencesFrom(await comparison.openIndex(), safetyBackup);
+          const recordWayBack = async (end: RestoreResult | ErrorInfo) => {
+            const revert = revertOf(plan, end, deps.definition.capabilities);
+            if (typeof revert === 'object') await recordRevert(revert, deps, stored, c.log);
+          };
           const restored = await withRestoreRecorded(stored.inFolder, backupFolder, c, () =>
             restore(stored, deps, { ...restoreOptions, compare }, c).catch(
               async (error: unknown) => {
                 await reportDamageBehind(error, stored, c);
+                const failure = toErrorInfo(error);
+                // An unfinished restore has a record of its own, and its ways out.
+                if (failure.unfinished === undefined) await recordWayBack(failure);
                 throw error;
               },
             ),
           );
-          const revert = revertOf(plan, restored, deps.definition.capabilities);
-          if (typeof revert === 'object') await recordRevert(revert, deps, stored, c.log);
+          await recordWayBack(restored);
           if (plan.choices?.only === undefined) await continueLine(deps, stored, c.log);
           return restored;
         });

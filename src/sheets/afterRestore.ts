@@ -1,5 +1,5 @@
 import { advise, nextStep } from '../core/advice';
-import type { AdvicePart } from '../core/advice';
+import type { Advice, AdvicePart } from '../core/advice';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { isHostedPlan } from '../core/model/plan';
 import type { AnyRestorePlan } from '../core/model/plan';
@@ -22,6 +22,12 @@ function correctionText({ programs = [], databases = [] }: RestoreResult): strin
     : 'Correct these causes, then run the same command again.';
 }
 
+export function goBackAdvice(plan: AnyRestorePlan, safetyBackup: string): Advice {
+  // A platform's ID does not say which cluster to ask.
+  const target = isHostedPlan(plan) ? ['--to', plan.cluster] : [];
+  return advise`To go back, run ${command('restore', safetyBackup, ...target, '--go-back')}.`;
+}
+
 /** The verdict on a restore in a terminal, with the next step. */
 export function restoredNotice(
   plan: AnyRestorePlan,
@@ -32,12 +38,10 @@ export function restoredNotice(
   const { safetyBackup, changes } = result;
   const problem = problemNotice(plan, changes);
   const first = problem ? correctionText(result) : 'Check that your applications work.';
-  // A platform's ID does not say which cluster to ask.
-  const target = isHostedPlan(plan) ? ['--to', cluster] : [];
   const saved = safetyBackup ? ` The previous state is in safety backup ${safetyBackup}.` : '';
   const step = nextStep(
     canGoBack && safetyBackup
-      ? advise`${first} To go back, run ${command('restore', safetyBackup, ...target, '--go-back')}.`
+      ? advise`${first} ${goBackAdvice(plan, safetyBackup)}`
       : advise`${first} Then run ${command('backup', cluster)}.${saved}`,
   );
   if (problem) return { ...problem, title: `${problem.title}.`, ...step };

@@ -3,7 +3,7 @@ import type { ChangeResult } from '../../../core/model/changeResult';
 import { defined } from '../../../core/util/defined';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../../runtime/cluster/createClusterDependencies';
-import { toErrorInfo } from '../../../core/errors';
+import { toErrorInfo, type ErrorInfo } from '../../../core/errors';
 import { assertNotManual, notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import type { RestoreChoices } from '../../../core/model/model';
@@ -42,7 +42,7 @@ import { writtenId } from '../../../sheets/planAnswer';
 import { planForms } from '../../../sheets/printedPlan';
 import { resultForms } from '../../../sheets/printedResult';
 import { revertOf } from '../../../core/operations/restore/revert';
-import { restoredNotice } from '../../../sheets/afterRestore';
+import { goBackAdvice, restoredNotice } from '../../../sheets/afterRestore';
 
 /** The options that all restores have. */
 export interface RestoreOptions extends ChoiceOptions {
@@ -107,8 +107,13 @@ async function restoreAndPrint(
   );
   if (end === undefined) return undefined;
   const { plan } = end;
+  const system = await cli.services.system(plan.system);
+  // The safety backup of a way out has half-restored files.
+  const revertAfter = (ended: RestoreResult | ErrorInfo) =>
+    step ? undefined : system && revertOf(plan, ended, system.capabilities);
   if ('error' in end) {
-    const { changes, message, unfinished } = toErrorInfo(end.error);
+    const failure = toErrorInfo(end.error);
+    const { changes, message, unfinished } = failure;
     if (changes !== undefined || unfinished !== undefined)
       report(cli, request, plan, { restored: false, changes, unfinished });
     if (changes !== undefined) {
@@ -117,14 +122,15 @@ async function restoreAndPrint(
         resultForms(plan, { changes: changes.map((change) => withoutRepeated(change, message)) }),
       );
     }
+    const revert = unfinished === undefined && revertAfter(failure);
+    if (changes !== undefined && typeof revert === 'object')
+      out.note(out.adviceText(goBackAdvice(plan, revert.safetyBackup)));
     throw end.error;
   }
   const { result } = end;
   report(cli, request, plan, { restored: true, ...result });
   out.text('\n');
-  const system = await cli.services.system(plan.system);
-  // The safety backup of a way out has half-restored files.
-  const revert = step ? undefined : system && revertOf(plan, result, system.capabilities);
+  const revert = revertAfter(result);
   const verdict = restoredNotice(plan, result, typeof revert === 'object');
   out.fitted(resultForms(plan, result, verdict, system?.countTitles));
   if (result.changes?.some(({ problem }) => problem)) cli.outcome.exit = EXIT.incomplete;
