@@ -1,4 +1,5 @@
 import type { BackupScope, ContentsGroup, ItemSelector, Manifest } from '../model/model';
+import type { PlanLine } from '../model/plan';
 import type { BackupPlan, BackupRequest } from './backup';
 import type { MountedFolders } from './folders';
 import type { HostedBackups, HostedRetention } from './hosted';
@@ -63,6 +64,8 @@ export interface Capabilities {
   dataSize?(connections: unknown, context: RunContext): Promise<number>;
   /** Starts and removes the helper through which data is read and restored, and changes no data. Throws if that fails. */
   testHelper?(connections: unknown, context: RunContext): Promise<void>;
+  /** Says what follows if a whole restore changes these entries of the cluster. */
+  changeLines?(changedPaths: readonly string[]): Promise<PlanLine[]>;
   /** The code of the error if this user may not open the cluster's local socket. */
   socketDeniedCode?: string;
   /** The first one is the default. */

@@ -16,6 +16,7 @@ export const vaultCapabilities: Capabilities = {
   ],
   // Each login writes these, also our own.
   volatileKinds: ['token', 'lease', 'system entry'],
+  changeLines: lazy(async () => (await import('./restore/rotationLines')).rotationLines),
   keyId: lazy(async () => (await import('./liveFacts')).readKeyId),
   recovery: {
     read: lazy(async () => (await import('./unseal/recovery')).readRecovery),

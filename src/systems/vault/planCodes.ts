@@ -1,5 +1,6 @@
 export const vaultPlanCodes = {
   lines: {
+    afterRestore: 'Passwords that Vault has rotated since the backup stop working.',
     auditDevices: 'Whether the audit devices of the backup work in this cluster.',
     denied: 'The token may not restore.',
     force: 'Whether the restore is forced.',

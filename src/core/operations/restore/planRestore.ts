@@ -175,6 +175,10 @@ async function readAndCompare(
   }
   const shouldCompare = !systemPlan.changes && !options.known?.differences && isPossible({ items });
   const differences = shouldCompare && (await liveEntryDifferences(source, deps, context));
+  if (differences) {
+    const changed = differences.flatMap(({ change, path }) => (change === 'changed' ? path : []));
+    items.push(...((await deps.definition.capabilities.changeLines?.(changed)) ?? []));
+  }
   // Lists show when a backup was started. Only a file that was imported or downloaded has older content.
   const [time] = [content.identity.time, manifest?.created]
     .filter((one) => one !== undefined)

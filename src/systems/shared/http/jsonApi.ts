@@ -5,7 +5,7 @@ import { parseExact, stringifyExact } from '../exactJson';
 import { HttpClient, HttpStatusError, isHtml } from './client';
 import type { HttpReply, HttpRequest, HttpSettings, HttpUpload } from './client';
 import { parseRetryAfter, withRetries } from './retryPolicy';
-import type { TokenCache } from './tokenCache';
+import type { Tokens } from './tokenCache';
 
 /** The errors that a system uses for the responses of its API. */
 export interface ApiErrors {
@@ -32,7 +32,7 @@ interface JsonApiTarget {
   who: string;
   /** Authenticates each request. Omitted if the API needs no login. */
   login?: {
-    tokens: TokenCache;
+    tokens: Tokens;
     header(token: string): Readonly<Record<string, string>>;
   };
   /** Values to redact from messages. */

@@ -56,6 +56,8 @@ export class TokenCache<Value = string> {
   }
 }
 
+export type Tokens = Pick<TokenCache, 'get' | 'drop'>;
+
 /** Shared within the process, by credentials and address, because a token outlives an operation. */
 const caches = new Map<string, TokenCache>();
 

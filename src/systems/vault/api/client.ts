@@ -4,7 +4,7 @@ import { parseJson } from '../../../core/util/parseJson';
 import type { HttpReply, HttpSettings, HttpUpload } from '../../shared/http/client';
 import { hasHttpStatus, JsonApi } from '../../shared/http/jsonApi';
 import type { ApiCommand, ApiErrors, ApiRequest } from '../../shared/http/jsonApi';
-import type { TokenCache } from '../../shared/http/tokenCache';
+import type { Tokens } from '../../shared/http/tokenCache';
 import { vaultErrors } from '../errors';
 
 const API_ERRORS: ApiErrors = {
@@ -27,7 +27,7 @@ export class VaultClient {
     readonly address: string,
     readonly where: string,
     private readonly loadSettings: () => Promise<HttpSettings>,
-    private readonly tokens: TokenCache,
+    private readonly tokens: Tokens,
   ) {}
 
   get<T extends z.ZodType>(request: ApiRequest, schema: T): Promise<z.infer<T>> {

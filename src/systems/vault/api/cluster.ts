@@ -1,7 +1,8 @@
+import { hasCode, rewordError } from '../../../core/errors';
 import type { ConnectedCluster } from '../../../core/ports';
 import type { Environment, HttpSettings } from '../../shared/http/settings';
 import { TokenCache } from '../../shared/http/tokenCache';
-import type { Token } from '../../shared/http/tokenCache';
+import type { Token, Tokens } from '../../shared/http/tokenCache';
 import { loadServerSettings } from '../../shared/raft/connection';
 import { vaultErrors } from '../errors';
 import { normalizeAddress } from '../../shared/http/address';
@@ -19,6 +20,8 @@ export class VaultCluster {
   readonly #clients = new Map<string, VaultClient>();
   readonly #closed = new AbortController();
   readonly #tokens = new TokenCache(() => this.#requestToken(), TOKEN_MARGIN_MS);
+  #mayBeNew = false;
+  #lacksAppRole = false;
   #target: VaultTarget | undefined;
   #session: { token: string; client: VaultClient } | undefined;
 
@@ -30,6 +33,11 @@ export class VaultCluster {
   /** @throws `hashicorpVault.badConnection` */
   get target(): VaultTarget {
     return (this.#target ??= resolveTarget(this.connected, this.env));
+  }
+
+  /** Says that the cluster is the target of a restore, and so may lack the AppRole. */
+  expectRestore(): void {
+    this.#mayBeNew = true;
   }
 
   /** The same servers with another login. The caller closes it. */
@@ -58,9 +66,13 @@ export class VaultCluster {
     }
     const address = normalizeAddress(named);
     const where = `${title} at ${address}`;
+    const tokens: Tokens = {
+      get: (signal) => this.#tokenFor(address, signal),
+      drop: (token) => this.#tokens.drop(token),
+    };
     const client =
       this.#clients.get(address) ??
-      new VaultClient(address, where, () => this.#settings(address, where), this.#tokens);
+      new VaultClient(address, where, () => this.#settings(address, where), tokens);
     this.#clients.set(address, client);
     return client;
   }
@@ -72,6 +84,7 @@ export class VaultCluster {
 
   /** Makes the next request log in again: a restore voids all tokens that are newer than the snapshot. */
   async forgetLogin(): Promise<void> {
+    this.#mayBeNew = false;
     const session = this.#session;
     this.#session = undefined;
     if (session !== undefined) await this.#tokens.drop(session.token);
@@ -82,6 +95,24 @@ export class VaultCluster {
     if (this.#session !== undefined) await logOut(this.#session.client);
     this.#session = undefined;
     await Promise.all([...this.#clients.values()].map((one) => one.close()));
+  }
+
+  /** The token of Vault's own tool goes only to the server that this tool would use. */
+  async #tokenFor(address: string, signal: AbortSignal): Promise<string> {
+    if (!this.#mayBeNew) return this.#tokens.get(signal);
+    const { toolLogin, product } = this.target;
+    const toolToken = toolLogin?.address === address ? toolLogin.token : undefined;
+    if (this.#lacksAppRole && toolToken !== undefined) return toolToken;
+    try {
+      return await this.#tokens.get(signal);
+    } catch (error) {
+      if (!hasCode(error, 'hashicorpVault.loginRefused')) throw error;
+      this.#lacksAppRole = true;
+      if (toolToken !== undefined) return toolToken;
+      throw rewordError(error, ({ next }) => ({
+        next: `A new cluster has no AppRole yet. To restore into it, use a terminal with ${product.prefix}_ADDR=${address}, and with its root token in ${product.prefix}_TOKEN. If the cluster is not new: ${next}`,
+      }));
+    }
   }
 
   async #requestToken(): Promise<Token> {

@@ -9,7 +9,7 @@ import { vaultConnectionSchema } from '../fields';
 import type { VaultConnection } from '../fields';
 import { productOf, settingsFrom, TLS_SETTINGS } from '../products';
 import type { VaultProduct } from '../products';
-import { addressProblem } from '../../shared/http/address';
+import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import { addressList, DEFAULT_ADDRESS } from './address';
 import { clusterTitle } from '../../../core/model/clusterTitle';
 
@@ -27,6 +27,8 @@ export interface VaultTarget extends TlsFields {
   title: string;
   addresses: string[];
   login: VaultLogin;
+  /** The login of Vault's own tool, which a restore uses for a cluster that lacks the AppRole. */
+  toolLogin: { address: string; token: string } | undefined;
   /** CA certificates from the environment (PEM). */
   caText: string | undefined;
   /** Seconds. */
@@ -59,6 +61,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Vaul
   );
   const tls = tlsWithEnvironment(entry, TLS_SETTINGS, tlsSettings);
   assertCompleteKeyPair(tls, title, vaultErrors.badConnection);
+  const toolToken = problem === undefined && settings['TOKEN']?.trim();
   return {
     name: cluster.name,
     product,
@@ -69,6 +72,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Vaul
       { ...(entry.token === undefined && { token: own['TOKEN'] }), ...cluster.secrets },
       title,
     ),
+    toolLogin: toolToken ? { address: normalizeAddress(named), token: toolToken } : undefined,
     ...tls,
     caText: (tls.caFile ?? entry.caPath) === undefined ? tlsSettings['CACERT_BYTES'] : undefined,
     insecureSkipVerify:

@@ -11,7 +11,10 @@ export function wholeRestore(
 ): Pick<WholeAdapter, 'planRestore' | 'restore' | 'checkRestored'> {
   let sent: SentSnapshot | undefined;
   return {
-    planRestore: (request, context) => planRestore(cluster, request, context),
+    planRestore: (request, context) => {
+      cluster.expectRestore();
+      return planRestore(cluster, request, context);
+    },
     restore: async (request, context) => {
       sent = await sendSnapshot(cluster, request, context);
     },
