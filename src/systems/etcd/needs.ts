@@ -11,7 +11,9 @@ export const isOpenShift = ({ kubernetesPrefixes }: EtcdFacts): boolean =>
 /** @param size of the database, in bytes */
 export function needsOf(facts: EtcdFacts, size: number): RestoreNeed[] {
   const { encryptionKeys, authRevision } = facts;
-  const keys = encryptionKeys.filter((name) => !name.startsWith('kms:'));
+  // k3s and RKE2 store their own EncryptionConfiguration with their CAs. Its keys have these names.
+  const isStored = (name: string) => facts.hasBootstrapData && /:(aescbc|secretbox)key/.test(name);
+  const keys = encryptionKeys.filter((name) => !name.startsWith('kms:') && !isStored(name));
   const services = encryptionKeys.filter((name) => name.startsWith('kms:'));
   return applicableEntries([
     kubernetesNeed(facts),

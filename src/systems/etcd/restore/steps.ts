@@ -5,10 +5,19 @@ import type { EtcdEntry } from '../api/fields';
 import { isOpenShift } from '../needs';
 import type { EtcdFacts } from '../snapshot/facts';
 import { memberCommands, NUMBER_COMMANDS, writeCheckCommands } from './commands';
+import { distributionSteps } from './distributions';
 
 /** --bump-revision came with 3.4.27 and 3.5.10. */
 const WITHOUT_BUMP = /^3\.([0-3]\b|4\.(1?\d|2[0-6])\b|5\.\d\b)/;
 const UNKNOWN_MEMBERS = ['NAME=https://HOST:2380'];
+/** The kubelet runs the control plane of kubeadm from these files, and would restart a stopped container. */
+const STATIC_PODS = '/etc/kubernetes/manifests';
+
+const STOP_STATIC_PODS: ManualStep = {
+  title: 'On each control plane node, as root: stop the control plane',
+  commands: `mkdir -p ${STATIC_PODS}.stopped &&\nmv ${STATIC_PODS}/* ${STATIC_PODS}.stopped`,
+  note: 'Wait until "crictl ps" lists neither etcd nor kube-apiserver. If etcd runs on other machines, stop it there.',
+};
 
 interface RestoreSteps {
   /** Run while etcd is stopped. */
@@ -30,7 +39,10 @@ export function restoreSteps(
   isLive = false,
 ): RestoreSteps {
   if (isOpenShift(facts)) return { steps: [openShiftStep(file)] };
+  const ownSteps = distributionSteps(facts, file);
+  if (ownSteps) return { steps: ownSteps };
   const { version = '', hasHash, learners } = facts;
+  const isKubeadm = facts.distribution === 'kubeadm';
   const isKubernetes = facts.kubernetesPrefixes.length > 0;
   const tool = /^3\.[0-4]\b/.test(version) ? 'etcdctl' : 'etcdutl';
   const members = facts.members.length > 0 ? facts.members : UNKNOWN_MEMBERS;
@@ -39,6 +51,7 @@ export function restoreSteps(
   // The sheet prints a note below its commands, so each note prepares the next step.
   const before = applicableEntries([
     isKubernetes &&
+      !isKubeadm &&
       "For k3s, RKE2 and Talos, give the file to the distribution's own restore instead.",
     `Copy ${file} to each member. In a shell of root there, set \`number\` to the same value${names.length > 1 ? `, and \`member\` to its own name (${listText(names)})` : ''}.`,
     `The next step replaces the data in ${entry.dataDir}, and keeps the previous data there.`,
@@ -52,12 +65,16 @@ export function restoreSteps(
       ? `The revision goes back, because etcd ${version} can't raise it. Stop all clients too, or their watches miss changes without an error.`
       : 'If the tool is older than 3.4.27 or 3.5.10, leave `bump=` empty on all members.',
   ]);
-  const between =
-    'When all members are restored, start etcd on each. With authentication, export ETCDCTL_USER=root:PASSWORD. The next step needs addresses and certificates of the restored cluster. It disarms alarms, and frees space if etcd needs it.';
+  const start = isKubeadm
+    ? `When all members are restored, run "mv ${STATIC_PODS}.stopped/* ${STATIC_PODS}" on each.`
+    : 'When all members are restored, start etcd on each.';
+  const between = `${start} With authentication, export ETCDCTL_USER=root:PASSWORD. The next step needs addresses and certificates of the restored cluster. It disarms alarms, and frees space if etcd needs it.`;
   const after = applicableEntries([
-    isKubernetes
-      ? 'Then start the API servers, and restart the controller managers, schedulers and kubelets.'
-      : 'Then restart all clients that watch or cache keys.',
+    isKubeadm && 'Then restart the kubelet on each node.',
+    isKubernetes &&
+      !isKubeadm &&
+      'Then start the API servers, and restart the controller managers, schedulers and kubelets.',
+    !isKubernetes && 'Then restart all clients that watch or cache keys.',
     learners.length > 0 &&
       `Learners are left out: ${listText(learners)}. Move their data away, and add them again with "etcdctl member add --learner".`,
   ]);
@@ -66,8 +83,11 @@ export function restoreSteps(
   ];
   return {
     steps: [
+      ...(isKubeadm ? [STOP_STATIC_PODS] : []),
       {
-        title: `Stop ${isKubernetes ? 'all API servers, and then ' : ''}etcd on all members. Then, only once, choose a number for this restore`,
+        title: isKubeadm
+          ? 'Only once: choose a number for this restore'
+          : `Stop ${isKubernetes ? 'all API servers, and then ' : ''}etcd on all members. Then, only once, choose a number for this restore`,
         commands: NUMBER_COMMANDS,
         note: before.join(' '),
         needs,

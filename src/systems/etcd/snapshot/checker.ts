@@ -9,6 +9,13 @@ import type { EtcdFacts } from './facts';
 
 /** Each Kubernetes cluster has this namespace. */
 export const KUBERNETES_MARK = 'namespaces/kube-system';
+/** An object that each distribution creates. */
+const DISTRIBUTION_KEYS = [
+  ['k3s', '/registry/secrets/kube-system/k3s-serving'],
+  ['rke2', '/registry/secrets/kube-system/rke2-serving'],
+  ['talos', '/registry/clusterrolebindings/system:talos-nodes'],
+  ['kubeadm', '/registry/configmaps/kube-system/kubeadm-config'],
+] as const;
 const MAX_NAMES = 100;
 
 export const NO_HASH = {
@@ -81,6 +88,8 @@ function factsOf({
   version,
 }: Snapshot): EtcdFacts {
   const distinct = (names: string[]) => [...new Set(names)].sort().slice(0, MAX_NAMES);
+  const [distribution] =
+    DISTRIBUTION_KEYS.find(([, key]) => keys.some(({ name }) => name === key)) ?? [];
   const marks = keys.filter(({ name }) => name.endsWith(`/${KUBERNETES_MARK}`));
   return {
     hasHash,
@@ -101,6 +110,7 @@ function factsOf({
     ...(keys.some(({ name }) => /^\/bootstrap\/[0-9a-f]{12}$/.test(name)) && {
       hasBootstrapData: true,
     }),
+    ...(distribution && { distribution }),
     kubernetesPrefixes: distinct(marks.map(({ name }) => name.slice(0, -KUBERNETES_MARK.length))),
     encryptionKeys: distinct(keys.flatMap(({ encryptedWith }) => encryptedWith ?? [])),
   };

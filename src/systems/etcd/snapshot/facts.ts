@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { SnapshotReport } from '../../../core/ports';
+import { defined } from '../../../core/util/defined';
 
 const texts = z.array(z.string()).default([]);
 
@@ -17,6 +18,8 @@ const factsSchema = z.object({
   learners: texts,
   /** k3s and RKE2 store their CAs here, encrypted with the server token. */
   hasBootstrapData: z.boolean().optional(),
+  /** Of Kubernetes, if its restore has steps of its own. */
+  distribution: z.enum(['k3s', 'rke2', 'talos', 'kubeadm']).optional().catch(undefined),
   /** One for each Kubernetes cluster that stores its objects here: `/registry/`. */
   kubernetesPrefixes: texts,
   /** Those that Kubernetes has encrypted values with: `aescbc:key1`. */
@@ -32,13 +35,16 @@ const IN_MANIFEST = ['members', 'learners', 'kubernetesPrefixes', 'encryptionKey
 
 /** What the recovery sheet needs, which does not open the backup. */
 export function originOf(facts: EtcdFacts): Record<string, string> {
-  return Object.fromEntries(
-    IN_MANIFEST.filter((name) => facts[name].length > 0).map((name) => [name, facts[name].join()]),
-  );
+  const lists = IN_MANIFEST.filter((name) => facts[name].length > 0);
+  return {
+    ...Object.fromEntries(lists.map((name) => [name, facts[name].join()])),
+    ...defined({ distribution: facts.distribution }),
+  };
 }
 
 export function factsOfOrigin(origin: Readonly<Record<string, string>> = {}): EtcdFacts {
-  return factsSchema.parse(
-    Object.fromEntries(IN_MANIFEST.map((name) => [name, origin[name]?.split(',')])),
-  );
+  return factsSchema.parse({
+    ...Object.fromEntries(IN_MANIFEST.map((name) => [name, origin[name]?.split(',')])),
+    ...defined({ distribution: origin['distribution'] }),
+  });
 }

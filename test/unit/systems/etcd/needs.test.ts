@@ -20,6 +20,8 @@ describe('A restore of etcd', () => {
   it("needs the keys of Kubernetes' distribution, and those of its encryption", () => {
     const kubernetesPrefixes = ['/registry/'];
     assert.deepEqual(codesOf({ kubernetesPrefixes, hasBootstrapData: true }), ['etcd.serverToken']);
+    const ofK3s = { hasBootstrapData: true, encryptionKeys: ['aescbc:aescbckey'] };
+    assert.deepEqual(codesOf({ kubernetesPrefixes, ...ofK3s }), ['etcd.serverToken']);
     assert.deepEqual(codesOf({ kubernetesPrefixes, encryptionKeys: ['aescbc:a', 'kms:b'] }), [
       'etcd.kubernetesKeys',
       'etcd.encryptionKeys',
