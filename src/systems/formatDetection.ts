@@ -17,6 +17,7 @@ import {
   recognizingFormatId,
   detectFormatId,
 } from './formats';
+import { isUnpackedSnapshot, unpackedSnapshotError } from './shared/raft/unpacked';
 
 /** Enough for the first headers of a tar, their extensions, and the start of the first member. */
 const HEAD_BYTES = 8192;
@@ -103,7 +104,10 @@ class DetectingChecker extends DetectingReader<SnapshotChecker> implements Snaps
 
   /** A checker takes whatever it can't read for damage. If the file is something else, this says what it is. */
   private rethrow(error: unknown): never {
-    const other = hasCode(error, /^snapshot\./) ? otherFileError(this.start, this.name) : undefined;
+    if (!hasCode(error, /^snapshot\./)) throw error;
+    const other = isUnpackedSnapshot(this.start)
+      ? unpackedSnapshotError()
+      : otherFileError(this.start, this.name);
     if (other === undefined) throw error;
     if (!isOtherFileCode(toErrorInfo(error).code)) throw other;
     // The checker keeps its code.
@@ -119,6 +123,17 @@ class DetectingChecker extends DetectingReader<SnapshotChecker> implements Snaps
   checker(): SnapshotChecker {
     return this.chosen ?? this.open(this.format);
   }
+}
+
+class DiagnosingChecker extends DetectingChecker {
+  protected override formatOf(): undefined {
+    return undefined;
+  }
+}
+
+/** Returns a format that reads only its own files, but says what another file is, as a detecting format does. */
+export function diagnosingFormat(format: SnapshotFormat): SnapshotFormat {
+  return { ...format, checker: () => new DiagnosingChecker(format, (own) => own.checker()) };
 }
 
 class DetectingWalker extends DetectingReader<ObjectWalker> implements ObjectWalker {

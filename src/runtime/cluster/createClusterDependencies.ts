@@ -209,8 +209,11 @@ export async function formatToRestore(
   deps: ClusterDependencies,
   context: RunContext,
 ): Promise<SnapshotFormat> {
-  const { definition, format } = deps;
-  if (definition.capabilities.otherFormats !== undefined) return formatOfSource(source, format.id);
+  const { definition } = deps;
+  if (definition.capabilities.otherFormats !== undefined)
+    return formatOfSource(source, deps.format.id);
+  const { diagnosingFormat } = await import('../../systems/formatDetection');
+  const format = source.backup === undefined ? diagnosingFormat(deps.format) : deps.format;
   if (definition.loadDatabases === undefined) return format;
   const { detectFileKind, formatById, formatOfFile } = await import('../../systems/formats');
   const stated = source.backup?.manifest.format ?? formatOfFile(source.name);

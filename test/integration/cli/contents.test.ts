@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createReadStream, openSync } from 'node:fs';
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -79,6 +80,18 @@ describe('Browsing a backup from the command line', function () {
     const none = await at.run(['ls', id, 'kv/nope/']);
     assert.equal(none.code, 2);
     assert.match(none.err, /\[contents\.notThere\]/);
+  });
+
+  it('says the same in each command about a snapshot that a browser has unpacked', async () => {
+    const download = join(folder.path, 'download.snap');
+    await writeFile(download, gunzipSync((await consul.request('GET', '/v1/snapshot')).body));
+    const restoring = ['--to', 'prod', '--dry-run'];
+    for (const command of [['verify'], ['show'], ['ls'], ['restore', ...restoring]]) {
+      const { out, err } = await at.run([...command, download]);
+      assert.match(out + err, /Compress it again with "gzip FILE"/, command[0]);
+    }
+    execFileSync('gzip', [download]);
+    await at.json(['restore', `${download}.gz`, ...restoring]);
   });
 
   it('shows the contents of a backup on request, and those of any other file at once', async () => {

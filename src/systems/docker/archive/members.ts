@@ -19,6 +19,7 @@ import {
   type Definition,
   type DefinitionKind,
 } from './layout';
+import { unpackedSnapshotError } from '../../shared/raft/unpacked';
 
 /** The meaning of an archive member, derived from its name. */
 export type Member =
@@ -117,13 +118,7 @@ export function forbiddenMemberError({ path, type }: TarEntry): ClusterBackupErr
   if (type !== 'file') {
     return snapshotErrors.unsafeMember({ message: `${shown} in the archive is a ${type}.` });
   }
-  if (path === 'meta.json') {
-    return snapshotErrors.unexpectedMember({
-      message:
-        'This is a Consul snapshot without its gzip compression, which a browser or server has removed.',
-      next: 'Compress it again with "gzip FILE".',
-    });
-  }
+  if (path === 'meta.json') return unpackedSnapshotError();
   return snapshotErrors.unexpectedMember({
     message: `The archive holds ${shown}, which no Docker backup does.`,
   });
