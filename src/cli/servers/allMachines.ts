@@ -13,7 +13,7 @@ import { EXIT, exitCodeOf, cliErrors } from '../cliErrors';
 import { taskOf } from '../commandNames';
 import { clustersTable } from '../doctor/clusterReport';
 import type { CommandResult, Part } from './commandProtocol';
-import { type Connections, emptyServerError, withServerAdvice } from './connections';
+import { type Connections, emptyServerError } from './connections';
 import { type FailedServer, recoveryStep } from './recoveryAdvice';
 import { budgetOf, printerOf, runOnServer } from './runOnServer';
 import { unknownClusters, unknownServerNotice } from './unknownServer';
@@ -173,7 +173,7 @@ async function askServer(
     return { server, exit, parts, rows, document, recovered };
   } catch (cause) {
     connection.dispose();
-    const { detail: _, ...error } = toErrorInfo(withServerAdvice(cause, server));
+    const { detail: _, ...error } = toErrorInfo(connections.withAdvice(cause, server));
     const exit = taskOf(command) === 'backup' ? EXIT.failed : EXIT.incomplete;
     return { server, exit, parts, error, contact };
   }

@@ -1,6 +1,6 @@
-import { isClusterBackupError, rewordError } from '../../core/errors';
+import { hasCode, isClusterBackupError, messageOf, rewordError } from '../../core/errors';
 import type { UserFolders } from '../../host/environment/userFolders';
-import { updateCommand } from '../../servers/errors';
+import { serverErrors, updateCommand } from '../../servers/errors';
 import type { LoginOptions } from '../../servers/login';
 import { ServerConnection } from '../../servers/serverConnection';
 import type { Server } from '../../servers/serverList';
@@ -22,6 +22,8 @@ export function loginOptions({ terminal, interactive }: Cli): LoginOptions {
 /** The connections of one command: at most one to each server. */
 export class Connections {
   readonly #open = new Map<string, CommandConnection>();
+  /** The servers whose ssh could have asked the user, had they been alone. */
+  readonly #unasked = new Set<string>();
 
   constructor(
     private readonly cli: Cli,
@@ -31,6 +33,7 @@ export class Connections {
   /** @param isAlone only then may ssh ask, because several logins would share the keyboard */
   to(server: Server, isAlone = true, timeoutSeconds?: number): CommandConnection {
     const { cli, folders } = this;
+    if (!isAlone && cli.interactive) this.#unasked.add(server.name);
     const connection =
       this.#open.get(server.name) ??
       new ServerConnection<CommandOperations>(server, {
@@ -44,6 +47,17 @@ export class Connections {
       });
     this.#open.set(server.name, connection);
     return connection;
+  }
+
+  /** As `withServerAdvice`. A server that may only want its password is not taken for lost. */
+  withAdvice(error: unknown, server: Server): unknown {
+    if (!this.#unasked.has(server.name) || !hasCode(error, 'server.denied'))
+      return withServerAdvice(error, server);
+    return serverErrors.denied({
+      message: messageOf(error),
+      next: `ssh asks for a password only if a command is for one server. Run it again with "--server ${server.name}".`,
+      cause: error,
+    });
   }
 
   /** Runs work that the servers finish alone if the terminal is closed. */

@@ -8,7 +8,7 @@ import { cliErrors } from '../cliErrors';
 import { isClusterName } from '../lookup/backupArguments';
 import { isFileInCurrentFolder } from '../lookup/source';
 import { clusterOfWord } from './clusterOfWord';
-import { type Connections, withServerAdvice } from './connections';
+import type { Connections } from './connections';
 import { recoveryStep } from './recoveryAdvice';
 
 const namesOf = (servers: readonly Server[]) => listText(servers.map(({ name }) => name));
@@ -57,7 +57,7 @@ export async function findServer(
       );
       return { server, cluster: z.string().safeParse(reply).data };
     } catch (error) {
-      return { server, error: toErrorInfo(withServerAdvice(error, server)) };
+      return { server, error: toErrorInfo(connections.withAdvice(error, server)) };
     }
   };
   const asked = servers.map((server) => ({ server, answer: ask(server) }));

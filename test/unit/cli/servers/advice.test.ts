@@ -1,4 +1,9 @@
 import assert from 'node:assert/strict';
+import type { Cli } from '../../../../src/cli/cli';
+import { Connections } from '../../../../src/cli/servers/connections';
+import { toErrorInfo } from '../../../../src/core/errors';
+import type { UserFolders } from '../../../../src/host/environment/userFolders';
+import { serverErrors } from '../../../../src/servers/errors';
 import { startAgentStep, type Laptop } from '../../../../src/cli/terminal/laptop';
 import { activityLogErrors } from '../../../../src/host/state/activityLines';
 import { invokeAsServer } from '../../../../src/cli/terminal/programCall';
@@ -19,6 +24,19 @@ describe('The advice of a server', () => {
       invokeAsServer('web1', () => startAgentStep({} as Laptop)),
       `Run ${setup}.`,
     );
+  });
+
+  it('is to ask it alone if it may want a password, and not to recover it', () => {
+    const cli = { interactive: true, terminal: { env: {} }, context: {} } as Cli;
+    const server = { name: 'web1', address: 'ssh://deploy@web1' };
+    const denied = serverErrors.denied({ message: 'Permission denied.', serverLoss: 'gone' });
+    const adviceIf = (isAlone: boolean) => {
+      const connections = new Connections(cli, {} as UserFolders);
+      connections.to(server, isAlone);
+      return toErrorInfo(connections.withAdvice(denied, server));
+    };
+    assert.match(adviceIf(false).next, /"--server web1"/);
+    assert.deepEqual([adviceIf(false).serverLoss, adviceIf(true).serverLoss], [undefined, 'gone']);
   });
 
   it('says where to set a variable', () => {
