@@ -25,7 +25,7 @@ jobs:
       CLUSTER_BACKUP_TEST_CRASHES: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
     # The tests install Debian packages, and start Docker engines in their own network namespaces.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
@@ -51,13 +51,15 @@ jobs:
           path: test-output
 
   desktop:
-    name: Quick tests on ${{ matrix.os }}
+    name: Quick tests on ${{ matrix.os }}, Node.js ${{ matrix.node }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         os: [windows-latest, macos-latest]
+        # The command still has to work on Node.js 20.
+        node: [20, 24]
     env:
       # The tests can't start a Docker engine here. With CI=true that would be a failure; this way it is only reported.
       CI: 'false'
@@ -65,11 +67,11 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: npm test
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output-${{ matrix.os }}
+          name: test-output-${{ matrix.os }}-${{ matrix.node }}
           path: test-output
