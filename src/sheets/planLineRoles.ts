@@ -40,7 +40,7 @@ export const isUnchecked = named('unchecked', 'newNamespace');
 /** Whether a line says that objects go to another machine than they were backed up from. */
 export const isNodeMapping = named('nodeMapped');
 
-const isAboutLater = named('afterRestore', 'restart');
+const isAboutLater = named('afterRestore', 'restart', 'nodeNames');
 
 /** Whether a line leaves the user something to do after the restore. */
 export function isFollowUp(line: PlanLine): boolean {

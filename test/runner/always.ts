@@ -59,6 +59,7 @@ const SERVER_FILES = [
   'databases/exact/commandLine',
   'databases/tablesPage',
   'databases/unknownStore',
+  'databases/confinedEngine',
   'kubernetes/data/lockedDatabases',
 ];
 
@@ -100,6 +101,8 @@ const CRASHES_AND_EMERGENCIES = [
   'swarm/restore/lostWorker',
   'swarm/relay/lifetime',
   'etcd/printedSteps',
+  'vault/restore/disaster',
+  'kubernetes/restore/changedSince',
   'modules/core/operations/replace/sequences',
 ];
 

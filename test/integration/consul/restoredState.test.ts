@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { snapOf } from '../../support/snapshots/archives';
 import { caRoot, stateBin } from '../../support/snapshots/records';
 import type { WholeAdapter } from '../../../src/core/ports';
+import { isFollowUp } from '../../../src/sheets/planLineRoles';
 import type { RunningConsul } from '../../programs/consul/server';
 import { startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
@@ -179,6 +180,7 @@ describe('Consul: the state after a restore', function () {
       const { items } = await own.planRestore(wholeRequest(saved.report), context());
       assert.ok(items.some(({ code }) => code === 'consul.otherServers'));
       const line = items.find(({ code }) => code === 'consul.nodeNames');
+      assert.ok(line && isFollowUp(line));
       await restore(own, saved);
       await requestOk(rebuilt, 'PUT', '/v1/agent/service/register', { Name: 'fresh' });
       const names = async () =>

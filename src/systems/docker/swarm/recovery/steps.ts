@@ -180,8 +180,8 @@ function forceNewClusterStep(situation: Situation): RecoveryStep {
     id: 'forceNewCluster',
     title: 'Rebuild the swarm on one manager',
     detail:
-      'One manager becomes a new single-manager swarm with all its services, networks, configs and secrets. Tasks on ' +
-      'it and on workers run on. Be sure that the other managers are really gone: one that lives on elsewhere with ' +
+      'One manager becomes a new single-manager swarm with all its services, networks, configs and secrets. Tasks usually ' +
+      'keep running, but some may be restarted. Be sure that the other managers are really gone: one that lives on elsewhere with ' +
       'a majority would make two swarms out of one.',
     state:
       lead !== undefined
