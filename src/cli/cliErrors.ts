@@ -37,10 +37,10 @@ export const cliErrors = errorTable('cli', {
   },
   /** An option names an environment variable that is not set. */
   variableMissing: { category: 'usage', next: 'Set the variable, or use another one.' },
-  /** A cluster did not respond to `status` within the timeout. */
+  /** A cluster did not respond in time. */
   noAnswer: {
     category: 'failed',
-    next: 'Check the address and the network, or wait longer with --timeout SECONDS.',
+    next: 'Check the address and the network, and try again.',
   },
   /** An option names an object that is not in the backup, probably because of a typo. Nothing was changed. */
   unknownItem: {

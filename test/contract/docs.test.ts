@@ -73,6 +73,10 @@ function commandsIn(text: string): WrittenCommand[] {
   });
 }
 
+const ADVISED_OPTION = /\b(?:add|with|use|give|pass|without|out|or|and) (--[a-z][a-z-]+)/gi;
+/** Of etcd's tools and of Docker. */
+const FOREIGN_OPTIONS = ['--bump-revision', '--learner', '--wal-dir', '--rm'];
+
 class CommandAccepted extends Error {}
 
 /** Returns the command line's usage error for a command, without running it. */
@@ -153,6 +157,20 @@ describe('the documentation', () => {
     }
     assert.deepEqual(wrong, []);
     assert.ok(tried > 100);
+  });
+
+  it('advises only options that a command has', () => {
+    const known = new Set([
+      ...matches(read('docs/reference/commands.md'), /(--[a-z-]+)/g),
+      ...FOREIGN_OPTIONS,
+    ]);
+    const sources = filesIn('src', '.ts');
+    const advised = sources.flatMap((file) => matches(read(file), ADVISED_OPTION));
+    assert.ok(advised.length > 50);
+    assert.deepEqual(
+      advised.filter((option) => !known.has(option)),
+      [],
+    );
   });
 
   it('uses the exact titles of commands and views', () => {

@@ -67,7 +67,11 @@ export async function reportClusters(
 ): Promise<ClusterReport[]> {
   const results = offline
     ? []
-    : await queryClusterStatuses(cli, clusters, timeout, { testAccess: false, ...keys });
+    : await queryClusterStatuses(cli, clusters, timeout, {
+        testAccess: false,
+        hasTimeoutOption: true,
+        ...keys,
+      });
   const systems = await cli.services.systems(clusters.map(({ system }) => system));
   const hasSchedules = clusters.some(({ policy }) => policy?.schedules?.length);
   const cron = hasSchedules ? await import('./stoppedCron') : undefined;

@@ -36,6 +36,8 @@ interface StatusOptions {
   /** Also reports an error if a cluster's credentials do not allow a backup. Default: true. */
   testAccess?: boolean;
   keysMaxAgeMs?: number;
+  /** Set by the commands that have `--timeout`, so that only they advise it. */
+  hasTimeoutOption?: boolean;
 }
 
 /**
@@ -97,7 +99,7 @@ async function queryClusterStatus(
   cli: Cli,
   cluster: ClusterConfig,
   timeoutSeconds: number,
-  { testAccess = true, keysMaxAgeMs }: StatusOptions,
+  { testAccess = true, keysMaxAgeMs, hasTimeoutOption }: StatusOptions,
 ): Promise<StatusResult> {
   const { context } = cli;
   throwIfCancelled(context.signal);
@@ -107,7 +109,8 @@ async function queryClusterStatus(
     await sleepInSteps(timeoutSeconds * 1000, answered.signal);
     timeout.abort();
     const message = `Cluster "${cluster.name}" did not respond within ${timeoutSeconds} s.`;
-    throw cliErrors.noAnswer({ message });
+    const next = 'Check the address and the network, or wait longer with --timeout SECONDS.';
+    throw cliErrors.noAnswer({ message, ...(hasTimeoutOption && { next }) });
   };
   const signal = AbortSignal.any([context.signal, timeout.signal]);
   try {

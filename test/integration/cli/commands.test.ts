@@ -148,6 +148,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(locked?.error?.code, 'config.secretMissing');
     assert.equal(silent?.error?.code, 'cli.noAnswer');
     assert.match(silent.error.message, /within 15 s/);
+    assert.match(silent.error.next, /--timeout/);
     await proxy.close();
     const table = await at.run(['clusters']);
     assert.match(table.out, /^prod {4}consul {2}Restorable · .* healthy \(1\/1 voters\)/m);

@@ -37,7 +37,7 @@ export async function checkEverything(
   const configuration = await cli.configuration();
   const clusters =
     name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
-  const statusResults = queryClusterStatuses(cli, clusters, timeout);
+  const statusResults = queryClusterStatuses(cli, clusters, timeout, { hasTimeoutOption: true });
   const checks = await checkConfiguration(cli);
   for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
   for (const backupFolder of configuredBackupFolders(configuration)) {
