@@ -162,5 +162,5 @@ function labelProblem(label: string): string | undefined {
   }
   return /^\w\w/.test(label)
     ? undefined
-    : 'DC/OS does not accept a label with "." or "-" in its first two characters.';
+    : 'DC/OS does not accept a label with "." or "-" in its first two characters. Start it with letters, as in "before-1.10".';
 }
