@@ -113,7 +113,12 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
 
     await window.runCommand('View: Close All Editors');
     const forecast = page.getByRole('heading', { name: 'Forecast' });
-    await window.contextMenu(VIEW, /^production/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', forecast);
+    await window.contextMenu(
+      VIEW,
+      /^production/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      forecast,
+    );
     await forecast.evaluate((element) => element.scrollIntoView());
     await shoot(window, 'policy');
 
@@ -232,7 +237,12 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     await window.row(VIEW, /newest good/);
     const add = page.getByRole('button', { name: 'Add Schedule' });
     const limits = page.getByRole('tab', { name: /^Production/ });
-    await window.contextMenu(VIEW, /^shop/, 'Edit Policy (Schedule, Retention, How Long to Keep)…', limits);
+    await window.contextMenu(
+      VIEW,
+      /^shop/,
+      'Edit Policy (Schedule, Retention, How Long to Keep)…',
+      limits,
+    );
     await limits.click();
     await add.click();
     const added = page.getByRole('group', { name: 'Schedule 2' });

@@ -69,7 +69,7 @@ describe('"agent setup" with a stand-in for crontab', function () {
 
   it('lets a new shell find the secret, unless it has its own', async () => {
     await reader.type(BACK_UP);
-    await reader.type(`echo another-passphrase > own; PW_FILE=own ${BACK_UP}`, [], 3);
+    await reader.type(`echo another-passphrase > own; PW_FILE=own ${BACK_UP} </dev/null`, [], 3);
   });
 
   it('gives the secrets neither to another configuration nor to a hook', async () => {

@@ -155,7 +155,10 @@ describe('the timeline of a retention policy', () => {
   });
 
   it('counts a backup for each rule that keeps it', () => {
-    assert.equal(ruleCountsText(present, at), 'every day: 7 · every month: 3 · manual or safety backup: 1');
+    assert.equal(
+      ruleCountsText(present, at),
+      'every day: 7 · every month: 3 · manual or safety backup: 1',
+    );
   });
 
   it('begins at the oldest scheduled backup, not at an older manual one', () => {
