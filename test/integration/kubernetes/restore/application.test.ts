@@ -46,6 +46,7 @@ describe('Restoring a deleted Kubernetes namespace @repeatable', function () {
   let backup: SiteBackup;
   let folder: string;
   let oldToken: string | undefined;
+  let chartPassword: string | undefined;
 
   async function siteOf(cluster: RunningKubernetes): Promise<KubernetesSite> {
     const site = await KubernetesSite.make(cluster, {
@@ -72,6 +73,7 @@ describe('Restoring a deleted Kubernetes namespace @repeatable', function () {
     ({ folder } = site);
     await installApplication(cluster, folder);
     oldToken = textAt(await cluster.get(url('secrets/robot')), 'data', 'token');
+    chartPassword = textAt(await cluster.get(url('secrets/web')), 'data', 'password');
     backup = await site.backUp();
     await patch(cluster, url('configmaps/leaving'), { metadata: { finalizers: null } });
     const namespace = `/api/v1/namespaces/${NAMESPACE}`;
@@ -198,6 +200,13 @@ describe('Restoring a deleted Kubernetes namespace @repeatable', function () {
         );
       });
 
+      it('has the password that the chart had generated', async () => {
+        assert.equal(
+          textAt(await get('secrets/web'), 'data', 'password'),
+          chartPassword ?? assert.fail(),
+        );
+      });
+
       it("has Helm's history", async () => {
         assert.match(
           await cluster.helm(['history', 'web', '-n', NAMESPACE]),
@@ -211,6 +220,14 @@ describe('Restoring a deleted Kubernetes namespace @repeatable', function () {
         assert.match(await spec(), /sleep 9003/);
         await cluster.helm(['rollback', 'web', '1', '-n', NAMESPACE]);
         assert.match(await spec(), /sleep 9001/);
+      });
+
+      it('names the chart’s Secret, which Helm has changed, if only its reader is restored', async () => {
+        const reader = only(`${PREFIX}deployments.apps/web`);
+        const { items } = await planRestore(site, backup, { ...reader, conflict: 'replace' });
+        assert.ok(
+          items.some(({ title }) => title === `Changed since the backup: ${PREFIX}secrets/web`),
+        );
       });
     });
   }

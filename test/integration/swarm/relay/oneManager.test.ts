@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadDatabaseImages } from '../../../programs/databases/images';
 import type { RunningEngine } from '../../../programs/docker/engine';
+import { runInNode } from '../../../programs/docker/labNode';
 import { importRelayImage } from '../../../programs/docker/nodeImage';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { temporaryFolder } from '../../../programs/folders';
@@ -16,20 +17,20 @@ const PSQL = 'psql -h 127.0.0.1 -U postgres -XAtq';
 /** Each order is counted in the same transaction, so a consistent database has equal numbers. */
 const ORDER = 'BEGIN; INSERT INTO orders DEFAULT VALUES; UPDATE total SET n = n + 1; COMMIT;';
 
-const stackFile = (db: RunningEngine, web: RunningEngine) => `version: '3.8'
+const stackFile = (db: RunningEngine, web: RunningEngine, share: string) => `version: '3.8'
 services:
   db:
     image: postgres:17
     environment: { POSTGRES_PASSWORD: secret }
-    volumes: ['db:/var/lib/postgresql/data']
+    volumes: ['db:/var/lib/postgresql/data', 'media:/media']
     deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname == ${db.hostname}] } }
   web:
     image: shell:1
     command: [sleep, '9999']
     secrets: [key]
-    volumes: ['uploads:/uploads']
+    volumes: ['uploads:/uploads', 'media:/media']
     deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname == ${web.hostname}] } }
-volumes: { db: {}, uploads: {} }
+volumes: { db: {}, uploads: {}, media: { driver_opts: { type: none, o: bind, device: ${share} } } }
 secrets: { key: { file: ./key } }
 `;
 
@@ -42,12 +43,17 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
   let backup: string;
   let upload: string;
   let ordersBefore: number;
+  const exported = () => join(folder.path, 'exported');
+  const share = () => join(folder.path, 'share');
 
   /** The images are on each node, as if in a registry. */
   async function startNewSwarm(): Promise<void> {
     swarm = await startSwarm(3, { workers: 2 });
     manager = swarm.managers[0] ?? assert.fail();
     await importRelayImage(swarm.engines);
+    // Each node mounts one folder, as it would mount an NFS export.
+    for (const { node } of swarm.engines)
+      await runInNode(node, 'mount', '--bind', exported(), share());
     for (const engine of swarm.workers) {
       await engine.importBusybox('shell:1');
       await loadDatabaseImages(engine, 'postgres:17');
@@ -73,11 +79,11 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
     return out;
   }
 
-  async function restoreAsProposed(): Promise<void> {
+  async function restoreAsProposed(...answers: string[]): Promise<void> {
     const { out, err } = await cli.run(['restore', backup, '--to', 'prod', '--dry-run']);
     const [, printed] = /To continue, run:\s+cluster-backup (.*)/.exec(out + err) ?? [];
     assert.ok(printed, err + out);
-    await succeed(...printed.replace('--dry-run', '--yes').split(' '));
+    await succeed(...printed.replace('--dry-run', '--yes').split(' '), ...answers);
     assert.equal(await sql('SELECT count(*) = (TABLE total) FROM orders'), 't');
     assert.ok(Number(await sql('TABLE total')) >= ordersBefore);
     assert.equal(await inService('web', 'md5sum /uploads/photo'), upload);
@@ -92,14 +98,15 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
     cli = new CliWorkspace(join(folder.path, 'operator'), {
       CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: 'a long passphrase',
     });
-    await mkdir(cli.folder);
+    for (const path of [cli.folder, exported(), share()]) await mkdir(path);
+    await writeFile(join(exported(), 'saved'), 'saved');
     await startNewSwarm();
     // As Docker advises. The new swarm of the last test has an active manager.
     await manager.docker('node', 'update', '--availability', 'drain', manager.hostname);
     const [db, web] = swarm.workers;
     assert.ok(db && web);
     const file = join(folder.path, 'stack.yaml');
-    await writeFile(file, stackFile(db, web));
+    await writeFile(file, stackFile(db, web, share()));
     await writeFile(join(folder.path, 'key'), 'made up');
     await manager.docker('stack', 'deploy', '--resolve-image=never', '-c', file, 'shop');
     await sql('CREATE TABLE orders (id serial); CREATE TABLE total AS SELECT 0 n');
@@ -132,20 +139,25 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
     await waitFor('the relay to end', isGone, { timeoutMs: 60_000 });
   });
 
-  it('gets the database of a lost worker back', async () => {
+  it('gets the database of a lost worker back, and keeps the newer files of a share', async () => {
     await swarm.workers[0]?.setCable(false);
     await swarm.workers[0]?.stopDaemon();
     const isDown = async () => (await manager.docker('node', 'ls')).includes('Down') || undefined;
     await waitFor('the worker to be down', isDown, PATIENCE);
+    await writeFile(join(exported(), 'newer'), 'newer');
     await restoreAsProposed();
+    assert.equal(await inService('db', 'ls /media'), 'newer\nsaved');
   });
 
   it('comes back in a new swarm whose nodes have other names', async () => {
     const lostHost = manager.host;
     await swarm.stop();
+    for (const file of ['saved', 'newer']) await rm(join(exported(), file));
     await startNewSwarm();
     const config = await readFile(cli.config, 'utf8');
     await writeFile(cli.config, config.replace(lostHost, manager.host));
-    await restoreAsProposed();
+    // Only the user knows that the share's path leads to the right storage on the new nodes.
+    await restoreAsProposed('--accept', 'mountedElsewhere');
+    assert.equal(await inService('web', 'ls /media'), 'saved');
   });
 });

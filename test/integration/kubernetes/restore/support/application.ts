@@ -52,7 +52,13 @@ async function writeChart(chart: string): Promise<void> {
   const files = {
     'Chart.yaml': { apiVersion: 'v2', name: 'web', version: '1.0.0' },
     'templates/deployment.yaml': inside('apps/v1/Deployment', 'web', {
-      spec: workloadSpec('web', podSpec('sleep {{ .Values.seconds }}')),
+      spec: workloadSpec(
+        'web',
+        podSpec('sleep {{ .Values.seconds }}', { envFrom: [{ secretRef: { name: 'web' } }] }),
+      ),
+    }),
+    'templates/secret.yaml': inside('Secret', 'web', {
+      data: { password: '{{ randAlphaNum 12 | b64enc }}' },
     }),
     'templates/service.yaml': inside('Service', 'web', {
       spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
