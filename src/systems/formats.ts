@@ -82,6 +82,11 @@ function identifyFormat(
   return undefined;
 }
 
+/** Returns the format to which a file of a vendor's tool is converted. */
+export function formatOfVendorFile(head: Buffer): FormatInfo | undefined {
+  return formats.find(({ vendorFile }) => vendorFile?.matches(head));
+}
+
 /** Detects the kind of a file on disk. Rejects with the error of the file system. */
 export async function detectFile(path: string): Promise<FileKind> {
   return detectFileKind(await readHead(path), basename(path));
@@ -156,7 +161,7 @@ export async function possibleFormats(path: string): Promise<string[]> {
   const head = await readHead(path).catch(() => Buffer.alloc(0));
   const product = detectArchiveProduct(head);
   if (isRaftProduct(product)) return [product];
-  const format = identifyFormat(head, '')?.format;
+  const format = formatOfVendorFile(head) ?? identifyFormat(head, '')?.format;
   const byName = formatsByName(path);
   const isUndecided = format === undefined || (product === 'unknown' && byName.length > 0);
   return isUndecided ? byName : [format.id];

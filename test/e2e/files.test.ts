@@ -19,6 +19,14 @@ const PASSPHRASE = 'secret12chars';
 const MANY = 3_000;
 const ETCD_SNAPSHOT = 'test/support/stored/etcd1/3.5.db.gz';
 const SHA256_BYTES = 32;
+const WEB_SERVICE = {
+  ID: 'ggyjkf06eqdcxmwptzvs4pbsc',
+  Spec: {
+    Name: 'web',
+    TaskTemplate: { ContainerSpec: { Image: 'nginx:1.28' } },
+    Mode: { Replicated: { Replicas: 2 } },
+  },
+};
 
 /** Encrypts in the same way as UCP's `--passphrase`. */
 async function encryptedByGpg(plain: Buffer): Promise<Buffer> {
@@ -100,6 +108,7 @@ describe('A person with backup files and no cluster @repeatable', function () {
         'MONDAY.SNAP': snapshot,
         'snapshot.tgz': snapshot,
         tuesday: snapshot,
+        'services.json': Buffer.from(JSON.stringify([WEB_SERVICE], undefined, 4)),
         'snapshot.db': etcd,
         // Consul's own database has the same layout, but no checksum at its end.
         'raft.db': etcd.subarray(0, -SHA256_BYTES),
@@ -360,6 +369,18 @@ describe('A person with backup files and no cluster @repeatable', function () {
       await openWith('other.tar');
       await page().getByText('Consul snapshot').first().waitFor();
       await page().getByText('ACLToken').first().waitFor();
+    });
+  });
+
+  describe('with the output of "docker service inspect"', () => {
+    it('sees its services, and what it lacks', async () => {
+      await closeAll();
+      await workbench.openView('Explorer');
+      const tab = tabs().filter({ hasText: 'services.json' });
+      await workbench.contextMenu(EXPLORER, 'services.json', 'Open as Backup', tab);
+      await page().getByRole('heading', { name: 'Only services' }).waitFor();
+      await page().getByText('nginx:1.28').waitFor();
+      await workbench.screenshotsInThemes('service-list');
     });
   });
 

@@ -99,6 +99,7 @@ const CRASHES_AND_EMERGENCIES = [
   'consul/runbook',
   'consul/lostQuorum',
   'swarm/restore/lostWorker',
+  'swarm/restore/serviceList',
   'swarm/relay/lifetime',
   'etcd/printedSteps',
   'vault/restore/disaster',

@@ -50,7 +50,18 @@ export interface FormatInfo {
   mayBeDamaged?(head: Buffer): boolean;
   /** Set if other programs' files start with the same bytes: whether a file of this size is ours. */
   hasOwnSize?(bytes: number): boolean;
+  /** Set if people keep the output of the vendor's own tool as a backup. Such a file is converted when it is read. */
+  vendorFile?: {
+    matches(head: Buffer): boolean;
+    toBackup(file: VendorFile): Promise<Buffer>;
+  };
   load(loadFormats: LoadFormats): Promise<SnapshotFormat>;
+}
+
+export interface VendorFile {
+  name: string;
+  bytes: Buffer;
+  modified: Date;
 }
 
 /** A flag of `restore` that is short for `--answer`. */

@@ -19,6 +19,7 @@ import {
   formatOfSource,
 } from '../cluster/createClusterDependencies';
 import type { BackupRef } from '../cluster/createClusterDependencies';
+import { convertVendorFile } from '../reading/vendorFiles';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import { selfContainedExport } from '../reading/selfContained';
@@ -129,6 +130,14 @@ export function createBackupFolderOperations({ record }: Runtime) {
       const { name } = cluster;
       const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const source = await openFileSource(path);
+      // It would count as the cluster's newest backup.
+      if ((await convertVendorFile(source)) !== undefined) {
+        const message = `${source.name} has only a part of a cluster, so it can't be imported.`;
+        throw backupFolderErrors.badRequest({
+          message,
+          next: 'Open it or restore from it where it is.',
+        });
+      }
       if (!isPlainName(source.name) || isReservedName(source.name)) {
         const message = `${JSON.stringify(source.name)} can't be used as a file name in a backup folder.`;
         throw backupFolderErrors.badRequest({ message, next: 'Rename the file first.' });

@@ -10,6 +10,7 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { openFileSource } from '../cluster/createClusterDependencies';
+import { convertVendorFile } from './vendorFiles';
 import type { SourceRef } from '../cluster/createClusterDependencies';
 import { STDIN } from '../storage/stdinSource';
 import { findBackupFiles } from './backupFiles';
@@ -167,6 +168,8 @@ function withRetryAdvice<T>({ outcome, problem = '' }: Attempt<T>, next: StoredS
 async function openPath(path: string, context: ReadingContext): Promise<StoredSource> {
   const stored = await openFileSource(path);
   if (path === STDIN) return stored;
+  const converted = await convertVendorFile(stored);
+  if (converted !== undefined) return converted;
   const onDamage = async (damage: ErrorInfo) => {
     const manifest = await readManifestOfFile(path);
     if (manifest === undefined) return;

@@ -1,7 +1,10 @@
+import { decodeText } from '../../core/config/textFile';
 import type { FormatInfo } from '../../core/ports';
 import { nameField } from '../../archives/tar/tarHeaders';
 import { DOCKER_EXTENSION } from './typeNames';
 import { MANIFEST_MEMBER, SWARM_EXTENSION } from './archive/layout';
+
+const SERVICE_LIST_START = /^[\s[]*\{\s*"ID":[^]*"TaskTemplate":/;
 
 /** The file format of both cluster types. See layout.ts. */
 export const archiveFiles: FormatInfo = {
@@ -23,5 +26,9 @@ export const archiveFiles: FormatInfo = {
     /cluster-backup\/swarm|^manifest\.json\0([^]{0,1024}$|[^]*"definitions")/.test(
       head.toString('latin1', 0, 8192),
     ),
+  vendorFile: {
+    matches: (head) => SERVICE_LIST_START.test(decodeText(head).text),
+    toBackup: async (file) => (await import('./archive/serviceList')).archiveOfServiceList(file),
+  },
   load: async () => (await import('./snapshotFormat')).swarmFormat,
 };

@@ -105,6 +105,17 @@ describe('the files and secrets of a Compose project', function () {
     assert.ok(!machine.site.log.all.join().includes('hush'));
   });
 
+  it('names a changed secret that a restored container mounts', async () => {
+    await machine.write({ 'shop/keys/id': 'newer' });
+    await machine.engine.docker('rm', '--force', 'shop-app-1');
+    const only = [{ kind: 'container', name: 'node1/shop-app-1' }];
+    const { items } = await machine.site.plan(encrypted, withEncryption(), { choices: { only } });
+    const titles = items
+      .filter(({ code }) => code === 'core.afterRestore')
+      .map(({ title }) => title);
+    assert.deepEqual(titles, [`Changed since the backup: ${idOf('secret', 'keys/id')}`]);
+  });
+
   it('starts containers without their env files, and says what is missing', async () => {
     await machine.lose();
     await machine.write({ 'shop/keys/empty': '' });

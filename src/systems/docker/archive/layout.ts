@@ -73,6 +73,14 @@ export function isIncremental(manifest: Pick<SwarmManifest, 'version'>): boolean
 export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boolean {
   return [SHARED_IMAGES_VERSION, INCREMENTAL_DATABASES_VERSION, NEWEST_VERSION].includes(version);
 }
+
+/** The manifest's `by` of an archive that was converted from the output of this command. */
+export const SERVICE_LIST = 'docker service inspect';
+
+export function isServiceList(manifest: Pick<SwarmManifest, 'by'> | undefined): boolean {
+  return manifest?.by === SERVICE_LIST;
+}
+
 export const SWARM_EXTENSION = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
 export const SUMMARY_MEMBER = 'summary.json';

@@ -24,6 +24,8 @@ import { listDefinitions } from '../objects/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from '../objects/definitionFacts';
 import {
   type ContentSummary,
+  isServiceList,
+  SERVICE_LIST,
   type SwarmManifest,
   type SwarmSummary,
   streamsOf,
@@ -121,7 +123,7 @@ function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Shee
     definitions.flatMap(otherDefinitionRow),
   );
   return {
-    title: `Docker${isOfSwarm(manifest) ? ' Swarm' : ''} backup${manifest ? ` of ${manifest.cluster}` : ''}`,
+    title: `Docker${isOfSwarm(manifest) ? ' Swarm' : ''} backup${manifest && !isServiceList(manifest) ? ` of ${manifest.cluster}` : ''}`,
     verdict: buildVerdict(found, files, error),
     notices: [notesNotice(found), listNotice('warning', 'Will not be restored', [{ lines }])],
     figures: [
@@ -169,6 +171,7 @@ const MODE_TEXTS: Readonly<Record<string, string>> = {
 /** @param readLiveCount how many volumes may have been written to while they were read */
 function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefined): Fact[] {
   const { created, cluster, engine, swarm, mode, parts, only, raft } = manifest;
+  if (isServiceList(manifest)) return [[FACT.created, created, { as: 'time' }]];
   const size = swarm && `${counted(swarm.nodes, 'node')}, ${counted(swarm.managers, 'manager')}`;
   const locked = raft?.autolock ? 'Autolock is on: the unlock key is needed to read it' : undefined;
   return [
@@ -198,6 +201,12 @@ function swarmStateText({ parts, only, raft }: SwarmManifest): string {
   return only ? 'Covered only for the selected objects' : 'Covered by its definitions';
 }
 
+const SERVICE_LIST_VERDICT: Notice = {
+  tone: 'warning',
+  title: 'Only services',
+  text: `This output of "${SERVICE_LIST}" has no volumes, networks, configs or secrets, and no checksum.`,
+};
+
 function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['error']): Notice {
   const { manifest, definitions, contents } = found;
   if (error !== undefined) {
@@ -212,6 +221,7 @@ function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['
     // The checksums are at the end of the archive, and are compared only up to the first difference.
     return damagedNotice(error, `${read.join(', ')}. Their contents may be wrong.`);
   }
+  if (isServiceList(manifest)) return SERVICE_LIST_VERDICT;
   const data = manifest?.folders?.length ? 'volumes and folders,' : 'volumes';
   const intactText = `every checksum matches, over ${counted(files, 'file')} of its ${data} and every definition.`;
   const lacking = leftOutObjects(found).filter(({ reason }) => reason === 'notKept');

@@ -3,6 +3,7 @@ import { cloneJson } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { differingPaths, portable } from '../objects/portable';
 import type { NameMap, PortableDefinition } from '../objects/portable';
+import type { ReferenceKind } from '../objects/references';
 import { answeredYes } from './model';
 import type { Planning } from './model';
 import {
@@ -20,6 +21,15 @@ export function serviceOptions({ choices }: Pick<Planning, 'choices'>): CreateOp
   };
 }
 
+/** A service names a network by its ID. If the backup lacks that network, only the same swarm still knows its name. */
+export function nameOnTarget(
+  kind: ReferenceKind,
+  nameOrId: string,
+  { names }: Planning['target'],
+): string {
+  return names[kind].get(nameOrId) ?? nameOrId;
+}
+
 /** Returns a service as it will be on the target, with the target's names, and the references it would be missing. */
 export function expectedService(
   definition: Definition,
@@ -27,7 +37,7 @@ export function expectedService(
   planning: Planning,
 ): { expected: PortableDefinition; missing: UnresolvedReference[]; spec: JsonObject } {
   const find = (kind: 'network' | 'secret' | 'config') => (backupName: string) => {
-    const found = planning.targetNameOf(kind, backupName);
+    const found = planning.targetNameOf(kind, nameOnTarget(kind, backupName, planning.target));
     return found === undefined ? undefined : { id: found, name: found };
   };
   const target: TargetIds = {

@@ -24,6 +24,7 @@ import { TargetFolders } from './folders/targetFolders';
 import { serviceImage } from '../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
 import { restorePlanNotices } from './plan/notices';
+import { readerNotices } from './plan/readers';
 import { lostTimeNotices } from './volumes/lostTimes';
 import { splitDataNotices } from '../swarm/restore/splitData';
 import { keptServiceNotices } from '../swarm/restore/placement';
@@ -124,6 +125,7 @@ async function planSelection(
     ...projectNotices(changes, emptyPlanning(input)),
     ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
+    ...readerNotices(changes, input.source),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes, withoutParent),

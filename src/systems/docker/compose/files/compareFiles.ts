@@ -12,7 +12,7 @@ import { isSkippedPath } from '../../objects/folders/pathRules';
 import { openMachine } from '../../data/folders/write/targetFolder';
 import type { FileFact, PlanInput } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
-import { contentInBackup, nodePathKey } from './decideFile';
+import { contentInBackup, filesMountedBy, nodePathKey } from './decideFile';
 import { isEmptyFolder, MachineFiles, unreadText, type FileState } from './machineFiles';
 import { isMountedFile, isPlainPath, mountedFileSchema } from '../../objects/mountedFiles';
 import { includeSecretsText, includesProjectSecrets } from './secretRule';
@@ -34,7 +34,7 @@ interface Comparison {
   safetyBackup: Pick<BackupRequest, 'encryption'> | undefined;
 }
 
-/** Compares the chosen files of Compose projects with those on the target machines. */
+/** Compares the chosen files of Compose projects, and those that chosen containers mount, with the target machines. */
 export async function compareMountedFiles(
   input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
   comparison: Comparison,
@@ -42,7 +42,7 @@ export async function compareMountedFiles(
 ): Promise<Map<string, FileFact>> {
   const { connections, live } = comparison;
   const facts = new Map<string, FileFact>();
-  const chosen = input.source.definitions.filter((one) => isCompared(one, input));
+  const chosen = filesToCompare(input);
   await mapTogether(live.engines, CONCURRENCY, async ([node, on]) => {
     const here = chosen.filter((one) => targetNodeFor(one.node ?? '', input)?.name === node);
     if (here.length === 0) return;
@@ -75,14 +75,24 @@ async function overridesOf(path: string, paths: PathReader): Promise<string[]> {
   return overrides.filter((_, at) => statuses[at]?.state === 'exists');
 }
 
-function isCompared(definition: Definition, { choices }: Pick<PlanInput, 'choices'>): boolean {
-  const { id, kind, name, stack } = definition;
-  const group = stack !== undefined && { group: stack, groupKind: 'stack' };
-  return (
-    isMountedFile(definition) &&
-    isChosen(choices, { id, kind, name, ...group }) &&
-    skippedInRehearsal(definition, choices) === undefined &&
-    isPlainPath(machinePathOf(definition))
+function filesToCompare({ source, choices }: Pick<PlanInput, 'source' | 'choices'>): Definition[] {
+  const isSelected = ({ id, kind, name, stack }: Definition) =>
+    isChosen(choices, {
+      id,
+      kind,
+      name,
+      ...(stack !== undefined && { group: stack, groupKind: 'stack' }),
+    });
+  const containers = source.definitions.filter(
+    (definition) => definition.kind === 'container' && isSelected(definition),
+  );
+  const mounted = new Set(containers.flatMap(filesMountedBy));
+  return source.definitions.filter(
+    (definition) =>
+      isMountedFile(definition) &&
+      (isSelected(definition) || mounted.has(definition.id)) &&
+      skippedInRehearsal(definition, choices) === undefined &&
+      isPlainPath(machinePathOf(definition)),
   );
 }
 

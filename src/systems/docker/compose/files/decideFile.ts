@@ -109,6 +109,15 @@ function decideMissingFile(
   };
 }
 
+/** Lists the IDs that the files which a container mounts have, if they are configs or secrets of the backup. */
+export function filesMountedBy(container: Definition): string[] {
+  return pathMountsOf(container).flatMap(({ source }) =>
+    (['config', 'secret'] as const).map((kind) =>
+      definitionId(kind, mountedFileName(source), container.node),
+    ),
+  );
+}
+
 /** Finds the files that a container mounts, and that can't be restored because a folder or the like is in their place. */
 export function blockedFiles(container: Definition, planning: Planning): ObjectBlocker[] {
   const node = planning.nodeFor(container.node ?? '')?.name ?? '';

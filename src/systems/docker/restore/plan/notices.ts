@@ -205,7 +205,7 @@ function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanIte
   const backupVersion = source.manifest.engine.version;
   const targetVersion = target.engine.version;
   const major = (version: string) => version.split('.').slice(0, 2).join('.');
-  if (major(backupVersion) === major(targetVersion)) return;
+  if (backupVersion === '' || major(backupVersion) === major(targetVersion)) return;
   const isOlder = targetVersion.localeCompare(backupVersion, 'en', { numeric: true }) < 0;
   yield (isOlder ? warning : info)(
     'swarm.engineVersion',

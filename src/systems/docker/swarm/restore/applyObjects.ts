@@ -13,7 +13,7 @@ import { findDefinition } from '../../archive/layout';
 import type { DockerConnections } from '../../cluster/connections';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { nodeBody, swarmSpec } from './decideSwarm';
-import { serviceOptions, cloneDefinitionValue } from '../../changes/expectedState';
+import { nameOnTarget, serviceOptions, cloneDefinitionValue } from '../../changes/expectedState';
 import type { RestoreSource } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
 import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
@@ -138,7 +138,7 @@ export function targetIds(
     if (id !== undefined) ids.set(`${kind}/${name}`, id);
   }
   const find = (kind: 'network' | 'secret' | 'config') => (backupName: string) => {
-    const name = names.of(kind, backupName);
+    const name = names.of(kind, nameOnTarget(kind, backupName, target));
     const id = ids.get(`${kind}/${name}`);
     return id === undefined ? undefined : { id, name };
   };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
-import type { Definition } from '../../archive/layout';
+import { type Definition, isServiceList } from '../../archive/layout';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { missingServiceFolders } from '../../changes/decideFolder';
 import { shortListText } from '../../changes/decideNetwork';
@@ -124,9 +124,11 @@ function serviceBlockers(
   const { expected, missing, spec } = expectedService(definition, target, planning);
   const found = halfRestoredBlockers(definition, planning, isAbandoned);
   for (const { kind, name } of missing.filter((one) => one.kind !== 'node')) {
+    const isId = kind === 'network' && isServiceList(planning.source.manifest);
+    const advice = isId ? ' Create it, and replace the ID in the file with its name.' : '';
     found.push({
       code: BLOCKER_CODES.dependencyMissing,
-      reason: `It needs the ${kind} ${name}, which is not there and is not restored.`,
+      reason: `It needs the ${kind} ${name}, which is not there and is not restored.${advice}`,
     });
   }
   const port = takenPort(expected.body, target, planning);

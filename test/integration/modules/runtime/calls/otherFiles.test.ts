@@ -72,6 +72,12 @@ describe('a file that no format can read', () => {
     );
   const openFolder = () => openBackupFolder(backupFolderOptions(backupFolder, coreContext().log));
 
+  it('is not imported if it has only the services of a swarm', async () => {
+    const services = [{ ID: 'a', Spec: { Name: 'web', TaskTemplate: {} } }];
+    const path = await write('services.json', Buffer.from(JSON.stringify(services)));
+    await assert.rejects(importing(path), { code: 'vault.badRequest', message: /only a part/ });
+  });
+
   it('is named by inspect, verify and an import, and is not called damaged', async () => {
     for (const [message, bytes] of await otherFiles()) {
       const path = await write('a.snap', bytes);
