@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { globSync } from 'glob';
 import { repositoryRoot } from '../programs/folders';
-import { looseCommandsOf } from '../support/printedCommands';
+import { commandBlocksOf, looseCommandsOf } from '../support/printedCommands';
 
 const read = (name: string): string => readFileSync(join(repositoryRoot, name), 'utf8');
 const groupsOf = (text: string, pattern: RegExp) =>
   [...text.matchAll(pattern)].map(([, ...groups]) => groups.join(': '));
 
-const KUBERNETES = 'docs/kubernetes-in-cluster.md';
-const PAGES = ['README.md', 'docs/guide.md', KUBERNETES];
+const PAGES = ['README.md', 'docs/guide.md', 'docs/kubernetes-in-cluster.md'];
 
 const NOT_RUN_BY_A_TEST = [
   // These two start the tests, and are their first step.
@@ -19,21 +19,22 @@ const NOT_RUN_BY_A_TEST = [
   'README.md: npm start',
 ];
 
-/** Returns the title of its section for each block of commands. */
-function blockTitlesOf(page: string): string[] {
-  return read(page)
-    .split(/^## /m)
-    .flatMap((section) =>
-      (section.match(/^```(sh|crontab)$/gm) ?? []).map(() => section.split('\n', 1).join('')),
-    );
+const BLOCKS_NOT_RUN = {
+  'docs/install.md: Install the extension':
+    'It would replace the build that the other tests use. test/package/vsix installs that build.',
+  'docs/upsun-export.md: Test a restore':
+    'Only a Git integration on Upsun makes an environment of the pushed branch.',
+};
+
+function allTests(): string {
+  return globSync('test/{integration,e2e,package,support}/**/*.ts', { cwd: repositoryRoot })
+    .map(read)
+    .join('\n');
 }
 
 describe('The commands of the README and of the pages to copy from', () => {
   it('are each run by a test, if they are outside of a block', () => {
-    const tests = readdirSync(join(repositoryRoot, 'test'), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.test.ts'))
-      .map((name) => read(join('test', name)));
-    const run = tests.flatMap((text) => groupsOf(text, /printedIn\(\s*'(.+?)',\s*'(.+?)'/g));
+    const run = groupsOf(allTests(), /printedIn\(\s*'(.+?)',\s*'(.+?)'/g);
     const printed = PAGES.flatMap((page) => {
       const blocks = groupsOf(read(page), /^```sh\n(.*?)^```$/gms).join('');
       return looseCommandsOf(page)
@@ -42,21 +43,26 @@ describe('The commands of the README and of the pages to copy from', () => {
     });
     assert.deepEqual(new Set([...run, ...NOT_RUN_BY_A_TEST]), new Set(printed));
   });
+});
 
-  it('are only in the blocks that a test runs', () => {
-    for (const page of PAGES) {
-      const fences = groupsOf(read(page), /^```(.*)\n[^]*?^```$/gm);
-      for (const language of fences)
-        assert.match(language, /^(sh|console|crontab|ini|jsonc|text)$/, page);
-    }
-    // examples.test.ts covers the console blocks.
-    assert.deepEqual(blockTitlesOf('README.md'), []);
-    // pagesToCopy.test.ts takes these blocks one by one.
-    assert.equal(blockTitlesOf('docs/guide.md').length, 3);
-    const agentTest = read('test/integration/kubernetes/data/agent.test.ts');
-    assert.deepEqual(
-      new Set(blockTitlesOf(KUBERNETES)),
-      new Set(groupsOf(agentTest, /follow\('(.+?)'/g)),
+describe('The blocks of commands in the manual', () => {
+  const pages = ['README.md', ...globSync('docs/**/*.md', { cwd: repositoryRoot, posix: true })];
+
+  it('are each run by a test, or listed with a reason', () => {
+    const blocks = groupsOf(allTests(), /printedBlock\(\s*'(.+?)',\s*['"](.+?)['"][,)]/g);
+    const sections = groupsOf(allTests(), /printedSection\(\s*'(.+?)',\s*['"](.+?)['"][,)]/g);
+    const notRun = pages.flatMap((page) =>
+      commandBlocksOf(page)
+        .filter(({ section }) => !sections.includes(`${page}: ${section}`))
+        .map(({ name }) => `${page}: ${name}`)
+        .filter((block) => !blocks.includes(block)),
     );
+    assert.deepEqual(notRun.sort(), Object.keys(BLOCKS_NOT_RUN).sort());
+  });
+
+  it('are all marked as `sh` or `console`, so that none is overlooked', () => {
+    for (const page of pages)
+      for (const language of groupsOf(read(page), /^ *```(.*)\n[^]*?^ *```$/gm))
+        assert.match(language, /^(sh|console|ini|jsonc?|yaml|hcl|python|text)$/, page);
   });
 });

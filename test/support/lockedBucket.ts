@@ -1,13 +1,12 @@
-import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { delimiter, dirname, join } from 'node:path';
-import { sectionOf } from '../integration/cli/support/docsCommands';
 import { temporaryFolder } from '../programs/folders';
 import { plainEnvironment, run } from '../programs/processes';
 import { ensureMc } from '../programs/storage/minio';
 import type { RunningMinio } from '../programs/storage/minio';
 import { ADMIN_KEYS } from '../programs/storage/s3Server';
 import type { S3Keys } from '../programs/storage/s3Server';
+import { printedSection } from './printedCommands';
 
 export interface LockedBucket {
   bucket: string;
@@ -22,9 +21,14 @@ const BUCKET = 'locked-backups';
 export async function setUpLockedBucket(s3: RunningMinio): Promise<LockedBucket> {
   const keysOf = (id: string) => ({ id: `backup-${id}`, secret: randomBytes(16).toString('hex') });
   const keys = { agent: keysOf('agent'), upload: keysOf('upload'), recovery: keysOf('recovery') };
-  await runSections(
+  await runBlocks(
     s3,
-    ['Create the bucket', "The agent's key", 'Put-and-list key', 'Recovery key'],
+    [
+      printedSection('docs/ransomware.md', 'Create the bucket'),
+      printedSection('docs/ransomware.md', "The agent's key"),
+      printedSection('docs/ransomware.md', 'Put-and-list key'),
+      printedSection('docs/ransomware.md', 'Recovery key'),
+    ],
     {
       AGENT_SECRET: keys.agent.secret,
       UPLOAD_SECRET: keys.upload.secret,
@@ -36,20 +40,14 @@ export async function setUpLockedBucket(s3: RunningMinio): Promise<LockedBucket>
 
 /** Lets the agent's key set other locks than the default retention, which is 30 days in compliance mode. */
 export function letAgentSetLocks(s3: RunningMinio): Promise<void> {
-  return runSections(s3, ['Let the agent set locks']);
+  return runBlocks(s3, [printedSection('docs/ransomware.md', 'Let the agent set locks')]);
 }
 
-async function runSections(
+async function runBlocks(
   { endpoint }: RunningMinio,
-  titles: string[],
+  blocks: string[],
   secrets: Record<string, string> = {},
 ): Promise<void> {
-  const sections = await Promise.all(titles.map((title) => sectionOf('ransomware.md', title)));
-  const blocks = Array.from(
-    sections.join('').matchAll(/^```sh\n([^]*?)^```$/gm),
-    ([, block]) => block,
-  );
-  assert.ok(blocks.length >= titles.length);
   const login = `${ADMIN_KEYS.id}:${ADMIN_KEYS.secret}`;
   const folder = await temporaryFolder('locked-bucket');
   try {

@@ -5,9 +5,8 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { followExample } from '../../support/examples';
-import { printedIn } from '../../support/printedCommands';
-import { callsIn, sectionOf } from './support/docsCommands';
-import { PageReader, blocksOf } from './support/pageReader';
+import { printedBlock, printedIn } from '../../support/printedCommands';
+import { blocksOf, PageReader } from './support/pageReader';
 
 describe('The README and the pages on setting up, with their commands as printed', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -35,12 +34,11 @@ describe('The README and the pages on setting up, with their commands as printed
     const values = { 'http://127.0.0.1:8500': consul.address, '/mnt/disk2': disk() };
     const blocks = await blocksOf('docs/configuration.md', values);
     await reader.append('.config/cluster-backup/cluster-backup.jsonc', blocks('jsonc').join(''));
-    const [makePassphrase = ''] = blocks('sh');
+    const makePassphrase = printedBlock('docs/configuration.md', 'Supply a secret');
     await reader.type(makePassphrase);
     profile = makePassphrase.slice(0, makePassphrase.indexOf('\n') + 1);
 
-    const [setup = ''] = callsIn(await sectionOf('agent.md', 'Start the schedules'));
-    await type(setup);
+    await type(printedBlock('docs/agent.md', 'Start the schedules'));
     assert.equal(await reader.runCron(), '');
     assert.equal((await copies()).length, 1);
     const status = await type('cluster-backup status prod');
@@ -59,7 +57,9 @@ describe('The README and the pages on setting up, with their commands as printed
       type(`stty cols 90; ${status}`),
     );
     await followExample('docs/configuration.md', 'cluster-backup status --deep', type);
-    const [, proof = ''] = (await blocksOf('docs/guide.md', { shop: 'prod' }))('sh');
+    const proof = printedBlock('docs/guide.md', '3. Prove that you could restore', {
+      shop: 'prod',
+    });
     assert.match(await type(proof), /intact[^]*restored and compared/);
   });
 
@@ -71,8 +71,8 @@ describe('The README and the pages on setting up, with their commands as printed
 
   it('restore in a script after a change has failed', async () => {
     const change = `(consul kv put -http-addr=${consul.address} site/database wrong; false)`;
-    const blocks = await blocksOf('docs/cli.md', { './change': change }, 'Back up before a change');
-    assert.match(await type(blocks('sh').join('')), /Data written[^]*Restore plan/);
+    const script = printedBlock('docs/cli.md', 'Back up before a change', { './change': change });
+    assert.match(await type(script), /Data written[^]*Restore plan/);
     assert.equal(await valueOf('site/database'), 'db.internal');
   });
 
@@ -86,8 +86,7 @@ describe('The README and the pages on setting up, with their commands as printed
   });
 
   it('keep the agent running until it is stopped', async () => {
-    const [agent] = callsIn(await sectionOf('agent.md', 'Set up a service yourself'));
-    const script = `${agent} > agent.log 2>&1 &
+    const script = `cluster-backup agent > agent.log 2>&1 &
       until grep 'next backup at' agent.log; do kill -0 $!; sleep 0.1; done
       kill $!; wait $!`;
     assert.match(await type(script), /next backup at .* 02:00:00Z/);

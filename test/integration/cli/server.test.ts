@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Laptop, startLaptop } from '../../programs/server/laptop';
 import { COPIES, type RunningServer, startServer } from '../../programs/server/server';
 import { followExample } from '../../support/examples';
-import { printedIn } from '../../support/printedCommands';
+import { linesOf, printedBlock, printedIn } from '../../support/printedCommands';
 import { onLaptop, type Reaction } from './support/onLaptop';
 import { ACCEPT, acceptWith, copiesAt, named } from './support/setupAnswers';
 
@@ -44,6 +44,10 @@ describe('The command line on a laptop, with Consul on a server', () => {
     const init = printedIn('README.md', 'cluster-backup init --server ssh://USER@HOST', {
       'ssh://USER@HOST': server.address,
     });
+    assert.equal(
+      init,
+      printedBlock('docs/server.md', 'Add a server', { 'ssh://USER@HOST': server.address }).trim(),
+    );
     const shown = await run(init, [
       [/Install Cluster Backup[^]*Install\?/, ''],
       [/Select a cluster/, ''],
@@ -57,6 +61,18 @@ describe('The command line on a laptop, with Consul on a server', () => {
     await server.runCrontab();
     const status = await followExample('docs/server.md', 'cluster-backup status', run);
     assert.match(status, /prod +web1 +Restorable .* yes +1 /);
+  });
+
+  it('backs up there, replaces a secret, and updates the server, as the manual says', async () => {
+    const [backUp = '', activities = ''] = linesOf(
+      printedBlock('docs/server.md', 'Use its clusters'),
+    );
+    await run(backUp);
+    assert.match(await run(activities), /backup +prod .*@laptop/);
+    await run(printedBlock('docs/server.md', 'Replace a secret'), [[/Enter.*: /, '']]);
+    const [update = ''] = linesOf(printedBlock('docs/server.md', 'Update or remove a server'));
+    await run(update, [[/up to date[^]*\?.*: /, 'no']]);
+    assert.deepEqual(await verdicts(0), ['prod web1 restorable']);
   });
 
   it('finds a backup by its ID, and downloads from it', async () => {
@@ -91,6 +107,10 @@ describe('The command line on a laptop, with Consul on a server', () => {
     assert.match(status, /web1 is not known since/);
     const [command = status] = /cluster-backup init .*/.exec(status) ?? [];
     assert.match(command, /--machine deploy@web1\//);
+    const inManual = printedBlock('docs/server.md', 'If a server does not respond', {
+      '"s3://BUCKET/PREFIX"': COPIES,
+    });
+    assert.ok(command.startsWith(inManual.trim()), command);
     const next = await startServer(laptop, { name: 'web2', consul: true });
     await run(command.replace('USER@NEW_HOST', 'deploy@web2'), [
       [/Install\?/, ''],
@@ -108,7 +128,9 @@ describe('The command line on a laptop, with Consul on a server', () => {
     const after = await run('status', undefined, 4);
     assert.match(after, /Recovered: prod on web2/);
     assert.doesNotMatch(after + (await run('status --json', undefined, 4)), /NEW_HOST/);
-    await run(/cluster-backup manage servers --remove web1/.exec(after)?.[0] ?? assert.fail(after));
+    const [, remove = ''] = linesOf(printedBlock('docs/server.md', 'Update or remove a server'));
+    assert.ok(after.includes(remove), after);
+    await run(remove);
     assert.deepEqual(await verdicts(0), ['prod web2 restorable']);
   });
 });

@@ -10,8 +10,9 @@ import { waitFor } from '../../programs/wait';
 import { startShop } from '../../support/swarm/shopWindow';
 import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
-import { followDisasterRecovery } from './support/docsCommands';
+import { followDisasterRecovery, runPrinted } from './support/docsCommands';
 import { pauseRecordLabel } from '../../../src/systems/docker/data/pause/pauseRecords';
+import { printedBlock } from '../../support/printedCommands';
 import { runSuggestedFix, assertReported } from '../agent/support/doctorChecks';
 import { startAgent } from '../agent/support/runningAgent';
 
@@ -185,11 +186,13 @@ describe('The command line against a real swarm @repeatable', function () {
   });
 
   it('restores with a secret from a file, and a second run has nothing to do', async () => {
-    const args = ['--to', 'next', '--init-swarm', empty.address, '--secret', 'shop_key=key'];
-    const plain = await at.run(['restore', id, ...args, '--yes']);
-    assert.equal(plain.code, 0, `${plain.out}${plain.err}`);
-    assert.match(plain.out, /^Restored "next"/m);
-    assert.ok(!`${plain.out}${plain.err}`.includes('the-new-payload'));
+    const restoreAll = printedBlock('docs/swarm.md', 'Restore into a new swarm', {
+      'prod --to new': `${id} --to next`,
+      '10.0.0.7': `${empty.address} --secret shop_key=key`,
+    });
+    const shown = await runPrinted(at, [restoreAll]);
+    assert.match(shown, /^Restored "next"/m);
+    assert.ok(!shown.includes('the-new-payload'));
     const services = await empty.docker('service', 'ls', '--format', '{{.Name}}');
     assert.deepEqual(services.trim().split('\n').sort(), ['shop_queue', 'shop_web']);
     const read = [

@@ -6,6 +6,8 @@ import { PodmanAwareEngine } from '../../../src/systems/docker/podman/podmanEngi
 import { textAt } from '../../../src/systems/shared/jsonValues';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { waitFor } from '../../programs/wait';
+import { printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { DatabaseMachine } from '../databases/support/databaseMachine';
 
 const IDLE = 'trap exit TERM; sleep 1000 & wait';
@@ -134,6 +136,14 @@ describe('After a restore of data', () => {
       assert.equal(repaired.code, 0, repaired.err);
       assert.equal(await at.exec('shop-db-1', 'cat /data/rows'), rows);
     }
+  });
+
+  it('a load command has run, if its dump was selected as the manual says', async () => {
+    const labels = `labels: { cluster-backup.dump: echo old, cluster-backup.load: cat > /data/rows }`;
+    await up(`db: ${service(IDLE, labels)}`);
+    await at.backUp();
+    await runPrinted(at.cli, [printedBlock('docs/databases.md', 'Use your own dump commands')]);
+    assert.equal(await at.exec('shop-db-1', 'cat /data/rows'), 'old\n');
   });
 
   it('a rehearsal has compared the mounted folders and files, and kept the real ones', async () => {

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { startMinio } from '../../programs/storage/minio';
 import type { RunningMinio } from '../../programs/storage/minio';
 import { withoutLocalServers } from '../../support/machines/isolation';
+import { linesOf, printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { callsIn, runPrinted, safetyBackupIn, sectionOf } from '../cli/support/docsCommands';
+import { runPrinted, safetyBackupIn } from '../cli/support/docsCommands';
 import { onTerminal } from '../cli/support/onTerminal';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { ComposeMachine } from './support/composeMachine';
@@ -28,8 +29,7 @@ describe('The loss of a machine with a Compose project', function () {
   let s3: RunningMinio;
   let bucket: string;
   const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
-  const printedBelow = async (title: string) =>
-    callsIn(await sectionOf('only-the-bucket.md', title));
+  const inScript = printedBlock('docs/only-the-bucket.md', 'Docker');
 
   /** Deletes all but the bucket, and returns a machine without a configuration. */
   async function emptyMachine(name: string, env = {}): Promise<CliWorkspace> {
@@ -73,9 +73,10 @@ describe('The loss of a machine with a Compose project', function () {
 
   it('takes two commands in a terminal, and no file written by hand', async () => {
     const at = await emptyMachine('asked');
-    const printed = await printedBelow('New machine');
-    assert.equal(printed.length, 2);
-    const line = printed.join(' && ').replace('s3://BUCKET/PREFIX', bucket);
+    const init = printedBlock('docs/only-the-bucket.md', 'New machine', {
+      's3://BUCKET/PREFIX': bucket,
+    });
+    const line = `${init.trim()} && cluster-backup restore prod`;
     const { code, text } = await onTerminal(at, line, [
       [/only a test.*: /, ''],
       [/Passphrase of "prod": /, 'a wrong passphrase'],
@@ -94,7 +95,7 @@ describe('The loss of a machine with a Compose project', function () {
 
   it('takes two commands in a script, after which backups go on as before', async () => {
     const at = await emptyMachine('script', { PASSPHRASE });
-    await runPrinted(at, await printedBelow('Docker'), {
+    await runPrinted(at, [inScript], {
       's3://BUCKET/PREFIX': bucket,
       'ssh://root@10.0.0.1': machine.engine.host,
     });
@@ -117,7 +118,7 @@ describe('The loss of a machine with a Compose project', function () {
     const at = await emptyMachine('test', { PASSPHRASE });
     const listBucket = () => s3.mc('ls', '--recursive', '--json', `minio/${s3.bucket}`);
     const before = await listBucket();
-    await runPrinted(at, await printedBelow('Docker'), {
+    await runPrinted(at, [inScript], {
       's3://BUCKET/PREFIX': bucket,
       'ssh://root@10.0.0.1': `${machine.engine.host} --test`,
     });
@@ -125,7 +126,7 @@ describe('The loss of a machine with a Compose project', function () {
     await inWeb('echo newer > /data/orders');
     await at.json(['restore', 'prod', '--conflict', 'replace', '--yes']);
     await assertRunning();
-    const [list = '', undo = ''] = callsIn(await sectionOf('restore.md', 'Undo a restore'));
+    const [list = '', undo = ''] = linesOf(printedBlock('docs/restore.md', 'Undo a restore'));
     await runPrinted(at, [undo], { SAFETY: safetyBackupIn(await runPrinted(at, [list])) });
     assert.equal(await inWeb('cat /data/orders'), 'newer\n');
     assert.equal(await listBucket(), before);

@@ -3,6 +3,7 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UnfinishedRestore } from '../../../src/core/model/restoreRecord';
 import { followExample } from '../../support/examples';
+import { linesOf, printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { outputSchemas } from '../cli/support/outputSchemas';
@@ -38,6 +39,8 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.match((await project.machine.containers()).join(), /shop-db-1 \w+ exited/);
     const line = new RegExp(`"(cluster-backup repair shop ${flag}[^"]*)"`).exec(text)?.[1];
     assert.ok(line, text);
+    const inManual = linesOf(printedBlock('docs/unfinished-restore.md', 'Finish or go back'));
+    assert.ok(inManual.includes(line.replace(/ --config .*/, '')), line);
     const shown = await onTerminal(on, line, [[/Type the cluster's name/, 'shop']]);
     assert.equal(shown.code, 0, shown.text);
     return shown.text;

@@ -6,31 +6,14 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { startConsul } from '../../programs/consul/server';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
-import { projectFolder } from '../../support/snapshots/fixtures';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { startFaultProxy } from '../../support/faultProxy';
+import { printedBlock, printedSection } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { MASTER_TOKEN, requestOk } from './support';
-import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { runPrinted, sectionOf } from '../cli/support/docsCommands';
 
 const PASSPHRASE = 'a passphrase for tests';
-
-/** Returns the shell blocks below a heading of docs/consul.md, verbatim. */
-async function commandsOf(title: string): Promise<string[]> {
-  const page = await readFile(join(projectFolder, 'docs/consul.md'), 'utf8');
-  const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
-  const blocks = [...section.matchAll(/^ *```sh\n(.*?)^ *```$/gms)];
-  assert.ok(blocks.length > 0, title);
-  return blocks.map(([, block = '']) => block.replace(/^ {3}/gm, ''));
-}
-
-/** Replaces the page's example values with the test's. Every example must occur. */
-function replaceExamples(script: string, values: Readonly<Record<string, string>>): string {
-  return Object.entries(values).reduce((text, [example, value]) => {
-    assert.ok(text.includes(example), example);
-    return text.replaceAll(example, value);
-  }, script);
-}
 
 describe('Consul: the manual commands in the documentation @repeatable', function () {
   this.timeout(180_000);
@@ -73,9 +56,8 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
       join(home, 'gpg.conf'),
       `batch\npinentry-mode loopback\npassphrase-file ${join(home, 'passphrase')}\n`,
     );
-    const blocks = await commandsOf('Restoring without Cluster Backup');
-    const last = blocks.pop() ?? '';
-    const script = replaceExamples([...blocks, 'stat -c "mode %a %n" . *\n', last].join(''), {
+    const script = printedSection('docs/consul.md', 'Restoring without Cluster Backup', {
+      'cd /\n': 'stat -c "mode %a %n" . *\ncd /\n',
       '/backups/prod': backupFolder,
       'prod-20260301T021000Z-nightly-7k3q9z.snap.gpg': backup,
       'https://consul.example.com:8501': consul.address,
@@ -133,8 +115,7 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     assert.match(refused.out + refused.err, /--only kv\//);
     const backupFolder = join(place.backupFolder, 'prod');
     const name = (await readdir(backupFolder)).find((file) => file.endsWith('.snap')) ?? '';
-    const blocks = await commandsOf('Restoring without Cluster Backup');
-    const byHand = replaceExamples(blocks.find((block) => block.includes('restore prod')) ?? '', {
+    const byHand = printedBlock('docs/consul.md', 'Restoring without Cluster Backup #5', {
       'https://consul.example.com:8501': consul.address,
       '…': '',
     });
@@ -220,15 +201,14 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     await place.configure({
       prod: { system: 'consul', address: `http://127.0.0.1:${settings.ports.http}` },
     });
-    const pages = await Promise.all(
-      ['disaster-recovery.md', 'consul.md'].map((page) => sectionOf(page, 'Lost quorum')),
-    );
     const printed = await runPrinted(place, [
-      ...new Set(callsIn(pages.join('')).map((call) => call.replace(/ +#.*/, ''))),
+      printedBlock('docs/disaster-recovery.md', 'Lost quorum'),
+      ...((await sectionOf('consul.md', 'Lost quorum')).match(/cluster-backup backup [^`]+/g) ??
+        []),
     ]);
     assert.match(printed, /peers\.json.*Backed up "prod"/s);
     await consul.stopServer(left);
-    const script = replaceExamples((await commandsOf('Lost quorum')).join(''), {
+    const script = printedSection('docs/consul.md', 'Lost quorum', {
       '/opt/consul': join(consul.folder, `data-${left}`),
       '10.0.0.1:8300': `127.0.0.1:${settings.ports.server}`,
     });

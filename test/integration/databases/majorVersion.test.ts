@@ -3,6 +3,7 @@ import { loadDatabaseImages } from '../../programs/databases/images';
 import { ensureCompose } from '../../programs/docker/compose';
 import { noLog } from '../../programs/log';
 import { waitFor } from '../../programs/wait';
+import { linesOf, printedBlock } from '../../support/printedCommands';
 import { blocksOf } from '../cli/support/pageReader';
 import { DatabaseMachine } from './support/databaseMachine';
 import { mysqlServer } from './support/mysql';
@@ -50,8 +51,8 @@ describe('The load of a dump into another image', function () {
     const blocks = await blocksOf('docs/databases.md', {}, 'A new major version');
     const compose = `DOCKER_HOST=${at.machine.engine.host} ${await ensureCompose(noLog)} </dev/null`;
     let backup = '';
-    async function follow(commands = '') {
-      for (const line of commands.trim().split('\n')) {
+    async function follow(commands: string) {
+      for (const line of linesOf(commands)) {
         const [program, ...args] = line.replace('BACKUP', backup).split(' ');
         if (line === 'cluster-backup backup shop') backup = await at.backUp();
         else if (program === 'cluster-backup') {
@@ -60,7 +61,7 @@ describe('The load of a dump into another image', function () {
         } else await at.machine.sh(`cd shop; ${line.replace('docker compose', compose)}`);
       }
     }
-    await follow(blocks('sh')[0]);
+    await follow(printedBlock('docs/databases.md', 'A new major version'));
 
     await at.machine.up('shop', project('postgres:18', OLD_MOUNT));
     const advice = /at \/var\/lib\/postgresql instead of \/var\/lib\/postgresql\/data/;
@@ -68,7 +69,7 @@ describe('The load of a dump into another image', function () {
     assert.match(await refusalOf(backup, 'volume:shop_db', '--conflict', 'replace'), advice);
 
     await at.machine.write({ 'shop/compose.yaml': blocks('yaml').join('') });
-    await follow(blocks('sh')[1]);
+    await follow(printedBlock('docs/databases.md', 'A new major version #2'));
     await at.machine.compose('shop', ['down']);
     await at.machine.compose('shop', ['up', '-d']);
     const state = `SELECT sum(n), 'A'::citext = 'a', current_setting('server_version') FROM orders`;

@@ -9,10 +9,9 @@ import { type RunningMinio, startMinio } from '../../programs/storage/minio';
 import { ADMIN_KEYS } from '../../programs/storage/s3Server';
 import { followExample } from '../../support/examples';
 import { type ComposeShop, queryShop, startComposeShop } from '../../support/machines/composeShop';
-import { printedIn } from '../../support/printedCommands';
-import { callsIn, sectionOf } from '../cli/support/docsCommands';
+import { linesOf, printedBlock, printedIn } from '../../support/printedCommands';
 import type { Answer } from '../cli/support/onTerminal';
-import { PageReader, blocksOf } from '../cli/support/pageReader';
+import { PageReader } from '../cli/support/pageReader';
 import { ACCEPT, acceptWith, copiesAt, inSummary, named } from '../cli/support/setupAnswers';
 
 const CONFIGURATION = '.config/cluster-backup/cluster-backup.jsonc';
@@ -71,9 +70,9 @@ describe('The README and the pages to copy from, with their commands as printed'
 
   it('lead from a Compose project to a proven backup in a bucket, and restore it', async () => {
     const location = `s3://${s3.bucket}/clusters?endpoint=${s3.endpoint}`;
-    const blocks = await blocksOf('docs/guide.md', {});
-    const [setup = '', proof = '', restore = '', ...more] = blocks('sh');
-    assert.deepEqual(more, []);
+    const setup = printedBlock('docs/guide.md', '2. Run it every night');
+    const proof = printedBlock('docs/guide.md', '3. Prove that you could restore');
+    const restore = printedBlock('docs/guide.md', '4. Restore when you need to');
     const reader = await readerAt('old', shop.engine);
 
     const answers: Answer[] = [
@@ -137,9 +136,9 @@ describe('The README and the pages to copy from, with their commands as printed'
     await shop.engine.stopDaemon();
     for (const lost of [shop.folder, join(top, 'old')]) await rm(lost, { recursive: true });
     // The address has the endpoint, but not the folder: both clusters' locations are further down.
-    const [init = ''] = callsIn(await sectionOf('only-the-bucket.md', 'New machine'));
-    const [backUp = '', setup = ''] = callsIn(
-      await sectionOf('only-the-bucket.md', 'Protect the new machine'),
+    const [init = ''] = linesOf(printedBlock('docs/only-the-bucket.md', 'New machine'));
+    const [backUp = '', setup = ''] = linesOf(
+      printedBlock('docs/only-the-bucket.md', 'Protect the new machine'),
     );
     const commands = [
       init.replace('BUCKET/PREFIX', `${s3.bucket}?endpoint=${s3.endpoint}`),

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { useQuickResticKeys } from '../../programs/storage/restic';
+import { printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { onlyDatabase, SearchRedis } from './support/searchRedis';
 
 const HOURLY = String.raw`"by \"hour\"\nä"`;
@@ -40,6 +42,13 @@ describe('One database of a Redis with the append-only log and mock modules, fro
     assert.deepEqual(await redis.ask(7, 'get session'), ['1']);
     await redis.goBack(printed);
     assert.deepEqual(await redis.ask(7, 'dbsize', 'select 1', 'get session'), ['0', 'OK', '2']);
+  });
+
+  it('is restored with the command of the manual', async () => {
+    await runPrinted(redis.at.cli, [
+      printedBlock('docs/databases.md', 'Restore one database of Redis or Valkey'),
+    ]);
+    assert.deepEqual(await redis.ask(1, 'get session'), ['1']);
   });
 
   it('is blocked under a name that the server cannot have', async () => {

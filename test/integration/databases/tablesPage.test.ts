@@ -3,8 +3,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { followExample } from '../../support/examples';
 import { inThePast } from '../../support/history/pastCluster';
+import { linesOf, printedBlock } from '../../support/printedCommands';
 import type { Answer } from '../cli/support/onTerminal';
-import { blocksOf, PageReader } from '../cli/support/pageReader';
+import { PageReader } from '../cli/support/pageReader';
 import { DatabaseMachine } from './support/databaseMachine';
 import { sqlIn } from './support/postgres';
 
@@ -35,13 +36,6 @@ describe('The page about tables, with its commands as printed', function () {
   const namesIn = (table: string) => sql(`SELECT string_agg(name, ' ' ORDER BY id) FROM ${table}`);
 
   const confirm = (command: string) => reader.type(command, CONFIRM);
-
-  /** Runs the commands of a section that shows no output. */
-  async function follow(section: string, answers = CONFIRM, values = {}): Promise<string> {
-    const blocks = await blocksOf('docs/tables.md', values, section);
-    assert.notDeepEqual(blocks('sh'), []);
-    return reader.type(blocks('sh').join(''), answers);
-  }
 
   before(async () => {
     at = await DatabaseMachine.make('postgres:17');
@@ -114,12 +108,22 @@ describe('The page about tables, with its commands as printed', function () {
   });
 
   it('saves a table as a file, and leaves none after a failure', async () => {
-    assert.match(await follow('Save a table as a file', []), /id,name\s+1,Ada/);
+    assert.match(
+      await reader.type(printedBlock('docs/tables.md', 'Save a table as a file')),
+      /id,name\s+1,Ada/,
+    );
     const saved = join(reader.home, 'saved');
     assert.match(await readFile(join(saved, 'customers.sql'), 'utf8'), /CREATE TABLE[^]*Edsger/);
     const mistyped = `cluster-backup export shop saved --only ${DUMP}/shop/custmers`;
     assert.match(await reader.type(mistyped, [], 2), /Did you mean\s+"\S+customers"/);
     assert.deepEqual(await readdir(saved), ['customers.sql']);
+  });
+
+  it('queries the backup of an earlier day', async () => {
+    const open = printedBlock('docs/databases.md', 'Query a backup', {
+      '2 days ago': '2 hours ago',
+    });
+    assert.match(await reader.type(`echo 'TABLE customers' | ${open}`), /Edsger/);
   });
 
   it('names the backup as what lacks a table', async () => {
@@ -159,8 +163,8 @@ describe('The page about tables, with its commands as printed', function () {
     await reader.type(`cluster-backup manage delete ${/\w{26}/.exec(newer)?.[0]} --yes`);
     assert.match(unwrapped(shown), /resets 3 changed rows and deletes 1 newer row/);
     assert.equal(await namesIn('customers'), 'Ada Grace Edsger');
-    const [, safety] = /restore (\w+) --go-back/.exec(unwrapped(shown)) ?? assert.fail(shown);
-    await follow('Go back', CONFIRM, { SAFETY_BACKUP: safety });
+    const [, safety = ''] = /restore (\w+) --go-back/.exec(unwrapped(shown)) ?? assert.fail(shown);
+    await confirm(printedBlock('docs/tables.md', 'Go back', { SAFETY_BACKUP: safety }));
     assert.equal(await namesIn('customers'), 'x x x x');
   });
 
@@ -190,7 +194,15 @@ describe('The page about tables, with its commands as printed', function () {
     );
     assert.equal(await inStaging('SELECT count(*) FROM orders'), '1000');
     assert.equal(await namesIn('customers'), 'x x x x');
-    await follow('Restore one database');
+    await confirm(printedBlock('docs/tables.md', 'Restore one database'));
     assert.equal(await namesIn('customers'), 'Ada Grace Edsger');
+  });
+
+  it('restores the whole server from its files, and from its dump', async () => {
+    for (const command of linesOf(printedBlock('docs/databases.md', 'Restore a database server'))) {
+      await sql('DROP TABLE customers CASCADE');
+      await confirm(command);
+      assert.equal(await namesIn('customers'), 'Ada Grace Edsger', command);
+    }
   });
 });

@@ -14,6 +14,7 @@ import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';
 import { type RunningSshServer, startSshServer } from '../../programs/storage/sshServer';
 import { waitFor } from '../../programs/wait';
+import { printedBlock } from '../../support/printedCommands';
 
 type Environment = Record<string, string | undefined>;
 
@@ -365,6 +366,13 @@ describe('The connection with a Docker engine', function () {
       server = await startSshServer({ remoteEnv: { DOCKER_HOST: engine.host } });
     });
     after(() => server.stop());
+
+    it('is tried with the command of the manual', async () => {
+      const command = printedBlock('docs/docker.md', 'Connect through ssh', {
+        'ops@host1 docker': `${address()} ${engine.cli}`,
+      });
+      assert.match(await run('sh', ['-ec', command], { env: server.env }), /^Server:/m);
+    });
 
     it('sends requests, downloads and uploads, to the default socket or a named one', async () => {
       const docker = await connect({ host: address() }, server.env);

@@ -15,6 +15,8 @@ import type { SiteBackup } from '../../support/clusterSite';
 import { SECRET_VALUE, shopObjects } from '../../support/kubernetes/shopObjects';
 import { memoryTempFile } from '../../support/snapshots/reading';
 import { waitFor } from '../../programs/wait';
+import { printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { EtcdSite } from './etcdSite';
 
 const named = (apiVersion: string, kind: string, rest: object) => ({
@@ -211,6 +213,19 @@ describe("A snapshot of Kubernetes' etcd @repeatable", function () {
       'json',
     ]);
     assert.ok(json.includes(btoa(SECRET_VALUE)));
+  });
+
+  it('shows an object and gives a Secret back, as the manual says', async () => {
+    await cluster.kubectl(['delete', '-n', 'shop', 'secret/login']);
+    const commands = printedBlock('docs/etcd.md', 'Get a Kubernetes object back', {
+      'snapshot.db': backup.path,
+      '--to apps': '--to k8s',
+      'secrets/db': 'secrets/login',
+    });
+    const keys = `export CLUSTER_BACKUP_ENCRYPTION_CONFIG=${join(folder.path, 'right')}`;
+    assert.match(await runPrinted(site.cli, [keys, commands]), /kind: "?Deployment/);
+    const secret = await cluster.kubectl(['get', '-n', 'shop', 'secret/login', '-o', 'json']);
+    assert.ok(secret.includes(btoa(SECRET_VALUE)));
   });
 
   it("never writes Kubernetes' keys into etcd", async () => {

@@ -9,6 +9,8 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { IncrementalSite, NEVER } from './support/incrementalSite';
 import { previousValuesVariable } from '../../../src/core/config/secrets';
+import { printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { ONLY_ADD } from '../cli/support/setupAnswers';
 
 const OLD = 'the first passphrase';
@@ -110,7 +112,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
     await configure({ copies: undefined });
     Object.assign(at.env, { KEY: 'the third passphrase', [previousValuesVariable('KEY')]: NEW });
     assert.match((await at.run(['create', 'prod'])).err, /Whoever had the previous passphrase/);
-    await at.json(['passphrase', 'prod', '--new-repository']);
+    await runPrinted(at, [printedBlock('docs/incremental.md', 'Change the passphrase')]);
     await at.json(['create', 'prod']);
     assert.equal((await readdir(repositories())).length, 2);
   });
@@ -123,7 +125,10 @@ describe('An incremental cluster on the command line @repeatable', () => {
     const { code, err } = await at.run(['agent', '--once']);
     assert.equal(code, 0, err);
     assert.deepEqual(new Set(await areRead()), new Set([true]));
-    assert.match((await at.run(['verify', '--due', 'prod'])).err, /No backups are due/);
+    assert.match(
+      await runPrinted(at, [printedBlock('docs/incremental.md', 'Verify and repair')]),
+      /No backups are due/,
+    );
     await configure({ copies: undefined });
   });
 

@@ -1,8 +1,11 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { followExample } from '../../support/examples';
+import { printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { runPrinted } from '../cli/support/docsCommands';
+import { outputSchemas } from '../cli/support/outputSchemas';
 import { IncrementalSite } from './support/incrementalSite';
 
 describe('The page "Back up large data" @repeatable', () => {
@@ -12,7 +15,7 @@ describe('The page "Back up large data" @repeatable', () => {
   before(async () => (site = await IncrementalSite.make()));
   after(() => site.remove());
 
-  it('shows how much a backup has added', async () => {
+  it('shows how much a backup has added, and makes a consistent one', async () => {
     await site.inVolume('data', 'truncate -s 50MB file');
     await site.engine.docker('create', '-v', 'data:/data', 'shell:1', 'true');
     const at = new CliWorkspace(join(site.fixture.folder, 'cli'), { KEY: 'seven green lamps' });
@@ -23,5 +26,8 @@ describe('The page "Back up large data" @repeatable', () => {
     await followExample('docs/incremental.md', 'cluster-backup backup prod', (command) =>
       runPrinted(at, [command]),
     );
+    await runPrinted(at, [printedBlock('docs/incremental.md', 'Make consistent backups')]);
+    const [newest] = outputSchemas.list.parse(await at.json(['list', 'prod'])).backups;
+    assert.equal(newest?.manifest.mode, 'consistent');
   });
 });

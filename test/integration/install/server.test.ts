@@ -8,17 +8,9 @@ import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
 import { plainEnvironment, run } from '../../programs/processes';
+import { printedBlock } from '../../support/printedCommands';
 
 const PACKED_FILE = './cluster-backup-VERSION.tgz';
-
-/** Returns the commands below a heading of a page, verbatim. */
-async function commandsOf(title: string, name = 'agent.md'): Promise<string> {
-  const page = await readFile(join(repositoryRoot, 'docs', name), 'utf8');
-  const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
-  const block = /^```(?:sh|crontab)\n(.*?)^```$/ms.exec(section)?.[1];
-  assert.ok(block, title);
-  return block;
-}
 
 describe('The program on a server, with the documented commands', function () {
   this.timeout(900_000);
@@ -79,7 +71,7 @@ describe('The program on a server, with the documented commands', function () {
 
   it('is installed from its packed file, without other packages', async () => {
     assert.match(
-      await sh(await commandsOf('Install the command', 'install.md')),
+      await sh(printedBlock('docs/install.md', 'Install the command')),
       /^\d+\.\d+\.\d+$/m,
     );
     const modules = join(top, 'usr/local/lib/node_modules');
@@ -102,7 +94,7 @@ describe('The program on a server, with the documented commands', function () {
   });
 
   it('is started by cron, with cron’s own environment', async () => {
-    const given = await sh(await commandsOf('Cron'), {
+    const given = await sh(printedBlock('docs/agent.md', 'Cron'), {
       PATH: `${top}/usr/local/bin:${dirname(process.execPath)}:/usr/bin:/bin`,
     });
     const [, line = ''] = /^\*\/15 \* \* \* \* (.*)$/m.exec(given) ?? [];
@@ -118,7 +110,7 @@ describe('The program on a server, with the documented commands', function () {
       cluster-backup agent --no-listen > agent.log 2>&1 & first=$!
       sleep 2
       systemctl() { echo "$@"; kill $first; wait $first || test $? -eq 130; cluster-backup agent --once; }
-      ${await commandsOf('Install the new version', 'upgrade.md')}`;
+      ${printedBlock('docs/upgrade.md', 'Install the new version')}`;
     assert.match(await sh(script), /^restart cluster-backup-agent$/m);
     const log = await readFile(join(folder.path, 'agent.log'), 'utf8');
     assert.doesNotMatch(log, /Cannot find|programGone/);
@@ -128,7 +120,10 @@ describe('The program on a server, with the documented commands', function () {
     await ensureDebianPackage('rsync', 'rsync', noLog);
     const was = await sh('cluster-backup list prod --quiet');
     // Simulates another machine: the old one’s folders are reached by name, and no backup folder is known yet.
-    const script = (await commandsOf('Move to another machine')).replaceAll('old:/', `${top}.old/`);
+    const script = printedBlock('docs/agent.md', 'Move to another machine').replaceAll(
+      'old:/',
+      `${top}.old/`,
+    );
     const other = { CLUSTER_BACKUP_HOME: join(folder.path, 'other-home') };
     await sh(`mkdir ${top}.old; mv ${top}/etc ${top}/srv ${top}.old/; mkdir ${top}/srv ${top}/etc`);
     assert.match(await sh(script, other), /prod/);
@@ -149,7 +144,7 @@ describe('The program on a server, with the documented commands', function () {
     if (process.getuid?.() !== 0) throw new MissingPart('several users', 'That needs root.');
     const users = [2001, 2002].map((uid) => ({ uid, home: join(folder.path, `home-${uid}`) }));
     const group = 2100;
-    const page = (await commandsOf('Several operators, one backup folder'))
+    const page = printedBlock('docs/agent.md', 'Several operators, one backup folder')
       .replaceAll('/srv/backups', '/srv/shared')
       .replace('operators', String(group));
     await sh(page);

@@ -1,13 +1,16 @@
+import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
+import { sharedKubernetes, startKubernetes } from '../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
 import { followExample } from '../../support/examples';
 import { objectOf } from '../../support/kubernetes/archives';
+import { printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { runPrinted } from '../cli/support/docsCommands';
 import { addPrintedCluster, runnerIn } from '../cli/support/typePage';
-import { PASSPHRASE, onlyNamespaces } from './support/kubernetesSite';
+import { ENCRYPTED, PASSPHRASE, onlyNamespaces } from './support/kubernetesSite';
 
 const NAMESPACE = 'manual';
 const NAMES = { shop: NAMESPACE };
@@ -57,5 +60,26 @@ describe("The manual's examples for Kubernetes @repeatable", () => {
       run,
       NAMES,
     );
+  });
+
+  it('restore into another cluster', async () => {
+    const empty = await startKubernetes({ parts: 'controllers' });
+    try {
+      const at = new CliWorkspace(join(folder.path, 'two'), { PASS: PASSPHRASE });
+      const common = { system: 'kubernetes', ...ENCRYPTED };
+      await at.configure({
+        prod: {
+          ...common,
+          kubeconfig: cluster.kubeconfig,
+          ...onlyNamespaces(NAMESPACE, 'kube-system'),
+        },
+        new: { ...common, kubeconfig: empty.kubeconfig },
+      });
+      const restore = printedBlock('docs/kubernetes-restore.md', 'Restore into another cluster');
+      await runPrinted(at, ['cluster-backup backup prod', restore]);
+      assert.match(await empty.kubectl(['get', '-n', NAMESPACE, 'ingress']), /www\.example\.com/);
+    } finally {
+      await empty.stop();
+    }
   });
 });

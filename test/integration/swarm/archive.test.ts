@@ -8,6 +8,7 @@ import { joinPieces } from '../../../src/systems/docker/recoverySheet/manualFold
 import { ensureDebianPackage } from '../../programs/debian';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';
+import { printedSection } from '../../support/printedCommands';
 import { smallCluster, swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { checkSwarmArchive } from '../../support/snapshots/swarmDamage';
 import { asVersion1 } from '../../support/snapshots/swarmVersion1';
@@ -177,13 +178,12 @@ line'`,
       const conf = `batch\npinentry-mode loopback\npassphrase-file ${join(home, 'pw')}\n`;
       await writeFile(join(home, 'gpg.conf'), conf);
       const page = await readFile(join(repositoryRoot, 'docs/reference/swarm-format.md'), 'utf8');
-      const commands = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, text = '']) => text);
-      assert.ok(commands.length >= 5);
+      const commands = printedSection('docs/reference/swarm-format.md', 'Unpack a backup by hand');
       assert.ok(page.includes('leave out `| gzip -dc`'));
       const out = await shell(
         [
           `export GNUPGHOME=${home}; gpg --symmetric -o backup.swarm.tar.gpg plain; rm plain`,
-          ...commands.map((text) => (version === 1 ? text.replaceAll('| gzip -dc', '') : text)),
+          version === 1 ? commands.replaceAll('| gzip -dc', '') : commands,
           'diff -r data again && find data -printf "%P %m %U:%G\n" | LC_ALL=C sort',
         ].join('\n'),
         place,

@@ -7,25 +7,16 @@ import { promisify } from 'node:util';
 import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { context, expectError, save, AdapterFixture } from './support/adapterFixture';
-import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { waitFor } from '../../programs/wait';
 import { ensureDebianPackage } from '../../programs/debian';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { noLog } from '../../programs/log';
+import { linesOf, printedBlock, printedSection } from '../../support/printedCommands';
 
 const run = promisify(execFile);
 const PAGE = join(__dirname, '../../../../docs/swarm-recovery.md');
-
-/** Returns the page's first block of commands after a text. */
-async function commandsAfter(text: string): Promise<string> {
-  const page = await readFile(PAGE, 'utf8');
-  const at = page.indexOf(text);
-  assert.ok(at >= 0, text);
-  const found = /```sh\n([^]*?)```/.exec(page.slice(at))?.[1];
-  assert.ok(found !== undefined, text);
-  return found;
-}
 
 describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-recovery.md @repeatable', function () {
   this.timeout(300_000);
@@ -102,13 +93,18 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
   }
 
   it('is copied to a file that only root can read, which restores the original swarm', async () => {
-    const nodes = await follow(await commandsAfter('## By hand, without autolock'), '');
+    const nodes = await follow(
+      printedBlock('docs/swarm-recovery.md', 'By hand, without autolock'),
+      '',
+    );
     assert.match(nodes, /node1/);
     const { stdout } = await run('sh', ['-c', 'ls swarm-*.tar'], { cwd: engine.folder });
     const copy = join(engine.folder, stdout.trim());
     assert.equal((await stat(copy)).mode & 0o777, 0o600);
     await replaceMachine();
-    await assertOriginalSwarm(await follow(await commandsAfter('**From a copy**'), copy));
+    await assertOriginalSwarm(
+      await follow(printedBlock('docs/swarm-recovery.md', 'If no manager is left'), copy),
+    );
   });
 
   it('is unlocked by hand and by the command line', async () => {
@@ -122,18 +118,18 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
     await inline('docker node update --label-add KEY=VALUE NODE');
     assert.match(await inline('docker swarm join-token manager'), /docker swarm join --token/);
     const key = /SWMKEY\S+/.exec(await inline('docker swarm update --autolock=true'))?.[0] ?? '';
-    const head = await commandsAfter('where autolock is on:');
+    const head = printedBlock('docs/swarm-recovery.md', 'With autolock #2');
     await waitFor(
       'the locked key',
       async () => (await follow(head, '')).includes('BEGIN ENCRYPTED PRIVATE KEY') || undefined,
       { timeoutMs: 30_000 },
     );
-    const unlock = await commandsAfter('## With autolock');
+    const unlock = printedBlock('docs/swarm-recovery.md', 'With autolock');
     await follow(unlock.replace('docker swarm unlock', `echo ${key} | $&`), '');
     await follow('systemctl restart docker', '');
     const at = new CliWorkspace(join(engine.folder, 'operator'), { UNLOCK_KEY: key });
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
-    const calls = callsIn(await sectionOf('swarm-recovery.md', 'Recover the quorum'));
+    const calls = linesOf(printedSection('docs/swarm-recovery.md', 'Recover the quorum'));
     // This swarm has its quorum, so it must not be rebuilt.
     const rebuilds = (call: string) => call.includes('forceNewCluster');
     await runPrinted(
@@ -161,11 +157,9 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
         (await engine.docker('swarm', 'join-token', '--quiet', 'manager')).trim();
       await other.docker('swarm', 'join', '--token', await token(), `${engine.address}:2377`);
       await other.stopDaemon();
-      await follow(await commandsAfter('## By hand, without autolock'), '');
-      const [remove, again] = await Promise.all([
-        commandsAfter("Remove the others' entries"),
-        commandsAfter('On each machine that is to be a manager again'),
-      ]);
+      await follow(printedBlock('docs/swarm-recovery.md', 'By hand, without autolock'), '');
+      const remove = printedBlock('docs/swarm-recovery.md', 'By hand, without autolock #2');
+      const again = printedBlock('docs/swarm-recovery.md', 'By hand, without autolock #3');
       const entries = await engine.docker('node', 'ls', '--format', '{{.Hostname}} {{.ID}}');
       const gone = /^node2 (\S+)$/m.exec(entries)?.[1];
       assert(gone !== undefined, entries);
@@ -197,7 +191,7 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
     const file = join(engine.folder, 'backup.swarm.tar');
     await writeFile(file, saved.bytes, { mode: 0o600 });
     await replaceMachine();
-    const commands = await commandsAfter('**From a backup with the part `raft`**');
+    const commands = printedBlock('docs/swarm-recovery.md', 'If no manager is left #2');
     await assertOriginalSwarm(await follow(commands, file));
 
     // Follows the instructions in the error message.
@@ -214,7 +208,7 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
     );
     // The state that is backed up below comes out of the encrypted file.
     await follow(
-      `rm -r ${swarmFolder}/*\n${await commandsAfter('To decrypt an encrypted backup')}`,
+      `rm -r ${swarmFolder}/*\n${printedBlock('docs/swarm-recovery.md', 'If no manager is left #3')}`,
       file,
     );
     const adapter = station.adapter({ host: engine.host, swarmFolder });
@@ -229,7 +223,8 @@ describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-r
 
     const cli = new CliWorkspace(join(engine.folder, 'operator'));
     await cli.configure({ prod: { system: 'swarm', host: engine.host, swarmFolder } });
-    const section = await sectionOf('swarm.md', 'Back up the Raft state');
-    assert.match(await runPrinted(cli, callsIn(section)), /Backed up "prod"/);
+    // The engine is already stopped.
+    const backUp = printedBlock('docs/swarm.md', 'Back up the Raft state', { systemctl: 'true' });
+    assert.match(await runPrinted(cli, [backUp]), /Backed up "prod"/);
   });
 });

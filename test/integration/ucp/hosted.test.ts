@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parse } from 'jsonc-parser';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import type { HostedBackup } from '../../../src/core/model/model';
 import { startSwarm } from '../../programs/docker/swarm';
@@ -15,9 +16,13 @@ import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { startUcpApi } from '../../mocks/ucp/apiServer';
 import type { UcpApiServer } from '../../mocks/ucp/apiServer';
 import { installUcp } from '../../mocks/ucp/image';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { context, expectError, leftoverIds } from '../swarm/support/adapterFixture';
 import { HostedFixture } from './hostedFixture';
 import { expectHosted } from '../../support/expectResult';
+import { linesOf, printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
+import { blocksOf } from '../cli/support/pageReader';
 
 const CHILD = join(__dirname, '../../support/crash/hostedChild.js');
 const OURS = 'the phrase of our own';
@@ -242,6 +247,28 @@ describe('UCP: a backup that is stored on another manager', function () {
       context(),
     );
     assert.deepEqual(await backups(), before);
+  });
+
+  it('is made, listed and downloaded with the commands of the manual', async () => {
+    const at = new CliWorkspace(join(site.folder, 'cli'), { UCP_PASSWORD: server.admin.password });
+    const [fields] = (
+      await blocksOf(
+        'docs/ucp.md',
+        { 'https://ucp.example.com': server.address, '/var/backups/ucp': folder },
+        "Back up through UCP's API",
+      )
+    )('jsonc');
+    const connection = { host: other.host, apiUser: server.admin.user, apiCaFile: server.caFile };
+    await at.configure({
+      prod: { system: 'ucp', ...(parse(`{${fields}}`) as object), ...connection },
+    });
+    const [backUp = '', list = '', download = ''] = linesOf(
+      printedBlock('docs/ucp.md', "Back up through UCP's API"),
+    );
+    await runPrinted(at, [backUp]);
+    const [id = ''] = (await runPrinted(at, [`${list} --quiet`])).split('\n');
+    await runPrinted(at, [download], { ID: id });
+    assert.match(await runPrinted(at, ['cluster-backup verify prod']), /^OK /m);
   });
 });
 

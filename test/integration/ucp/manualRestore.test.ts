@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
-import { repositoryRoot } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
-import { isUcpInstalled } from '../../mocks/ucp/image';
+import { importUcp, isUcpInstalled } from '../../mocks/ucp/image';
 import { volumeChecksums } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
 import { UcpFixture } from './fixture';
 import { expectStored } from '../../support/expectResult';
-import { followDisasterRecovery } from '../cli/support/docsCommands';
+import { printedBlock } from '../../support/printedCommands';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { followDisasterRecovery, runPrinted } from '../cli/support/docsCommands';
 
 const VERSION = '3.2.6';
 const PASSPHRASE = 'correct horse battery';
@@ -33,13 +34,8 @@ describe('A manual restore of UCP with the commands of docs/ucp.md @repeatable',
   });
 
   it('uninstalls the product and restores everything, also with docs/disaster-recovery.md', async () => {
-    const page = await readFile(join(repositoryRoot, 'docs', 'ucp.md'), 'utf8');
-    const section =
-      page.split(/^## /m).find((text) => text.startsWith('Restoring without Cluster Backup\n')) ??
-      '';
-    const blocks = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
-    assert.equal(blocks.length, 2);
-    const [restore = '', uninstall = ''] = blocks;
+    const restore = printedBlock('docs/ucp.md', 'Restoring without Cluster Backup');
+    const uninstall = printedBlock('docs/ucp.md', 'Restoring without Cluster Backup #2');
     const encryption = { kind: 'passphrase', passphrase: PASSPHRASE } as const;
     const origin = { kind: 'manual' } as const;
     const cluster = site.cluster({}, encryption);
@@ -79,5 +75,22 @@ describe('A manual restore of UCP with the commands of docs/ucp.md @repeatable',
       await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
     }
     assert.ok(!(await readdir(folder)).includes('backup.tar'));
+  });
+
+  it('restores on a new machine', async () => {
+    const next = await startEngine({ hostname: 'new1' });
+    try {
+      await importUcp(next, VERSION);
+      const at = new CliWorkspace(join(next.folder, 'cli'), { NETWORK_PID: String(next.node.pid) });
+      await at.configure({
+        prod: { system: 'ucp', host: engine.host },
+        new: { system: 'ucp', host: next.host },
+      });
+      const restore = printedBlock('docs/ucp.md', 'Restore', { '10.0.0.7': next.address });
+      await runPrinted(at, ['cluster-backup backup prod --yes', restore]);
+      assert.equal(await isUcpInstalled(next), true);
+    } finally {
+      await next.stop();
+    }
   });
 });

@@ -6,8 +6,9 @@ import {
   type UpsunEnvironment,
   type UpsunPlatform,
 } from '../../programs/upsun/platform';
+import { linesOf, printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { ALL_FILES, PASSPHRASE, exportWorkspace, type ExportWorkspace } from './exportWorkspace';
 
 const SQL = ['postgresql', 'mariadb', 'mysql'] as const;
@@ -118,11 +119,15 @@ describe('An Upsun export with all four databases', () => {
       CLUSTER_BACKUP_CONFIG: '',
     });
     await mkdir(bare.folder);
-    const output = await runPrinted(bare, callsIn(await sectionOf('only-the-bucket.md', 'Upsun')), {
-      ' prod': ' shop',
-      's3://BUCKET/PREFIX': shop.cli.backupFolder,
-      NEW_PROJECT_ID: `${next.project} --set apiAddress=${apiAddress} --set authAddress=${authAddress}`,
-    });
+    const output = await runPrinted(
+      bare,
+      linesOf(printedBlock('docs/only-the-bucket.md', 'Upsun')),
+      {
+        ' prod': ' shop',
+        's3://BUCKET/PREFIX': shop.cli.backupFolder,
+        NEW_PROJECT_ID: `${next.project} --set apiAddress=${apiAddress} --set authAddress=${authAddress}`,
+      },
+    );
     assert.match(output, /main runs commit ffff/);
     assert.deepEqual(await dataOf(next, 'store'), exported);
     assert.equal(await next.shell('echo "$STRIPE"'), 'sk-1\n"2"');

@@ -3,6 +3,8 @@ import { loadDatabaseImages, type DatabaseImage } from '../../programs/databases
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { startUpsunPlatform, type UpsunPlatform } from '../../programs/upsun/platform';
 import type { UpsunDatabase } from '../../programs/upsun/services';
+import { printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { exportWorkspace, type ExportWorkspace } from './exportWorkspace';
 
 /** Each stand-in, and the official image of the service's version. */
@@ -108,7 +110,10 @@ export function testSqlTables(
     await at.platform.addEnvironment('staging');
     await at.sql(`${CUSTOMERS} UPDATE customers SET name = 'Test'`, 'staging');
     await at.sql("UPDATE customers SET name = 'Real'");
-    const output = await at.restore('--into staging --conflict replace');
+    const command = printedBlock('docs/upsun-export.md', 'Restore a table', {
+      'dump/db/': `dump/${database}/`,
+    });
+    const output = await runPrinted(at.shop.cli, [`${command.trim()} --conflict replace`]);
     assert.equal(await names('staging'), 'Ada Grace');
     await at.goBack(output);
     assert.equal(await names('staging'), 'Test Test');

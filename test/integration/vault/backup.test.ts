@@ -6,7 +6,7 @@ import { run } from '../../programs/processes';
 import { sharedVault, startVault } from '../../programs/vault/server';
 import type { RunningVault } from '../../programs/vault/server';
 import { expectError } from '../../support/expectError';
-import { sectionOf } from '../cli/support/docsCommands';
+import { printedSection } from '../../support/printedCommands';
 import { useVaultSites } from './support/sites';
 import type { VaultSite } from './support/vaultSite';
 
@@ -37,9 +37,9 @@ describe('Vault: backups', function () {
 
   before(async () => {
     vault = await sharedVault();
-    const blocks = (await sectionOf('vault.md', 'Allow backups')).match(/(?<=```sh\n)[^`]+/g) ?? [];
+    const policies = printedSection('docs/vault.md', 'Allow backups');
     const PATH = [dirname(vault.program), process.env['PATH']].join(delimiter);
-    await run('bash', ['-ec', blocks.join('\n')], { env: { ...vault.env(), PATH } });
+    await run('bash', ['-ec', policies], { env: { ...vault.env(), PATH } });
   });
 
   it('need only the smallest policy of the documentation', async () => {

@@ -9,7 +9,8 @@ import { startVault } from '../../programs/vault/server';
 import type { RunningVault } from '../../programs/vault/server';
 import { ENCRYPTED, PASSPHRASE } from '../../support/clusterSite';
 import { expectError } from '../../support/expectError';
-import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { linesOf, printedBlock } from '../../support/printedCommands';
+import { runPrinted } from '../cli/support/docsCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { useVaultSites } from './support/sites';
 
@@ -57,7 +58,7 @@ describe('Vault: standbys and printed commands', function () {
       VAULT_TOKEN: token,
       UNSEAL_KEYS: three.keys.join(' '),
     });
-    const printed = callsIn(await sectionOf('only-the-bucket.md', 'HashiCorp Vault'));
+    const printed = linesOf(printedBlock('docs/only-the-bucket.md', 'HashiCorp Vault'));
     await runPrinted(bare, printed, {
       's3://BUCKET/PREFIX': dirname(dirname(other.path)),
       'https://10.0.0.1:8200': address,

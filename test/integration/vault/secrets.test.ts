@@ -4,6 +4,8 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { startVault } from '../../programs/vault/server';
 import type { RunningVault } from '../../programs/vault/server';
+import { linesOf, printedBlock } from '../../support/printedCommands';
+import { type Answer, onTerminal } from '../cli/support/onTerminal';
 import { VaultSite } from './support/vaultSite';
 
 describe('restoring single secrets of Vault', function () {
@@ -93,5 +95,28 @@ describe('restoring single secrets of Vault', function () {
     assert.match(await read('kv/data/shop/db'), /hidden-old.*"owner":"shop"/);
     assert.match(await read('kv/data/kept'), /hidden-new/);
     assert.match(await read('kv/data/replaced'), /hidden-old.*"custom_metadata":null.*"version":3/);
+  });
+
+  it('brings back the newest version, and an earlier one, as the manual says', async () => {
+    await vault.api('DELETE', '/v1/kv/metadata/shop/db');
+    for (const password of ['first', 'second', 'third', 'fourth'])
+      await post('kv/data/shop/db', { data: { password } });
+    await site.backUp();
+    await vault.api('DELETE', '/v1/kv/metadata/shop/db');
+    const found: string[] = [];
+    for (const command of linesOf(printedBlock('docs/vault.md', 'Get one secret back'))) {
+      const answers: Answer[] = [
+        [/[Uu]nseal key.*: /, vault.keys.join()],
+        [/to confirm: /, 'prod'],
+      ];
+      const { code, text } = await onTerminal(
+        site.cli,
+        `PATH=$PATH:${dirname(vault.program)}; ${command}`,
+        answers,
+      );
+      assert.equal(code, 0, text);
+      found.push(await read('kv/data/shop/db'));
+    }
+    assert.match(found.join(), /"fourth".*"third"/s);
   });
 });

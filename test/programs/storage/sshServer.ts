@@ -15,6 +15,8 @@ export interface RunningSshServer {
   readonly user: string;
   /** The private key file for logging in, also by SFTP. */
   readonly key: string;
+  /** An `ssh` that logs in with that key. */
+  readonly client: string;
   /** An environment whose `ssh` takes its configuration, keys and known hosts from here. */
   readonly env: NodeJS.ProcessEnv;
   /** The client's known_hosts file. A test may change it. */
@@ -109,6 +111,7 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
     port,
     user,
     key: at('user'),
+    client: at('bin/ssh'),
     env: { ...env, PATH: `${at('bin')}${delimiter}${env['PATH'] ?? ''}` },
     knownHosts: knownHostsFile,
     logins: () => server.output().split('Accepted publickey').length - 1,

@@ -18,8 +18,9 @@ import { keysEnvironment, s3ClientOf } from '../../../programs/storage/s3Server'
 import { setUpLockedBucket } from '../../../support/lockedBucket';
 import type { LockedBucket } from '../../../support/lockedBucket';
 import { followSheet, keyAnswers } from '../../../support/machines/followSheet';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { CliWorkspace } from '../support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../support/docsCommands';
+import { runPrinted } from '../support/docsCommands';
 
 const PASSPHRASE = 'a passphrase that was kept elsewhere';
 const portOf = (address: string) => Number(new URL(address).port);
@@ -104,7 +105,7 @@ describe('The day on which an intruder destroys all that the agent can reach', f
 
     const printed = await runPrinted(
       clean,
-      callsIn(await sectionOf('ransomware.md', 'After an attack')),
+      linesOf(printedBlock('docs/ransomware.md', 'After an attack')),
       { 'BUCKET/PREFIX': `${locked.bucket}/clusters` },
     );
     assert.equal(printed.match(/Someone has overwritten 2 copies/g)?.length, 2, printed);

@@ -23,10 +23,11 @@ import { keysEnvironment, s3ClientOf } from '../../../programs/storage/s3Server'
 import type { S3Keys } from '../../../programs/storage/s3Server';
 import { letAgentSetLocks, setUpLockedBucket } from '../../../support/lockedBucket';
 import type { LockedBucket } from '../../../support/lockedBucket';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { keysContent } from '../../../support/snapshots/inBackupFolder';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
 import { CliWorkspace } from '../support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../support/docsCommands';
+import { runPrinted, sectionOf } from '../support/docsCommands';
 
 const PAGE = 'ransomware.md';
 const example = z.object({ copies: z.tuple([z.object({ lock: z.unknown() })]) });
@@ -139,7 +140,7 @@ describe('The page "Protect backups from ransomware"', function () {
     for (const { Key } of versions) await intruder.send(new DeleteObjectCommand({ Bucket, Key }));
     intruder.destroy();
     const clean = await machine('clean', locked.keys.recovery, 'prod');
-    const steps = callsIn(await sectionOf(PAGE, 'After an attack'));
+    const steps = linesOf(printedBlock('docs/ransomware.md', 'After an attack'));
     await runPrinted(clean.at, steps, { 's3://BUCKET/PREFIX': `'${locked.address}'` });
     const refilled = (await clean.backupFolder.list('prod')).map(({ manifest }) => manifest.id);
     assert.deepEqual(refilled, [id]);

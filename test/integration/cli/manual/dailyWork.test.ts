@@ -8,9 +8,10 @@ import { MAIL_PASSWORD, type MailServer, startMailServer } from '../../../progra
 import { freePort } from '../../../programs/ports';
 import { followExample, showsExample } from '../../../support/examples';
 import { addConsulHistory } from '../../../support/history/consulHistory';
-import { callsIn, safetyBackupIn, sectionOf } from '../support/docsCommands';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
+import { safetyBackupIn } from '../support/docsCommands';
 import type { Answer } from '../support/onTerminal';
-import { PageReader, blocksOf } from '../support/pageReader';
+import { blocksOf, PageReader } from '../support/pageReader';
 
 const CONFIG = '.config/cluster-backup/cluster-backup.jsonc';
 const CONFIRM: Answer = [/to confirm: /, 'prod'];
@@ -100,9 +101,9 @@ describe('The pages on daily work, with a Consul', () => {
 
   it('undo a restore of the whole cluster', async () => {
     await put('app/late', 'newer');
-    await confirm(callsIn(await sectionOf('restore.md', 'Restore everything')).join('\n'));
+    await confirm(printedBlock('docs/restore.md', 'Restore everything'));
     assert.equal(await valueOf('app/late'), '');
-    const [list = '', goBack = ''] = callsIn(await sectionOf('restore.md', 'Undo a restore'));
+    const [list = '', goBack = ''] = linesOf(printedBlock('docs/restore.md', 'Undo a restore'));
     await confirm(goBack.replace('SAFETY', safetyBackupIn(await type(list))));
     assert.equal(await valueOf('app/late'), 'newer');
   });

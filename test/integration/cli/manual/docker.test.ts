@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { followExample } from '../../../support/examples';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { ComposeMachine } from '../../compose/support/composeMachine';
 import { inVolume } from '../../swarm/support/adapterFixture';
 import { CliWorkspace } from '../support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../support/docsCommands';
+import { runPrinted, sectionOf } from '../support/docsCommands';
 import { type Answer, onTerminal } from '../support/onTerminal';
+import { outputSchemas } from '../support/outputSchemas';
 import { blocksOf } from '../support/pageReader';
 
 const PROJECT = `services:
@@ -67,9 +69,23 @@ describe('The page about Compose, with its commands as printed', () => {
 
   it('restores a volume and a folder', async () => {
     await inWeb('echo changed | tee /data/file /uploads/file');
-    const section = await sectionOf('compose.md', 'Restore a volume or a folder');
-    await runPrinted(cli, callsIn(section), { '/srv': machine.srv });
+    await runPrinted(cli, [
+      printedBlock('docs/compose.md', 'Restore a volume or a folder', { '/srv': machine.srv }),
+    ]);
     assert.equal(await inWeb('cat /data/file /uploads/file'), 'saved\nsaved\n');
+  });
+
+  it('restores a project as the general page says', async () => {
+    await inWeb('echo changed >/data/file');
+    const [, project = ''] = linesOf(printedBlock('docs/restore.md', 'Restore one object'));
+    await type(project);
+    assert.equal(await inWeb('cat /data/file'), 'saved\n');
+  });
+
+  it('makes a consistent backup', async () => {
+    await type(printedBlock('docs/compose.md', 'Pause containers for a consistent backup'));
+    const [newest] = outputSchemas.list.parse(await cli.json(['list', 'shop'])).backups;
+    assert.equal(newest?.manifest.mode, 'consistent');
   });
 
   it('leaves out a volume', async () => {
@@ -84,6 +100,20 @@ describe('The page about Compose, with its commands as printed', () => {
     const { out } = await cli.run(['find', 'shop', 'volume/']);
     assert.match(out, /shop_data\/file/);
     assert.doesNotMatch(out, /shop_cache\/file/);
+  });
+
+  it('chooses mounted folders', async () => {
+    await machine.write({ 'mnt/photos/a.jpg': '', 'mnt/photos/a.log': '', 'mnt/films/a.mp4': '' });
+    await machine.up(
+      'shop',
+      PROJECT.replace("'cache:/cache'", "'../mnt/photos:/photos', '../mnt/films:/films'"),
+    );
+    await type(
+      printedBlock('docs/compose.md', 'Choose mounted folders', { '/mnt': machine.path('mnt') }),
+    );
+    await cli.json(['backup', 'shop']);
+    const { out } = await cli.run(['find', 'shop', 'folder/']);
+    assert.deepEqual(out.match(/a\.\w+/g), ['a.jpg']);
   });
 });
 
@@ -193,9 +223,8 @@ describe('The pages about a swarm, with their commands as printed @repeatable', 
     assert.equal(await inVolume(manager, 'uploads', 'cat file'), 'newer\n');
 
     const docker = { 'docker node': `${manager.cli} -H ${manager.host} node` };
-    const blocks = await blocksOf('docs/swarm-recovery.md', docker, 'Replace a lost worker');
-    // The block before it needs two folders with one path, which swarm/restore/lostWorker has.
-    assert.match(await type(`set -e\n${blocks('sh').at(-1)}`), /Backed up/);
+    const cleanUp = printedBlock('docs/swarm-recovery.md', 'Replace a lost worker #2', docker);
+    assert.match(await type(`set -e\n${cleanUp}`), /Backed up/);
   });
 
   it('does the same for a replacement with the old host name', async () => {

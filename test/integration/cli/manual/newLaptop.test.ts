@@ -6,12 +6,9 @@ import { temporaryFolder } from '../../../programs/folders';
 import { startLaptop } from '../../../programs/server/laptop';
 import { startServer } from '../../../programs/server/server';
 import { followExample } from '../../../support/examples';
-import { PageReader, blocksOf } from '../support/pageReader';
+import { printedBlock } from '../../../support/printedCommands';
+import { PageReader } from '../support/pageReader';
 import { acceptWith, copiesAt } from '../support/setupAnswers';
-
-async function commandsBelow(title: string, values: Record<string, string> = {}): Promise<string> {
-  return (await blocksOf('docs/new-laptop.md', values, title))('sh').join('');
-}
 
 describe('The page "Move to a new laptop"', function () {
   this.timeout(300_000);
@@ -34,12 +31,15 @@ describe('The page "Move to a new laptop"', function () {
     const crontab = () => readFile(join(oldLaptop.folder, 'crontab'), 'utf8');
     assert.match(await crontab(), /^[^#\n]+ agent /m);
 
-    await oldLaptop.type(await commandsBelow('Pack up the old laptop'));
+    await oldLaptop.type(printedBlock('docs/new-laptop.md', 'Pack up the old laptop'));
     assert.doesNotMatch(await crontab(), /^[^#\n]+ agent /m);
     await rename(join(oldLaptop.home, 'move.tar'), join(newLaptop.home, 'move.tar'));
     await rm(oldLaptop.folder, { recursive: true });
 
-    assert.match(await newLaptop.type(await commandsBelow('Set up the new laptop')), /^OK /m);
+    assert.match(
+      await newLaptop.type(printedBlock('docs/new-laptop.md', 'Set up the new laptop')),
+      /^OK /m,
+    );
     await followExample('docs/new-laptop.md', 'cluster-backup status prod', (command) =>
       newLaptop.type(command),
     );
@@ -65,7 +65,9 @@ describe('The page "Move to a new laptop"', function () {
 
       const newLaptop = await readerAt('new', { ssh: join(oldLaptop.home, '../bin/ssh') });
       await newLaptop.type(
-        await commandsBelow('Add your servers again', { 'ssh://USER@HOST': address }),
+        printedBlock('docs/new-laptop.md', 'Add your servers again', {
+          'ssh://USER@HOST': address,
+        }),
       );
       assert.match(await newLaptop.type('cluster-backup verify prod'), /^OK /m);
     } finally {

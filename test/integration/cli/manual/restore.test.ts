@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { followExample } from '../../../support/examples';
+import { printedBlock } from '../../../support/printedCommands';
 import { ComposeMachine } from '../../compose/support/composeMachine';
-import { callsIn, sectionOf } from '../support/docsCommands';
 import type { Answer } from '../support/onTerminal';
 import { PageReader } from '../support/pageReader';
 
@@ -92,8 +92,7 @@ describe('The pages on restoring and on the status, with a Compose project', fun
     await backUpEmptiedVolume();
     const status = await followExample('docs/status.md', 'cluster-backup status shop', typeAtRisk);
     const id = /restore\s+(\w{26})/.exec(status)?.[1] ?? assert.fail(status);
-    const commands = callsIn(await sectionOf('status.md', 'Get lost data back'));
-    await confirm(commands.join('\n').replace('BACKUP', id));
+    await confirm(printedBlock('docs/status.md', 'Get lost data back', { BACKUP: id }));
     assert.equal(await inUploads('cat prices.csv'), PRICES);
     assert.match(await type('cluster-backup status shop'), /\bRestorable/);
   });

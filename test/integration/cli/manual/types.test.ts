@@ -9,6 +9,7 @@ import { startNomad } from '../../../programs/nomad/server';
 import { startUpsunPlatform } from '../../../programs/upsun/platform';
 import { startVault } from '../../../programs/vault/server';
 import { followExample } from '../../../support/examples';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { sharedSwarm } from '../../swarm/support/sharedSwarm';
 import { wipeEngine } from '../../swarm/support/swarmFixture';
 import { UcpFixture } from '../../ucp/fixture';
@@ -83,6 +84,8 @@ describe('The examples on the page of a cluster type @repeatable', function () {
     await followExample('docs/dcos.md', 'cluster-backup backup prod --label nightly --yes', run);
     await followExample('docs/dcos.md', 'cluster-backup list prod --platform', run);
     await followExample('docs/dcos.md', 'cluster-backup restore prod --dry-run', run);
+    await run(printedBlock('docs/dcos.md', 'Save a Marathon export'));
+    assert.match(await run('cluster-backup verify prod'), /^OK .*app/m);
   });
 
   it('work for the backups on Upsun', async () => {
@@ -105,6 +108,13 @@ describe('The examples on the page of a cluster type @repeatable', function () {
       'cluster-backup manage retention set shop --kind production --schedule 1d=7 --manual-count 4 --dry-run',
       run,
     );
+
+    const [list = '', remove = ''] = linesOf(
+      printedBlock('docs/upsun.md', 'List and delete backups'),
+    );
+    const [id = assert.fail()] = (await run(`${list} --quiet`)).split('\n');
+    await run(`${remove.replace('ID', id)} --yes`);
+    assert.ok(!(await run(list)).includes(id));
   });
 
   it('work for an Upsun export', async () => {
@@ -164,5 +174,16 @@ describe('The examples on the page of a cluster type @repeatable', function () {
     await followExample('docs/nomad.md', 'cluster-backup backup prod', run);
     await nomad.api('PUT', '/v1/var/shop/new', { Items: { mode: 'later' } });
     await followExample('docs/nomad.md', 'cluster-backup restore prod --dry-run', run);
+
+    const Tasks = [{ Name: 'web', Driver: 'raw_exec', Config: { command: 'true' } }];
+    await nomad.api('PUT', '/v1/jobs', {
+      Job: { ID: 'web', TaskGroups: [{ Name: 'web', Count: 0, Tasks }] },
+    });
+    await nomad.api('PUT', '/v1/var/shop/db', { Items: { mode: 'saved' } });
+    await run('cluster-backup backup prod');
+    const paths = ['/v1/job/web', '/v1/var/shop/db'];
+    for (const path of paths) await nomad.api('DELETE', `${path}?purge=true`);
+    await run(`${printedBlock('docs/nomad.md', 'Restore one job or variable').trim()} --yes`);
+    for (const path of paths) assert.equal((await nomad.request('GET', path)).status, 200, path);
   });
 });

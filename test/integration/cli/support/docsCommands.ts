@@ -4,6 +4,7 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../../programs/folders';
+import { printedBlock, printedSection, withValues } from '../../../support/printedCommands';
 import { outputSchemas } from './outputSchemas';
 import { CliWorkspace } from './cliWorkspace';
 
@@ -25,11 +26,6 @@ export async function sectionOf(page: string, title: string): Promise<string> {
   return section;
 }
 
-/** Each call of the command line in a text, and each line that writes its configuration. */
-export function callsIn(text: string): string[] {
-  return text.match(/(?<=^ *|`)(?:cluster-backup|echo) [^`\n]+/gm) ?? [];
-}
-
 /** Runs commands in a shell, with the page's example values replaced, and returns their output. */
 export async function runPrinted(
   at: CliWorkspace,
@@ -37,10 +33,7 @@ export async function runPrinted(
   values: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   assert.ok(commands.length > 0);
-  const script = Object.entries(values).reduce((text, [example, value]) => {
-    assert.ok(text.includes(example), example);
-    return text.replaceAll(example, value);
-  }, commands.join('\n'));
+  const script = withValues(commands.join('\n'), values);
   const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', `${PROGRAM}\n${script}`], {
     cwd: at.folder,
     env: at.environment({ NODE: process.execPath, SCRIPT: at.script }),
@@ -71,7 +64,6 @@ interface Disaster {
 /** Loses the backup folder, then the machine, and follows the manual each time. */
 export async function followDisasterRecovery(disaster: Disaster): Promise<void> {
   const { folder, cluster, copies, lose, assertRestored } = disaster;
-  const below = async (page: string, title: string) => callsIn(await sectionOf(page, title));
   const env = { ...disaster.env, PASSPHRASE: 'a passphrase for tests' };
   const old = new CliWorkspace(join(folder, 'old'), env);
   const prod = { ...cluster, copies: [copies], encryption: { passphrase: { env: 'PASSPHRASE' } } };
@@ -81,9 +73,9 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
 
   await rm(old.backupFolder, { recursive: true });
   await lose();
-  const printed = await runPrinted(old, await below('disaster-recovery.md', 'Lost backup folder'), {
-    '7f3k2a': id.slice(-6),
-  });
+  const printed = await runPrinted(old, [
+    printedSection('docs/disaster-recovery.md', 'Lost backup folder', { '7f3k2a': id.slice(-6) }),
+  ]);
   assert.match(printed, /Using the copies at/);
   assert.match(printed, /prod: 1 backup downloaded[^]*staging: 1 backup downloaded/);
   await assertRestored();
@@ -94,22 +86,31 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   await mkdir(bare.folder);
   const early = await bare.run(['restore', 'prod', '--to', 'prod', '--dry-run']);
   assert.match(early.err, /init\s+--from/);
-  const [title, example, address] = exampleFor(cluster);
-  await runPrinted(bare, await below('only-the-bucket.md', title), {
-    's3://BUCKET/PREFIX': copies,
-    [example]: address,
-  });
+  await runPrinted(bare, [recoveryOf(cluster)], { 's3://BUCKET/PREFIX': copies });
   await assertRestored();
 }
 
-function exampleFor(cluster: Disaster['cluster']): [title: string, example: string, own: string] {
-  if (cluster.system === 'consul') return ['Consul', 'http://10.0.0.1:8500', cluster.address];
-  if (cluster.system === 'nomad') return ['Nomad', 'http://10.0.0.1:4646', cluster.address];
-  if (cluster.system === 'kubernetes')
-    return ['Kubernetes', 'new-cluster.yaml', cluster.kubeconfig];
-  return [
-    cluster.system === 'ucp' ? 'UCP and MKE' : 'Docker Swarm',
-    'ssh://root@10.0.0.1',
-    cluster.host,
-  ];
+function recoveryOf(cluster: Disaster['cluster']): string {
+  switch (cluster.system) {
+    case 'consul':
+      return printedBlock('docs/only-the-bucket.md', 'Consul', {
+        'http://10.0.0.1:8500': cluster.address,
+      });
+    case 'nomad':
+      return printedBlock('docs/only-the-bucket.md', 'Nomad', {
+        'http://10.0.0.1:4646': cluster.address,
+      });
+    case 'kubernetes':
+      return printedBlock('docs/only-the-bucket.md', 'Kubernetes', {
+        'new-cluster.yaml': cluster.kubeconfig,
+      });
+    case 'swarm':
+      return printedBlock('docs/only-the-bucket.md', 'Docker Swarm', {
+        'ssh://root@10.0.0.1': cluster.host,
+      });
+    case 'ucp':
+      return printedBlock('docs/only-the-bucket.md', 'UCP and MKE', {
+        'ssh://root@10.0.0.1': cluster.host,
+      });
+  }
 }

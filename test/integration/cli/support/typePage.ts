@@ -18,7 +18,7 @@ export async function addPrintedCluster(
 /** Returns a function that runs a printed command without quotes, and checks its exit code. */
 export function runnerIn(at: CliWorkspace, expected = 0) {
   return async (command: string): Promise<string> => {
-    const { code, out, err } = await at.run(command.split(' ').slice(1));
+    const { code, out, err } = await at.run(command.trim().split(' ').slice(1));
     assert.equal(code, expected, `${command}: ${err}${out}`);
     return err + out;
   };

@@ -14,6 +14,7 @@ import { ADMIN_KEYS } from '../../../programs/storage/s3Server';
 import { waitFor } from '../../../programs/wait';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { handlesOf, newWork, withConnection } from '../../../support/machines/connectedServer';
+import { printedSection, withValues } from '../../../support/printedCommands';
 import { sectionOf } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
@@ -66,13 +67,17 @@ const ASSIGNING_USERS = [
   ...object,
 }));
 
-/** Returns the code of a section, with the placeholders and `values` replaced. */
+/** Returns the file that a section shows, with the placeholders and `values` replaced. */
 async function printed(title: string, language: string, values: Values = {}): Promise<string> {
   const section = await sectionOf('kubernetes-in-cluster.md', title);
   const blocks = section.split('```').filter((block) => block.startsWith(`${language}\n`));
   const code = blocks.map((block) => block.slice(language.length + 1)).join('');
-  for (const text of ['\n', ...Object.keys(values)]) assert.ok(code.includes(text), title + text);
-  return Object.entries({ ...PLACEHOLDERS, ...values }).reduce(
+  assert.notEqual(code, '', title);
+  return withPlaceholders(withValues(code, values));
+}
+
+function withPlaceholders(code: string): string {
+  return Object.entries(PLACEHOLDERS).reduce(
     (text, [example, value]) => text.replaceAll(example, value),
     code,
   );
@@ -128,15 +133,15 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
     await cluster.kubectl(['annotate', 'storageclass/usual', isDefault]);
   }
 
-  async function follow(title: string, values?: Values): Promise<string> {
+  async function follow(commands: string): Promise<string> {
     const { cli, host } = builder.engine;
     const PATH = [dirname(await ensureKubectl()), dirname(cli), process.env['PATH']].join(':');
     const env = { PATH, HOME: folder, KUBECONFIG: cluster.kubeconfig, DOCKER_HOST: host };
-    const script = await printed(title, 'sh', values);
+    const script = withPlaceholders(commands);
     const file = join(folder, 'output');
     const output = () => run('cat', [file]);
     await run('bash', ['-ec', `exec >output 2>&1\n${script}`], { cwd: folder, env }).catch(
-      async () => assert.fail(`${title}: ${await output()}`),
+      async () => assert.fail(script + (await output())),
     );
     return output();
   }
@@ -144,10 +149,13 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   async function startAgent(inConfiguration?: Values, inCommands?: Values): Promise<void> {
     await writeFile(join(folder, 'passphrase'), `${PASSPHRASE}\n`);
     await writeFile(join(folder, 'credentials'), await printed('Create the Secret', 'ini'));
-    await follow('Create the Secret');
+    await follow(printedSection('docs/kubernetes-in-cluster.md', 'Create the Secret'));
     const configuration = await printed('Start the agent', 'jsonc', inConfiguration);
     await writeFile(join(folder, 'cluster-backup.jsonc'), configuration);
-    assert.doesNotMatch(await follow('Start the agent', inCommands), /Warning/);
+    assert.doesNotMatch(
+      await follow(printedSection('docs/kubernetes-in-cluster.md', 'Start the agent', inCommands)),
+      /Warning/,
+    );
   }
 
   const inside = (...args: string[]) => cluster.kubectl(['exec', ...AGENT, '--', ...args]);
@@ -214,10 +222,12 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
     );
     await untilReady(cluster, 'shop', 'deploy/web');
 
-    await follow('Build the image');
+    await follow(printedSection('docs/kubernetes-in-cluster.md', 'Build the image'));
     await startAgent();
     await untilLogged(/prod: copied|failed|incomplete/i);
-    const shown = await follow('Check the first backup');
+    const shown = await follow(
+      printedSection('docs/kubernetes-in-cluster.md', 'Check the first backup'),
+    );
     assert.doesNotMatch(shown, /failed|incomplete|at risk/i);
     assert.match(shown, /Restorable/);
     assert.doesNotMatch(await inside('cluster-backup', 'ls', 'prod', 'volume/'), /cluster-backup/);
@@ -240,9 +250,11 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   });
 
   it('restores the cluster from inside, without the previous agent', async () => {
-    const shown = await follow('Restore into an empty cluster', {
-      'restore prod': 'restore prod --yes',
-    });
+    const shown = await follow(
+      printedSection('docs/kubernetes-in-cluster.md', 'Restore into an empty cluster', {
+        'restore prod': 'restore prod --yes',
+      }),
+    );
     await untilReady(cluster, 'shop', 'deploy/web');
     assert.equal(await filesIn(disk), saved);
     assert.match(shown, /The running agent stays as it is/);
@@ -253,9 +265,11 @@ describe('The page about the agent inside Kubernetes @repeatable', function () {
   });
 
   it('continues the nightly backups, and keeps the copies of the lost cluster', async () => {
-    await follow('Confirm the new cluster');
+    await follow(printedSection('docs/kubernetes-in-cluster.md', 'Confirm the new cluster'));
     await untilLogged(/prod: made (\S+)[^]*prod: copied \1/);
-    const shown = await follow('Check the first backup');
+    const shown = await follow(
+      printedSection('docs/kubernetes-in-cluster.md', 'Check the first backup'),
+    );
     assert.match(shown, /Restorable/);
     const copies = await inside('cluster-backup', 'list', '--copies', BUCKET, '--json');
     const { backups } = outputSchemas.list

@@ -10,8 +10,9 @@ import { allowAllBut, startMinio, type RunningMinio } from '../../../programs/st
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { keysEnvironment } from '../../../programs/storage/s3Server';
 import { objectOf } from '../../../support/kubernetes/archives';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
-import { callsIn, runPrinted, sectionOf } from '../../cli/support/docsCommands';
+import { runPrinted } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { startApiRelay } from '../support/apiRelay';
 import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
@@ -109,7 +110,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
   it('come back from a bucket that may only be read, as the manual says', async () => {
     const at = machine('new', { ...readOnly, CLUSTER_BACKUP_CONFIG: '' });
     await mkdir(at.folder);
-    await runPrinted(at, callsIn(await sectionOf('only-the-bucket.md', 'Kubernetes')), {
+    await runPrinted(at, linesOf(printedBlock('docs/only-the-bucket.md', 'Kubernetes')), {
       's3://BUCKET/PREFIX': location,
       'new-cluster.yaml': cluster.kubeconfig,
     });

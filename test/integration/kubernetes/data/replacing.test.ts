@@ -9,7 +9,7 @@ import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { run } from '../../../programs/processes';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { printedIn } from '../../../support/printedCommands';
+import { printedBlock, printedIn } from '../../../support/printedCommands';
 import { inPhase, urlsIn } from '../restore/support/workloads';
 import {
   addDisk,
@@ -140,7 +140,12 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
 
   it('is named as unfinished by a backup, which has the real replicas', async () => {
     // No pod shows the volume's node, and this user may not read the volume.
-    await cluster.kubectl(['annotate', 'pvc', '-n', NAME, 'web', 'cluster-backup.node=node1']);
+    const annotate = printedBlock('docs/kubernetes-helper.md', 'Choose the node', {
+      'kubectl ': '',
+      'shop uploads': `${NAME} web`,
+      'worker-2': 'node1',
+    });
+    await cluster.kubectl(annotate.trim().split(' '));
     const meanwhile = await site.backUp();
     assert.deepEqual(meanwhile.manifest.halfRestored, [VOLUME]);
     const { content } = await planRestore(site, meanwhile, only(VOLUME));

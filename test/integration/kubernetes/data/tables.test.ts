@@ -3,6 +3,8 @@ import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
+import { runPrinted } from '../../cli/support/docsCommands';
 import { addDisk, importRestic, untilReady } from '../support/disks';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
 import { importDatabase, postgresIn, postgresVariables, sqlIn } from '../support/postgres';
@@ -56,7 +58,10 @@ describe('Tables and single databases on Kubernetes @repeatable', function () {
 
   it('brings a dropped table back, and keeps the newer rows of others', async () => {
     await production('DROP TABLE customers; INSERT INTO orders VALUES (1)');
-    await restore(backup, '--only', `${DATABASE}/customers`);
+    const [, , table = ''] = linesOf(
+      printedBlock('docs/kubernetes-volumes.md', 'Restore', { 'dump/shop': 'dump/kiosk' }),
+    );
+    await runPrinted(site.cli, [table]);
     assert.equal(await production(COUNTS), '100000|1');
   });
 

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
+import { runPrinted } from '../../cli/support/docsCommands';
 import { countedWork } from '../support/countedWork';
 import {
   addDisk,
@@ -170,6 +172,22 @@ describe('The data of a Kubernetes claim @repeatable', () => {
       overwrites: ['always'],
     });
     assert.ok(bytesToPods < RANDOM_BYTES / 10, `${bytesToPods} bytes`);
+  });
+
+  it('is kept by the manual’s command for its namespace, and gets a file back by the next one', async () => {
+    await inFolder(disk, 'echo changed > sub/ab');
+    const values = {
+      prod: backup.manifest.id,
+      'shop/uploads/2026/a.jpg': 'files/web/sub/ab',
+      shop: 'files',
+    };
+    const [namespace = '', file = ''] = linesOf(
+      printedBlock('docs/kubernetes-volumes.md', 'Restore', values),
+    );
+    await runPrinted(site.cli, [namespace]);
+    assert.equal(await inFolder(disk, 'cat sub/ab'), 'changed\n');
+    await runPrinted(site.cli, [file]);
+    assert.equal(await inFolder(disk, 'cat sub/ab'), 'other\n');
   });
 
   it('gets one folder back, and keeps the other changes', async () => {

@@ -5,12 +5,13 @@ import type { ChangeResult } from '../../../../src/core/model/model';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { ensureGpg } from '../../../programs/tools/gpg';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { SECRET_VALUE, shopObjects } from '../../../support/kubernetes/shopObjects';
-import { followDisasterRecovery } from '../../cli/support/docsCommands';
+import { linesOf, printedBlock } from '../../../support/printedCommands';
+import { followDisasterRecovery, runPrinted } from '../../cli/support/docsCommands';
 import { type Answer, onTerminal } from '../../cli/support/onTerminal';
-import { blocksOf } from '../../cli/support/pageReader';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
+import { ENCRYPTED, KubernetesSite, onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
 import type { SiteBackup } from '../support/kubernetesSite';
 import { deleteAndWait, waitForObject } from '../support/restoring';
 
@@ -114,10 +115,19 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
     assert.equal(await statusOf(`${MAPS}/other`), 404);
   });
 
-  it('restores one namespace with the command of the manual', async () => {
-    const command = 'cluster-backup restore prod --only namespace/chosen/';
-    const blocks = await blocksOf('docs/kubernetes-restore.md', { shop: 'chosen' });
-    assert.ok(blocks('(?:sh|console)').some((block) => block.includes(command)));
+  it('restores a namespace, an object and a release with the commands of the manual', async () => {
+    const [namespace = '', deployment = '', release = ''] = linesOf(
+      printedBlock('docs/kubernetes-restore.md', 'Restore a namespace or an object', {
+        'release/shop/web': 'release/shop/store',
+        shop: 'chosen',
+      }),
+    );
+    const [, , replacing = ''] = linesOf(
+      printedBlock('docs/restore.md', 'Restore one object', {
+        k8s: 'prod',
+        'namespace/shop': 'namespace/chosen',
+      }),
+    );
     const type = async (line: string, ...answers: Answer[]) => {
       const { code, text } = await onTerminal(site.cli, line, [
         ...answers,
@@ -127,8 +137,40 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
       return textAt(await waitForObject(cluster, `${MAPS}/settings`), 'data', 'colour');
     };
     await cluster.request('PATCH', `${MAPS}/settings`, { data: { colour: 'green' } });
-    assert.equal(await type(command, [/Replace what differs/, 'no']), 'green');
+    assert.equal(await type(namespace, [/Replace what differs/, 'no']), 'green');
     assert.equal(await statusOf(`${MAPS}/other`), 200);
-    assert.equal(await type(`${command} --conflict replace`), 'blue');
+    await deleteAndWait(cluster, WEB);
+    assert.equal(await type(deployment), 'green');
+    assert.equal(await statusOf(WEB), 200);
+    assert.equal(await type(release), 'blue');
+    await cluster.request('PATCH', `${MAPS}/settings`, { data: { colour: 'green' } });
+    assert.equal(await type(replacing), 'blue');
+  });
+
+  it('restores a copy with the command of the manual', async () => {
+    const values = { shop: 'chosen', '=copy': '=chosen-copy' };
+    await runPrinted(site.cli, [
+      printedBlock('docs/kubernetes-restore.md', 'Restore a copy', values),
+    ]);
+    assert.equal(await statusOf('/api/v1/namespaces/chosen-copy/configmaps/settings'), 200);
+  });
+
+  it('is unpacked with the command of the manual', async () => {
+    await ensureGpg();
+    const unpack = printedBlock(
+      'docs/reference/kubernetes-format.md',
+      'The format of a Kubernetes backup',
+      {
+        'FILE.k8s.tar.gz.gpg': backup.path,
+        'gpg --decrypt':
+          'gpg --homedir . --batch --no-autostart --pinentry-mode loopback --passphrase "$WORDS" --decrypt',
+      },
+    );
+    await runPrinted(site.cli, [`WORDS='${PASSPHRASE}'`, unpack]);
+    const saved = await readFile(
+      join(site.cli.folder, 'namespace/chosen/configmaps/settings.json'),
+      'utf8',
+    );
+    assert.match(saved, /"blue"/);
   });
 });

@@ -5,10 +5,12 @@ import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
+import { printedBlock } from '../../../support/printedCommands';
 import { createService, inVolume } from '../support/adapterFixture';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { onTerminal } from '../../cli/support/onTerminal';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { runPrinted } from '../../cli/support/docsCommands';
 
 describe('Docker Swarm: a restore after a worker is lost @repeatable', function () {
   this.timeout(300_000);
@@ -160,14 +162,13 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     assert.ok(replaced.text.includes(`folder/${lost.hostname}${own}`), replaced.text);
 
     // The lost node's folder can be restored beside that of its replacement.
-    const beside = [
-      '--only',
-      `folder/${lost.hostname}${own}`,
-      '--answer',
-      `folder:${own}=${own}-old`,
-    ];
-    const moved = await restore('--answer', answer, ...beside, '--yes');
-    assert.equal(moved.code, 0, moved.text);
+    const beside = printedBlock('docs/swarm-recovery.md', 'Replace a lost worker', {
+      BACKUP: id,
+      'node:w1=w3': answer,
+      'folder/w1': `folder/${lost.hostname}`,
+      '/srv/data': own,
+    });
+    await runPrinted(cli, [beside]);
     await runInNode(spare.node, 'test', '-f', join(`${own}-old`, lost.hostname));
 
     // Another node reads the share now, and it stays one place.
@@ -216,5 +217,11 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     assert.match(chosen.text, /Stops (?=.*site)(?=.*reader)/);
     assert.deepEqual(await shareFiles(), ['media/old', 'uploads/old']);
     assert.equal((await spare.docker('exec', 'reader', 'ls', '/v')).trim(), 'old');
+
+    await addToShare('newest');
+    await runPrinted(cli, [
+      printedBlock('docs/swarm.md', 'Back up a share', { prod: id, 'volume/w1/uploads': media }),
+    ]);
+    assert.deepEqual(await shareFiles(), ['media/old', 'uploads/newest', 'uploads/old']);
   });
 });

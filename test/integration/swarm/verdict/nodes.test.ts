@@ -8,10 +8,12 @@ import { importRelayImage } from '../../../programs/docker/nodeImage';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';
 import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
+import { printedBlock } from '../../../support/printedCommands';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
 import { onTerminal } from '../../cli/support/onTerminal';
 import { ONLY_ADD } from '../../cli/support/setupAnswers';
 import { startAgent } from '../../agent/support/runningAgent';
+import { runPrinted } from '../../cli/support/docsCommands';
 import { createService, inVolume } from '../support/adapterFixture';
 
 const encryption = { passphrase: { env: 'PASSPHRASE' } };
@@ -94,7 +96,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     await configure('earlier', { encryption });
     await run('backup prod');
     assert.match(await run('status prod', 4), /manage allow prod secretValues/);
-    await run('manage allow prod secretValues');
+    await runPrinted(at, [printedBlock('docs/swarm.md', 'Back up the values of secrets')]);
     assert.match(await run('backup prod --no-part secrets'), /value of 1 secret is not in/);
     assert.match(await run('status prod', 4), /includes them, so back up again/);
     await run('backup prod');
@@ -109,7 +111,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     assert.doesNotMatch(made, /Left out/);
     assert.match(await run('status own', 4), /manage allow own relay/);
     await run('manage allow own everything', 2);
-    await run('manage allow own relay');
+    await runPrinted(at, [printedBlock('docs/swarm.md', 'Reach all nodes', { prod: 'own' })]);
     assert.match(await run('status own', 4), /includes them, so back up again/);
   });
 
@@ -158,6 +160,11 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     const status = await run('status prod', 4);
     assert.ok(status.includes(`its data is still on ${worker.hostname}`), status);
     const [, command = assert.fail(status)] = /run "(docker [^"]+)"/.exec(status) ?? [];
+    const inManual = printedBlock('docs/swarm.md', 'Bring a service back to its data', {
+      w1: worker.hostname,
+      shop_db: 'web',
+    });
+    assert.ok(command.endsWith(inManual.trim()), command);
     const docker = `docker() { "${manager.cli}" --host "${manager.host}" "$@"; }`;
     await promisify(execFile)('sh', ['-ec', `${docker}; ${command}`]);
     await waitFor('the task', async () => (await worker.docker('ps', '-q')).trim() || undefined, {
