@@ -184,7 +184,9 @@ describe('The data of a Kubernetes claim @repeatable', () => {
     const [namespace = '', file = ''] = linesOf(
       printedBlock('docs/kubernetes-volumes.md', 'Restore', values),
     );
+    await cluster.kubectl(['delete', '-n', 'files', 'deploy/web', '--cascade=foreground']);
     await runPrinted(site.cli, [namespace]);
+    await untilReady(cluster, 'files', 'deploy/web');
     assert.equal(await inFolder(disk, 'cat sub/ab'), 'changed\n');
     await runPrinted(site.cli, [file]);
     assert.equal(await inFolder(disk, 'cat sub/ab'), 'other\n');
