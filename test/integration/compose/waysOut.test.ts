@@ -39,8 +39,6 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.match((await project.machine.containers()).join(), /shop-db-1 \w+ exited/);
     const line = new RegExp(`"(cluster-backup repair shop ${flag}[^"]*)"`).exec(text)?.[1];
     assert.ok(line, text);
-    const inManual = linesOf(printedBlock('docs/unfinished-restore.md', 'Finish or go back'));
-    assert.ok(inManual.includes(line.replace(/ --config .*/, '')), line);
     const shown = await onTerminal(on, line, [[/Type the cluster's name/, 'shop']]);
     assert.equal(shown.code, 0, shown.text);
     return shown.text;
@@ -74,6 +72,8 @@ describe('The printed ways out of an unfinished restore', () => {
       async (command) => (await run(...command.split(' ').slice(1))).out,
     );
 
+    for (const inManual of linesOf(printedBlock('docs/unfinished-restore.md', 'Finish or go back')))
+      assert.ok(err.includes(`"${inManual} --config `), `${inManual} is not what the tests run.`);
     await runPrinted(err, '--go-back');
     assert.deepEqual(await project.states(), ['live']);
   });
