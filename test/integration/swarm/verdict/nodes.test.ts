@@ -164,7 +164,8 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
       w1: worker.hostname,
       shop_db: 'web',
     });
-    assert.ok(command.endsWith(inManual.trim()), command);
+    // Here, the command also activates the node, and removes a constraint against it.
+    assert.ok(command.replace(/ --constraint-rm '.*?'/, '').endsWith(inManual.trim()), command);
     const docker = `docker() { "${manager.cli}" --host "${manager.host}" "$@"; }`;
     await promisify(execFile)('sh', ['-ec', `${docker}; ${command}`]);
     await waitFor('the task', async () => (await worker.docker('ps', '-q')).trim() || undefined, {
