@@ -89,7 +89,7 @@ const typeText = ({ type, exactType = type, collation }: Column) =>
   `${exactType} ${collation}`.trim();
 
 /** Those that need no look at the rows. */
-export function migrationObstacles({ converted, maybeRenamed }: Migration): Obstacle[] {
+export function migrationObstacles({ same, converted, maybeRenamed }: Migration): Obstacle[] {
   const incomparable = converted.filter(({ saved, present }) => {
     const [before, now] = [kindOf(saved), kindOf(present)];
     return isWritable(present) && before !== now && (before !== 'number' || now !== 'text');
@@ -98,7 +98,11 @@ export function migrationObstacles({ converted, maybeRenamed }: Migration): Obst
     ({ saved, present }) =>
       `The column ${saved.name} may have been renamed to ${present.name}, which would not get its saved values.`,
   );
-  return [...incomparable.map(conversionText), ...renames].map((text) => ({
+  const isOtherTable = same.length + converted.length + maybeRenamed.length === 0;
+  const unrelated = isOtherTable
+    ? ['The table has none of its saved columns, so its rows would be empty.']
+    : [];
+  return [...incomparable.map(conversionText), ...renames, ...unrelated].map((text) => ({
     code: 'columnsChanged',
     text,
   }));

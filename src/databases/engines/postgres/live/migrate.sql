@@ -39,6 +39,11 @@ BEGIN
   RETURN false;
 END $$;
 
+CREATE FUNCTION pg_temp.keeps_a_column(load_number bigint) RETURNS boolean LANGUAGE sql AS $$
+  SELECT EXISTS (SELECT FROM pg_temp.all_loads l, jsonb_to_recordset(l.saved -> 'columns') AS s (name text), pg_temp.present_columns p
+    WHERE l.number = load_number AND p.attrelid = l.oid AND p.name = s.name)
+$$;
+
 DO $$
 DECLARE
   c pg_temp.changed_columns;
@@ -57,8 +62,9 @@ BEGIN
         ELSE 'The new column %s keeps its values, and rows that come back get NULL.' END;
     ELSIF c.type IS NULL THEN
       new_name := (SELECT min(name) FROM pg_temp.added_columns WHERE (number, gap, type) = (c.number, c.gap, c.saved_type));
-      is_obstacle := new_name IS NOT NULL;
-      finding := CASE WHEN is_obstacle THEN 'The column %s may have been renamed to %3$s, which would not get its saved values.'
+      is_obstacle := new_name IS NOT NULL OR NOT pg_temp.keeps_a_column(c.number);
+      finding := CASE WHEN new_name IS NOT NULL THEN 'The column %s may have been renamed to %3$s, which would not get its saved values.'
+        WHEN is_obstacle THEN 'The table lacks the column %s, and has no other saved column, so its rows would be empty.'
         ELSE 'The column %s was dropped, so its saved values are left out.' END;
     ELSE
       is_obstacle := NOT pg_temp.convert(c);

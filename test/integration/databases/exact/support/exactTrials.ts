@@ -72,6 +72,7 @@ export function exactTrials(site: Site): void {
   it('is blocked by a migration that would lose or invent data', async () => {
     const migrations = {
       [`ALTER TABLE people ${retype('name', 'varchar(3)')}`]: /column name/,
+      'DROP TABLE people; CREATE TABLE people (opens time)': /rows would be empty/,
       'ALTER TABLE people ADD town text NOT NULL': /town has no default/,
       'ALTER TABLE people RENAME COLUMN name TO title': /name may have been renamed to title/,
       [`ALTER TABLE people ${isPostgres ? 'ALTER note SET NOT NULL' : 'MODIFY note varchar(9) NOT NULL'}`]:
