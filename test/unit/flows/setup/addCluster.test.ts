@@ -83,7 +83,7 @@ describe('The summary of a set-up', () => {
 
   describe('beside another cluster', () => {
     const old = { system: 'consul', copies: [BUCKET], policy: { ...NIGHTLY, notices: [MAIL] } };
-    const files = { [USER_FILE]: { clusters: { old } }, '/work/cluster-backup.jsonc': {} };
+    const files = { [USER_FILE]: { clusters: { old } }, '/project/cluster-backup.jsonc': {} };
 
     it('proposes its location and its recipients, and tests the location', async () => {
       const tested: string[] = [];
@@ -118,12 +118,12 @@ describe('The summary of a set-up', () => {
     });
 
     it('proposes neither for another file, which can’t read their secrets', async () => {
-      const answers = ['Saved in', '/work/cluster-backup.jsonc', ...ACCEPT_WITH_PASSPHRASE];
+      const answers = ['Saved in', '/project/cluster-backup.jsonc', ...ACCEPT_WITH_PASSPHRASE];
       const setup = mockSetup({ ...CONSUL, files, answers });
       await setup.run();
       const { Copy = '', Alerts = '' } = setup.summaries.at(-1) ?? {};
       assert.match(`${Copy} ${Alerts}`, /^none.* nobody/);
-      assert.deepEqual(Object.keys(setup.clusters('/work/cluster-backup.jsonc')), ['consul']);
+      assert.deepEqual(Object.keys(setup.clusters('/project/cluster-backup.jsonc')), ['consul']);
     });
   });
 
