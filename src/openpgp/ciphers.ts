@@ -1,4 +1,5 @@
 import { createDecipheriv, getCiphers } from 'node:crypto';
+import { AesCfbDecipher } from './aesCfb';
 import { openpgpErrors } from './errors';
 
 interface Cipher {
@@ -65,8 +66,13 @@ export function keyFitsCipher(algorithm: number, key: Uint8Array): boolean {
   return ciphers.get(algorithm)?.keyBytes === key.length;
 }
 
+export type CfbDecipher = Pick<AesCfbDecipher, 'update'>;
+
 /** @throws `openpgp.unsupported` */
 export function cfbDecipher(algorithm: number, key: Uint8Array) {
   const { node, blockBytes } = cipherOf(algorithm);
-  return { blockBytes, decipher: createDecipheriv(node, key, Buffer.alloc(blockBytes)) };
+  const decipher: CfbDecipher = isAes(algorithm)
+    ? new AesCfbDecipher(key)
+    : createDecipheriv(node, key, Buffer.alloc(blockBytes));
+  return { blockBytes, decipher };
 }

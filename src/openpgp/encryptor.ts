@@ -3,13 +3,13 @@ import { Readable } from 'node:stream';
 import type { Key } from 'openpgp';
 import { advise, perCaller } from '../core/advice';
 import { coreErrors, isClusterBackupError } from '../core/errors';
-import type { DecryptionSecrets, EncryptionRequest, Encryptor } from '../core/ports';
+import type { DecryptionSecrets, EncryptionRequest, Encryptor, SeekableBytes } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { dearmor, isArmored } from './armor';
 import { readAeadContent } from './aeadMessage';
 import { ByteSource, endsEarlyError } from './byteSource';
 import { LITERAL_HEAD, readContent } from './content';
-import { streamPacket, Tag } from './packets';
+import { PART_BYTES, streamPacket, Tag } from './packets';
 import { sessionKeyFromPassphrase, writePassphrasePacket } from './passphrasePacket';
 import { sessionKeyFromPrivateKeys, needsKeyError } from './privateKeys';
 import {
@@ -19,6 +19,7 @@ import {
   PROTECTED_DATA_VERSION,
   type SessionKey,
 } from './protectedData';
+import { seekableContent } from './ranges';
 import { keyWarnings, encryptSessionKeyForRecipients } from './recipients';
 import {
   startsEncryptedMessage,
@@ -33,6 +34,8 @@ export { readPublicKeys } from './recipients';
 const S2K_COUNT = 255;
 /** Each attempt takes up to a third of a second. gpg writes only one passphrase packet. */
 const MAX_PASSPHRASE_PACKETS = 16;
+/** Enough for the packets before the encrypted data. */
+const HEAD_BYTES = 64 << 10;
 
 export interface EncryptorOptions {
   /** For the validity of keys. */
@@ -64,6 +67,7 @@ export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
         throw error;
       }
     },
+    decryptRanges,
     sessionKey: async (input, secrets) => {
       deferErrors(input);
       const { keys } = await openMessage(input, secrets).finally(() => input.destroy());
@@ -119,6 +123,20 @@ async function findEncryption(
   return owner === undefined
     ? { kind: 'passphrase', passphrase: secrets.passphrase ?? '' }
     : { kind: 'openpgp', publicKeys: [owner.toPublic().armor()] };
+}
+
+async function decryptRanges(message: SeekableBytes, secrets: DecryptionSecrets) {
+  // A smaller message has only one part, and is read at once.
+  if (message.size <= PART_BYTES) return undefined;
+  const start = await message.read(0, HEAD_BYTES);
+  if (isArmored(start)) return undefined;
+  const source = new ByteSource(chunksOf([start]));
+  const head = await readMessageHead(source);
+  const unread = await source.peek(HEAD_BYTES);
+  // The packet's tag and the length of its first part have been read.
+  const packetAt = HEAD_BYTES - unread.length - 2;
+  const { keys } = await findSessionKeys(head, secrets);
+  return seekableContent(message, packetAt, keys);
 }
 
 async function openMessage(

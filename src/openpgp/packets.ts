@@ -100,7 +100,7 @@ function invalidPacketError() {
 
 /** The size of each part of a written packet. The format requires a power of two. */
 const PART_BITS = 20;
-const PART_BYTES = 1 << PART_BITS;
+export const PART_BYTES = 1 << PART_BITS;
 
 /**
  * Writes a packet of unknown length in parts (RFC 4880 section 4.2.2.4). Each part is yielded as a list of chunks, so
@@ -134,7 +134,7 @@ export function writePacket(tag: number, body: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from([0xc0 | tag]), encodeLength(body.length), body]);
 }
 
-function encodeLength(bytes: number): Buffer {
+export function encodeLength(bytes: number): Buffer {
   const length = Buffer.alloc(5, 0xff);
   length.writeUInt32BE(bytes, 1);
   return length;

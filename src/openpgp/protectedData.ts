@@ -1,13 +1,7 @@
-import {
-  createCipheriv,
-  createHash,
-  randomBytes,
-  timingSafeEqual,
-  type Decipher,
-} from 'node:crypto';
+import { createCipheriv, createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { openpgpErrors } from './errors';
 import { endsEarlyError, MAX_DECRYPT_CHUNK_BYTES, type ByteSource } from './byteSource';
-import { cfbDecipher } from './ciphers';
+import { cfbDecipher, type CfbDecipher } from './ciphers';
 
 /*
  * The body of an encrypted message: "Sym. Encrypted Integrity Protected Data", version 1 (RFC 4880 sections 5.13 and
@@ -18,9 +12,9 @@ import { cfbDecipher } from './ciphers';
 
 export const PROTECTED_DATA_VERSION = 1;
 const BLOCK_BYTES = 16;
-const PREFIX_BYTES = BLOCK_BYTES + 2;
+export const PREFIX_BYTES = BLOCK_BYTES + 2;
 const MDC_HEADER = Buffer.from([0xd3, 0x14]);
-const MDC_BYTES = MDC_HEADER.length + 20;
+export const MDC_BYTES = MDC_HEADER.length + 20;
 /** Chunks shorter than an MDC are collected up to this size. */
 const MAX_COLLECTED_BYTES = 4096;
 
@@ -53,7 +47,7 @@ export async function* encryptProtectedData(
 }
 
 export interface MatchedKey {
-  decipher: Decipher;
+  decipher: CfbDecipher;
   /** The first bytes, decrypted. */
   prefix: Buffer;
 }

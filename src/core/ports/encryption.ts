@@ -39,6 +39,13 @@ export interface EncryptionWarning {
   next: string;
 }
 
+/** Bytes that can be read at any position. */
+export interface SeekableBytes {
+  size: number;
+  /** The range must lie within `size`. */
+  read(at: number, length: number): Promise<Buffer>;
+}
+
 export interface Encryptor {
   /** A stream of the encrypted message, and the key ids it is for. */
   encrypt(
@@ -47,6 +54,14 @@ export interface Encryptor {
   ): Promise<{ stream: Readable; keyIds: string[] }>;
   /** Throws `core.needsPassphrase`, `core.needsKey`, `openpgp.wrongPassphrase`, `openpgp.damaged`. */
   decrypt(encrypted: Readable, secrets: DecryptionSecrets): Promise<Readable>;
+  /**
+   * Decrypts only the ranges that are asked for, and so can't verify them. Returns undefined if the message does not
+   * allow that. It throws as `decrypt`.
+   */
+  decryptRanges?(
+    encrypted: SeekableBytes,
+    secrets: DecryptionSecrets,
+  ): Promise<SeekableBytes | undefined>;
   /** Returns the key that the data is encrypted with. It needs only the start of the message, and throws as `decrypt`. */
   sessionKey(encrypted: Readable, secrets: DecryptionSecrets): Promise<Uint8Array>;
   /** Returns the encryption for the passphrase or key that opens a file. It reads only the start, and throws as `decrypt`. */

@@ -7,19 +7,20 @@ import type {
   DecryptionSecrets,
   ReadPlainRanges,
   RunContext,
+  SeekableBytes,
   EncryptedTempFile,
 } from '../../core/ports';
-import { snapshotErrors } from '../../archives/snapshotErrors';
-import { open } from '../../host/fs/retryingFs';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { SeekableBackupFile, shorterBackupError } from './seekableFile';
 import type { SourceRef } from '../cluster/createClusterDependencies';
 import { MAX_FILE_BYTES } from '../../host/state/encryptedTempFile';
 import { STDIN } from '../storage/stdinSource';
 
 /**
- * Reads byte ranges of a backup that was read before. An unencrypted file is read only at those ranges. An encrypted
- * one is streamed up to them the first time; the second time it is copied to a temporary file, because more requests
- * are likely. If it does not fit there, it is streamed each time. A pass through the whole backup makes no copy.
+ * Reads byte ranges of a backup that was read before. A file on this machine is read only at those ranges, unless
+ * another program has encrypted it. Any other backup is streamed up to them the first time; the second time it is copied
+ * to a temporary file, because more requests are likely. If it does not fit there, it is streamed each time. A pass
+ * through the whole backup makes no copy.
  *
  * @param createTempFile its files are closed with the contents
  */
@@ -41,16 +42,21 @@ export function createPlainBytesReader(
   let copy: Promise<EncryptedTempFile | undefined> | undefined;
   const open = async () => openPlain(stored, await loadEncryptor(), decryption, quiet, 'Reading');
   const makeCopy = async () => {
-    const { stream, encryption } = await open();
+    const { stream } = await open();
     try {
-      if (encryption.kind === 'none' && isFile) return undefined;
       return await copyToTempFile(stream as AsyncIterable<Buffer>, createTempFile);
     } finally {
       stream.destroy();
     }
   };
+  const file = isFile ? new SeekableBackupFile(path, decryption) : undefined;
   return async (ranges, fullPass) => {
     const reportProgress = createProgressReporter(fullPass, stored.size);
+    const seekable = await file?.plainBytes();
+    if (seekable !== undefined) {
+      await fillRanges(ranges, seekingWindows(seekable, reportProgress));
+      return;
+    }
     const wantsCopy = fullPass === undefined && requestCount++ > 0 && stored.size <= MAX_FILE_BYTES;
     if (wantsCopy && copy === undefined) {
       copy = makeCopy();
@@ -61,14 +67,11 @@ export function createPlainBytesReader(
       await readRangesFromTempFile(tempFile, ranges, reportProgress);
       return;
     }
-    const plain = await open();
-    const bytes = plain.stream as AsyncIterable<Buffer>;
+    const { stream } = await open();
     try {
-      if (plain.encryption.kind === 'none' && isFile)
-        await readRangesFromFile(path, ranges, reportProgress);
-      else await fillRanges(ranges, streamWindows(bytes, reportProgress));
+      await fillRanges(ranges, streamWindows(stream as AsyncIterable<Buffer>, reportProgress));
     } finally {
-      plain.stream.destroy();
+      stream.destroy();
     }
   };
 }
@@ -134,22 +137,15 @@ async function readRangesFromTempFile(
   }
 }
 
-async function readRangesFromFile(
-  path: string,
-  ranges: ByteRanges,
+function seekingWindows(
+  plain: SeekableBytes,
   reportProgress: ReportProgress,
-): Promise<void> {
-  const file = await open(path);
-  const window = Buffer.allocUnsafe(WINDOW_BYTES);
-  try {
-    await fillRanges(ranges, async (start) => {
-      await reportProgress(start);
-      const { bytesRead } = await file.read(window, 0, window.length, start);
-      return { start, bytes: window.subarray(0, bytesRead) };
-    });
-  } finally {
-    await file.close();
-  }
+): (at: number) => Promise<Window> {
+  return async (start) => {
+    await reportProgress(start);
+    const length = Math.max(0, Math.min(WINDOW_BYTES, plain.size - start));
+    return { start, bytes: await plain.read(start, length) };
+  };
 }
 
 /** Returns a function that reads windows from a stream, forward only. */
@@ -182,10 +178,7 @@ async function fillRanges(
       const at = from + done;
       if (at < window.start || at >= window.start + window.bytes.length) {
         window = await windowAt(at);
-        if (window.bytes.length === 0) {
-          const message = 'The backup has become shorter since it was read.';
-          throw snapshotErrors.truncated({ message });
-        }
+        if (window.bytes.length === 0) throw shorterBackupError();
       }
       done += window.bytes.copy(into, done, at - window.start);
     }

@@ -29,6 +29,11 @@ export function withPreviousPassphrases(encryptor: Encryptor): Encryptor {
   return {
     ...encryptor,
     decrypt: async (...given) => encryptor.decrypt(...(await choose(...given))),
+    async decryptRanges(encrypted, given) {
+      const head = await encrypted.read(0, Math.min(HEAD_BYTES, encrypted.size));
+      const [, secrets] = await choose(Readable.from([head]), given);
+      return encryptor.decryptRanges?.(encrypted, secrets);
+    },
     encryptionOf: async (...given) => encryptor.encryptionOf(...(await choose(...given))),
   };
 }
