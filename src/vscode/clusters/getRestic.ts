@@ -2,7 +2,7 @@ import { type ClusterArgument, chooseMachine } from '../commands/choose';
 import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 
 /** *Get Restic*: downloads it on a machine. Returns whether it did. */
 export async function getRestic(services: Services, argument?: ClusterArgument): Promise<boolean> {
@@ -15,7 +15,7 @@ export async function getRestic(services: Services, argument?: ClusterArgument):
 
 async function download({ ui }: Services, machine: Machine): Promise<void> {
   const { title } = await withProgress('Getting restic', ({ signal, report }) =>
-    machine.call('getRestic', {}, { signal, progress: (update) => report(progressText(update)) }),
+    machine.call('getRestic', {}, { signal, progress: progressAsText(report) }),
   );
   void ui.info(`Installed ${title} on ${machine.server ?? 'this machine'}.`);
 }

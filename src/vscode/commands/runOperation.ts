@@ -6,7 +6,8 @@ import type { ParamsOf, ResultOf } from '../../servers/workers/caller';
 import { messageFrom } from '../ui/messages/message';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import type { ProgressHandle } from '../ui/progress';
-import { progressText, RateMeter } from '../ui/progressText';
+import { ProgressMeter } from '../../text/progressMeter';
+import { progressText } from '../ui/progressText';
 import type { Services } from '../services';
 import type { AskKey, ProgressUpdate } from '../../core/ports';
 
@@ -43,7 +44,7 @@ type Result<M extends LongMethod> = ResultOf<Operations[M]>;
 
 /**
  * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
- * phase, amount and rate.
+ * phase, the amount and the time left.
  */
 export function runOperation<M extends LongMethod>(
   services: Services,
@@ -59,18 +60,17 @@ export function runOperation<M extends LongMethod>(
 ): Promise<Result<M>> {
   const run = ({ report }: ProgressHandle) => {
     if (initialMessage !== undefined) report(initialMessage);
-    const rate = new RateMeter();
+    const meter = new ProgressMeter();
     let percent = 0;
     let phase = '';
     return runTracked(services, on, method, params, abort, askKey, (update) => {
-      const perSecond = rate.update(update);
       if (update.phase !== phase) percent = 0;
       phase = update.phase;
       const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
       const currentPercent = total === 0 ? undefined : Math.min(100, (100 * done) / total);
       const increment =
         currentPercent === undefined ? undefined : Math.max(0, currentPercent - percent);
-      report(progressText(update, perSecond), increment);
+      report(progressText(update, meter.measure(update)), increment);
       percent = Math.max(percent, currentPercent ?? percent);
     });
   };

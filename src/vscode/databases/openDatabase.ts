@@ -1,5 +1,5 @@
 import { messageOf } from '../../core/errors';
-import type { DecryptionSecrets, ProgressUpdate } from '../../core/ports';
+import type { DecryptionSecrets } from '../../core/ports';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import { serverNameOf } from '../../sheets/databases';
 import { chooseBackup, type ClusterArgument } from '../commands/choose';
@@ -9,7 +9,7 @@ import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
 import { hasDatabases } from '../store/backupFiles';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 import { ClientTerminal } from './clientTerminal';
 
 /** Until the terminal reports its own. */
@@ -54,7 +54,7 @@ export async function openDatabase(
     const { read, write } = terminal;
     try {
       const { running } = await withProgress(`Open ${name}`, async ({ signal, report }) => {
-        const progress = (update: ProgressUpdate) => report(progressText(update, undefined));
+        const progress = progressAsText(report);
         const params = { ...request, decryption, read, write };
         const call = services.machines
           .of(entry)

@@ -12,7 +12,7 @@ import { backupObjectTitle, definitionUri, parseDefinitionUri } from './definiti
 import type { DefinitionQuery } from './definitionUris';
 import { findClusterByPath, sourceOfPath } from '../store/findByPath';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 import { resolvePruneTarget, prunesOnPlatform } from '../store/pruning';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -136,7 +136,7 @@ export function withReadProgress<T>(
   read: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
   return withProgress(`Opening ${basename(path)}`, ({ signal, report }) =>
-    read({ signal, progress: (update) => report(progressText(update)) }),
+    read({ signal, progress: progressAsText(report) }),
   );
 }
 

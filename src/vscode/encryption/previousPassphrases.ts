@@ -8,7 +8,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { setupUiFor } from '../ui/machineUi';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 import { notify } from '../ui/messages/notify';
 import { commands } from '../../ids';
 
@@ -29,7 +29,7 @@ function tryOnAllBackups(
       .call(
         'tryPassphrases',
         { backupFolder, cluster: name, decryption },
-        { signal, progress: (update) => report(progressText(update)) },
+        { signal, progress: progressAsText(report) },
       ),
   );
 }

@@ -20,7 +20,7 @@ import { applicableEntries, errorNotice } from '../../core/model/sheet';
 import type { Notice } from '../../core/model/sheet';
 import { leftOutNotice } from '../../sheets/versions';
 import { timeText } from '../../text/localTime';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 
 /** A cluster with larger backups is read only on request. */
 const MAX_UNASKED_BYTES = 100 * 2 ** 20;
@@ -168,8 +168,7 @@ export class HistoryReader {
     if (!this.#readings.has(NOW)) this.#current = { state: 'reading' };
     try {
       report('Reading the index');
-      if (!this.#isListCurrent)
-        await this.#list({ signal, progress: (to) => report(progressText(to)) });
+      if (!this.#isListCurrent) await this.#list({ signal, progress: progressAsText(report) });
       const page = this.#page();
       // The cluster is read meanwhile, so that one that does not respond delays no version.
       const live = this.#readLive(isAsked, signal);

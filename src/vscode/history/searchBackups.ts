@@ -7,7 +7,7 @@ import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { searchMachines } from '../store/searchMachines';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 import { openObjectOfBackup } from '../documents/objectDocuments';
 import type { ClusterArgument } from '../commands/choose';
 import { SearchResults } from './searchRows';
@@ -116,7 +116,7 @@ async function runSearch(
         services.machines.of(on).call('searchAllBackups', params, {
           own: true,
           signal,
-          progress: (progress) => report(progressText(progress)),
+          progress: progressAsText(report),
         }),
     );
   try {

@@ -5,7 +5,7 @@ import type { ServerMachine } from '../machines/serverMachine';
 import type { Services } from '../services';
 import { notify } from '../ui/messages/notify';
 import { withProgress } from '../ui/progress';
-import { progressText } from '../ui/progressText';
+import { progressAsText } from '../ui/progressText';
 import { warnUnlessPassed } from './warnUnlessPassed';
 
 /** Lets a server's systemd or cron run its policies. That begins with what is due, and goes on without this window. */
@@ -25,7 +25,7 @@ export async function startServerSchedules(
     machine.call(
       'startSchedules',
       {},
-      { signal, workId: ulid(), progress: (update) => report(progressText(update)) },
+      { signal, workId: ulid(), progress: progressAsText(report) },
     ),
   );
   const { scheduler, test } = await store.refreshAfter(machine, starting);

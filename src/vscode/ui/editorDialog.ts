@@ -9,7 +9,7 @@ import { dialogLines, fitDialog, fitSummaryDialog, MAX_DIALOG_LINES } from './me
 import { editorAdvice, errorMessage } from './messages/errorMessage';
 import { messageFrom } from './messages/message';
 import { withProgress } from './progress';
-import { progressText } from './progressText';
+import { progressAsText } from './progressText';
 import { BACK, type Step, type Ui } from './ui';
 
 /** @param title of each quick pick and input box */
@@ -67,7 +67,7 @@ export function editorDialog(
     nextStep: editorAdvice,
     busy: (activity, work) =>
       withProgress(activity, ({ signal, report }) =>
-        work({ signal, progress: (update) => report(progressText(update)) }),
+        work({ signal, progress: progressAsText(report) }),
       ),
     async wait(activity, work, step) {
       const abort = new AbortController();

@@ -1,30 +1,22 @@
 import type { ProgressUpdate } from '../../core/ports';
 import { amountText, bytesText } from '../../text/figures';
+import { ProgressMeter, timeLeftText, type Pace } from '../../text/progressMeter';
 
-/** "Backing up (12 MB of 40 MB)". VS Code puts a title and a colon before it. */
-export function progressText(update: ProgressUpdate, bytesPerSecond?: number): string {
+/** "Backing up (12 MB of 400 MB, 2 minutes left)". VS Code puts a title and a colon before it. */
+export function progressText(update: ProgressUpdate, pace: Pace = {}): string {
   const amount = amountText(update);
-  const rate = bytesPerSecond === undefined ? '' : `, ${bytesText(bytesPerSecond)}/s`;
-  return amount === '' ? update.phase : `${update.phase} (${amount}${rate})`;
+  if (amount === '') return update.phase;
+  return `${update.phase} (${[amount, ...paceTexts(update, pace)].join(', ')})`;
 }
 
-/** Measures bytes per second over the last few seconds of progress updates. */
-export class RateMeter {
-  readonly #samples: { at: number; done: number }[] = [];
+/** A notification has room for only one of them. */
+function paceTexts({ unit }: ProgressUpdate, { perSecond, secondsLeft }: Pace): string[] {
+  if (secondsLeft !== undefined) return [timeLeftText(secondsLeft)];
+  return unit === 'bytes' && perSecond !== undefined ? [`${bytesText(perSecond)}/s`] : [];
+}
 
-  constructor(private readonly now: () => number = () => performance.now()) {}
-
-  /** @returns bytes per second, or undefined until there are enough samples */
-  update({ done, unit }: ProgressUpdate): number | undefined {
-    if (done === undefined || unit !== 'bytes') return undefined;
-    const at = this.now();
-    const last = this.#samples.at(-1);
-    if (last !== undefined && done < last.done) this.#samples.length = 0;
-    this.#samples.push({ at, done });
-    while (this.#samples.length > 2 && at - (this.#samples[0]?.at ?? at) > 4_000)
-      this.#samples.shift();
-    const first = this.#samples[0];
-    if (first === undefined || at - first.at < 400) return undefined;
-    return ((done - first.done) * 1000) / (at - first.at);
-  }
+/** Returns a listener for the progress of one operation, which reports it as text. */
+export function progressAsText(report: (text: string) => void): (update: ProgressUpdate) => void {
+  const meter = new ProgressMeter();
+  return (update) => report(progressText(update, meter.measure(update)));
 }

@@ -10,9 +10,23 @@ describe('Progress on a terminal', () => {
   it('shows phase, bar, percentage, bytes and rate', () => {
     const update = { phase: 'Backing up', done: 50e6, total: 200e6, unit: 'bytes' as const };
     assert.equal(
-      formatProgressLine(update, 12.5e6),
+      formatProgressLine(update, { perSecond: 12.5e6 }),
       'Backing up  [#####...............]   25%  50.0 MB of 200 MB  12.5 MB/s',
     );
+  });
+
+  it('keeps the time left in a narrow terminal', () => {
+    const update = {
+      phase: 'Reading the backup',
+      done: 50e6,
+      total: 200e6,
+      unit: 'bytes' as const,
+    };
+    const lineAt = (width: number) =>
+      formatProgressLine(update, { perSecond: 1e6, secondsLeft: 150 }, width);
+    assert.match(lineAt(120), /\] +25% {2}50.0 MB of 200 MB {2}3 minutes left {2}1.00 MB\/s$/);
+    assert.equal(lineAt(79), 'Reading the backup   25%  50.0 MB of 200 MB  3 minutes left');
+    assert.equal(lineAt(29), 'Reading   25%  3 minutes left');
   });
 
   it('shows no bar if the total is unknown, and never more than 100%', () => {
@@ -28,7 +42,7 @@ describe('Progress on a terminal', () => {
     const update = { phase: 'Restoring', done: 42.6, unit: 'percent' } as const;
     const line = 'Restoring  [########............]   42%';
     assert.equal(formatProgressLine(update), line);
-    assert.equal(formatProgressLine({ ...update, total: 100 }, 5), line);
+    assert.equal(formatProgressLine({ ...update, total: 100 }, { perSecond: 5 }), line);
   });
 
   it('redraws ten times a second, at once for a new phase, and clears what it drew', () => {

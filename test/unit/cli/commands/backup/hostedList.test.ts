@@ -558,7 +558,7 @@ describe('progress in percent on a terminal', () => {
   it('is shown only as a percentage', () => {
     const update = { phase: 'Restoring', done: 35, unit: 'percent' as const };
     const line = 'Restoring  [#######.............]   35%';
-    assert.equal(formatProgressLine(update, 2), line);
-    assert.equal(formatProgressLine({ ...update, total: 100 }, 2), line);
+    assert.equal(formatProgressLine(update, { perSecond: 2 }), line);
+    assert.equal(formatProgressLine({ ...update, total: 100 }, { perSecond: 2 }), line);
   });
 });
