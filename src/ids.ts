@@ -19,6 +19,7 @@ export const commands = {
   resolveRestore: 'clusterBackup.cluster.resolveRestore',
   pruneCluster: 'clusterBackup.cluster.prune',
   allowRelay: 'clusterBackup.cluster.allowRelay',
+  allowIncremental: 'clusterBackup.cluster.allowIncremental',
   allowSecretValues: 'clusterBackup.cluster.allowSecretValues',
   dumpDatabases: 'clusterBackup.cluster.dumpDatabases',
   chooseFolders: 'clusterBackup.cluster.chooseFolders',

@@ -77,6 +77,7 @@ const COMMANDS = {
   acknowledge,
   addRecipient: (cluster) => ['manage', 'notify', cluster, '--add'],
   addServer: () => ['init', '--server', 'ssh://USER@HOST'],
+  allowIncremental: (cluster) => ['manage', 'allow', cluster, 'incremental'],
   allowPause: (cluster) => ['manage', 'databases', cluster, '--pause'],
   allowRelay: (cluster) => ['manage', 'allow', cluster, 'relay'],
   allowSecretValues: (cluster) => ['manage', 'allow', cluster, 'secretValues'],

@@ -117,6 +117,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.allowRelay]: clusterCommand(async (s, a) =>
     (await import('./clusters/allow')).allow(s, 'relay', a),
   ),
+  [commands.allowIncremental]: clusterCommand(async (s, a) =>
+    (await import('./clusters/allow')).allow(s, 'incremental', a),
+  ),
   [commands.allowSecretValues]: clusterCommand(async (s, a) =>
     (await import('./clusters/allow')).allow(s, 'secretValues', a),
   ),

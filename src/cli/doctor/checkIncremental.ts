@@ -1,17 +1,13 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
-import {
-  EXPOSED_TEXT,
-  LARGE_DATA_BYTES,
-  largeDataText,
-  newRepositoryAdvice,
-  turnOnAdvice,
-} from '../../core/incremental/advice';
+import { EXPOSED_TEXT, newRepositoryAdvice } from '../../core/incremental/advice';
 import { incrementalSettingsIn } from '../../core/incremental/settings';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import type { CheckFinding } from './check';
+import { adviceOf } from '../../core/advice';
+import { largeDataNote } from '../../core/verdict/notes';
 
 /** Checks what incremental backups need, or proposes them if the verdict's backup is large. */
 export async function checkIncremental(
@@ -39,15 +35,10 @@ export async function checkIncremental(
 
 /** The cluster is not measured, because the agent repeats these checks. */
 async function propose(
-  cli: Cli,
-  { name, encryption }: ClusterConfig,
+  { out, services }: Cli,
+  config: ClusterConfig,
   backup: StoredBackup | undefined,
 ): Promise<CheckFinding[]> {
-  const manifest = backup?.files[0].manifest;
-  const bytes = manifest?.snapshot?.size ?? manifest?.bytes ?? 0;
-  if (bytes < LARGE_DATA_BYTES) return [];
-  const proposal = await (
-    await cli.operations()
-  ).proposeIncremental({ name, encryption, bytes }, cli.context);
-  return [{ state: 'ok', message: largeDataText(bytes), next: proposal && turnOnAdvice(proposal) }];
+  const note = largeDataNote(config, await services.system(config.system), backup);
+  return note ? [{ state: 'ok', message: note.text, next: out.adviceText(adviceOf(note)) }] : [];
 }

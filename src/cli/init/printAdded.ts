@@ -1,6 +1,8 @@
 import { dumpsObstacle } from '../../core/config/databases';
 import type { ClusterConfig } from '../../core/config/parse';
-import { largeDataText, turnOnAdvice } from '../../core/incremental/advice';
+import { advise, commandPart } from '../../core/advice';
+import { isLarge } from '../../flows/setup/lookAtData';
+import { largeDataText } from '../../core/incremental/advice';
 import { isPauseOn, newPauseText } from '../../core/protection/allowPause';
 import { warnOfUndecided } from '../../flows/folders/decideFolders';
 import type { NewCluster } from '../../flows/setup/addingCaller';
@@ -20,7 +22,7 @@ export async function printAdded(cli: Cli, config: ClusterConfig, added: NewClus
   if (!cli.interactive) {
     printSettings(cli, config, added);
     printFolders(cli, config, added);
-    await adviseIncremental(cli, config, added);
+    adviseIncremental(cli, config, added);
     printFoundDatabases(cli, config, added);
   }
   const { folders, databases } = added.seen;
@@ -42,15 +44,11 @@ function printFolders(cli: Cli, config: ClusterConfig, { seen: { folders = [] } 
   warnOfUndecided(terminalDialog(cli), config, undecidedRows(folders));
 }
 
-async function adviseIncremental(cli: Cli, { name, encryption }: ClusterConfig, added: NewCluster) {
-  const { bytes = 0 } = added.seen;
-  const operations = await cli.operations();
-  const proposal = await operations.proposeIncremental({ name, encryption, bytes }, cli.context);
-  if (proposal === undefined) return;
-  const dialog = terminalDialog(cli);
-  const missing = proposal.missing.map((lack) => ({ ...lack, next: dialog.nextStep(lack) }));
-  const advice = `${largeDataText(bytes)} ${turnOnAdvice({ missing })}`;
-  cli.out.note(`Incremental backups would save space for ${name}. ${advice}`);
+function adviseIncremental({ out }: Cli, { name }: ClusterConfig, added: NewCluster): void {
+  if (!isLarge(added)) return;
+  const next = out.adviceText(advise`Run ${commandPart('allowIncremental', name)}.`);
+  const reason = largeDataText(added.seen.bytes ?? 0);
+  out.note(`Incremental backups would save space for ${name}. ${reason} ${next}`);
 }
 
 function printFoundDatabases(cli: Cli, config: ClusterConfig, added: NewCluster): void {

@@ -21,6 +21,15 @@ export const PERMISSIONS = {
     button: 'Store Values of Secrets',
     gain: 'include the values of secrets, if they are encrypted',
   },
+  incremental: {
+    action: 'allowIncremental',
+    title: 'Turn on incremental backups',
+    question: 'Make incremental backups?',
+    effect:
+      'Each node pulls restic’s image and runs it. A restore then needs restic too, so save the recovery sheet again.',
+    button: 'Make Incremental Backups',
+    gain: 'store only what has changed',
+  },
 } as const;
 
 export type Permission = NonNullable<Capabilities['permissions']>[number];

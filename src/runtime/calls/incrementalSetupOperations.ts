@@ -1,6 +1,5 @@
 import type { EncryptionConfig } from '../../core/config/schema';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import { LARGE_DATA_BYTES, type IncrementalProposal } from '../../core/incremental/advice';
 import type { RunContext } from '../../core/ports';
 import { withTimeLimit } from '../../core/util/timeLimit';
 import { resticErrors } from '../../restic/errors';
@@ -31,25 +30,22 @@ export function createIncrementalSetupOperations({ onCluster }: Runtime) {
       }
     }),
 
-    /** Returns undefined if the data is not large. */
-    async proposeIncremental(
-      { name, encryption, bytes }: { name: string; encryption: EncryptionConfig; bytes: number },
+    /** @throws `restic.*` if the cluster lacks a passphrase, or this machine lacks restic */
+    async assertCanBeIncremental(
+      { name, encryption }: { name: string; encryption: EncryptionConfig },
       { signal }: RunContext,
-    ): Promise<IncrementalProposal | undefined> {
-      if (bytes < LARGE_DATA_BYTES) return undefined;
-      const missing: unknown[] = [];
+    ): Promise<void> {
       if (encryption === 'none' || !('passphrase' in encryption)) {
         const next =
           encryption === 'none'
-            ? advise`Run ${commandPart('encrypt', name)}.`
-            : 'Replace "publicKeys" by "passphrase" in the configuration.';
-        missing.push(
-          resticErrors.needsPassphrase({ message: 'Incremental backups need a passphrase.', next }),
-        );
+            ? advise`Run ${commandPart('encrypt', name)}, and then try again.`
+            : 'Replace "publicKeys" by "passphrase" in the configuration, and try again.';
+        throw resticErrors.needsPassphrase({
+          message: 'Incremental backups need a passphrase.',
+          next,
+        });
       }
-      await assertResticInstalled(signal).catch((error: unknown) => missing.push(error));
-      throwIfCancelled(signal);
-      return { bytes, missing: missing.map(toErrorInfo) };
+      await assertResticInstalled(signal);
     },
 
     /** Returns undefined if this machine has a restic that is new enough. */

@@ -17,6 +17,7 @@ export const dockerCapabilities = {
     pinPorts: 'The same ports are published',
   },
   incremental: true,
+  permissions: ['incremental'],
   dataSize: lazy(async () => (await import('./backup/dataSize')).measureData),
   socketDeniedCode: 'docker.denied',
   testHelper: lazy(async () => (await import('./backup/testHelper')).testHelper),

@@ -25,7 +25,7 @@ const contents = { ...dockerCapabilities.contents, kindTitles };
 export const swarmCapabilities: Capabilities = {
   ...dockerCapabilities,
   answers: { ...answers, 'node:': 'Takes the place of node' },
-  permissions: ['relay', 'secretValues'],
+  permissions: ['relay', 'secretValues', 'incremental'],
   modes: modes.map(withOwnDescription),
   parts: SWARM_PARTS.map(withOwnDescription),
   contents: {

@@ -11,7 +11,7 @@ import { currentEntry } from './chooseFolders';
 import { askPermission } from '../../flows/setup/askPermission';
 import { editorDialog } from '../ui/editorDialog';
 
-/** *Allow Relay…* and *Store Values of Secrets…*: asks, and sets the field in the configuration. */
+/** *Allow Relay…* and the like: asks, and sets the field in the configuration. */
 export async function allow(
   services: Services,
   field: Permission,
@@ -23,6 +23,10 @@ export async function allow(
   const chosen = await chooseCluster(services, argument, 'Select a cluster', filter);
   if (chosen === undefined) return;
   const { config, definition, health } = chosen;
+  if (field === 'incremental') {
+    const { name, encryption } = config;
+    await services.machines.of(chosen).call('assertCanBeIncremental', { name, encryption });
+  }
   const hasNodes = field === 'relay' && health.state === 'known';
   const nodes = hasNodes ? relayOfferText(definition, {}, health.status) : undefined;
   if (!(await askPermission(editorDialog(services.ui, config.name), field, nodes))) return;

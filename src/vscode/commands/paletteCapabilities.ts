@@ -50,6 +50,7 @@ export const PALETTE_CAPABILITIES = {
   bucket: (entry) => bucketsOf(entry).length > 0,
   server: ({ server }) => server !== undefined,
   relay: lacksPermission('relay'),
+  oneFile: lacksPermission('incremental'),
   values: lacksPermission('secretValues'),
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 

@@ -5,7 +5,7 @@ import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries, type List, type Tone } from '../../core/model/sheet';
 import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { hasScheduledWork } from '../../core/schedule/scheduledWork';
-import { sameDiskNote } from '../../core/verdict/notes';
+import { largeDataNote, sameDiskNote } from '../../core/verdict/notes';
 import { commands } from '../../ids';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { policyLimits } from '../../sheets/backupRetention';
@@ -56,11 +56,16 @@ function protectedRow({ entry, state: { verdict } }: ShownCluster): SettingRow {
   const covered = entry.dependsOnPlatform
     ? entry.definition.capabilities.hosted?.covers
     : undefined;
+  const backup = entry.backups.find(({ id }) => id === verdict?.backup?.id);
+  const largeData = largeDataNote(entry.config, entry.definition, backup);
   const whole = verdict?.backup ? (covered ?? 'All objects') : 'Nothing yet';
   return {
     name: 'Protected',
     value: verdict?.state === 'unknown' ? 'Not known' : summary || whole,
+    details: [largeData?.text],
+    tone: largeData && 'info',
     buttons: [
+      largeData && ['Make Incremental Backups…', commands.allowIncremental],
       CAN.mounts(entry) && ['Choose Folders…', commands.chooseFolders],
       CAN.dumps(entry) && ['Protect Databases…', commands.dumpDatabases],
       CAN.relay(entry) && ['Allow Relay…', commands.allowRelay],

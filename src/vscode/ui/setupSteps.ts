@@ -30,6 +30,7 @@ const BUTTONS: Readonly<Record<SetupLack, Omit<SetupStep, 'why'>>> = {
 
 const NOTE_BUTTONS: Readonly<Record<ClusterNote['code'], Omit<SetupStep, 'why'>>> = {
   sameDisk: { ...FIX_BUTTONS.openConfiguration, title: 'Choose Another Disk for Copies…' },
+  largeData: FIX_BUTTONS.allowIncremental,
   nobodyTold: FIX_BUTTONS.addRecipient,
 };
 

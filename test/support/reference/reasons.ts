@@ -64,6 +64,8 @@ const PROTECTION_REASONS: Record<ProtectionCode, string> = {
 };
 
 const NOTES: Record<ClusterNote['code'], string> = {
+  largeData:
+    'Backups in one file have over 1 GB of data: make them [incremental](../incremental.md)',
   nobodyTold: 'The cluster has a schedule, but nobody gets [notifications](../notifications.md)',
   sameDisk: 'A location is on the same disk as the backup folder',
 };

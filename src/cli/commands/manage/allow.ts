@@ -9,7 +9,8 @@ import { requireSystem } from '../../secrets';
 import { programCall } from '../../terminal/programCall';
 
 export function allowCommand(program: Command, withCli: WithCli): void {
-  const about = 'relay reaches all nodes; secretValues stores the values of secrets';
+  const about =
+    'relay reaches all nodes; secretValues stores the values of secrets; incremental runs restic on the nodes';
   program
     .command('allow')
     .description('give the backups of a cluster more access, by setting a field to true')
@@ -28,8 +29,14 @@ export async function allow(cli: Cli, name: string, given: string): Promise<void
       next: `To see what the cluster needs, run "${programCall()} status ${name}".`,
     });
   }
-  const { file } = config;
-  await changeConfigFile(file, (text) => editConfig(text, ['clusters', name, field], true));
+  const { file, encryption } = config;
+  if (field === 'incremental') {
+    const operations = await cli.operations();
+    await operations.assertCanBeIncremental({ name, encryption }, cli.context);
+  }
+  // "incremental" may have settings already.
+  if (!config.connection[field])
+    await changeConfigFile(file, (text) => editConfig(text, ['clusters', name, field], true));
   const { effect, gain } = PERMISSIONS[field];
   cli.out.document({ cluster: name, file, field });
   cli.out.text(`Set "${field}": true in ${file}\n`);

@@ -33,7 +33,7 @@ import { shortIdText } from '../../../text/terminal';
 import { setupCommand, startAgentStep } from '../../terminal/laptop';
 import { programCall, userCommand } from '../../terminal/programCall';
 import { adviceOf } from '../../../core/advice';
-import { clusterNotes, type ClusterNote } from '../../../core/verdict/notes';
+import { clusterNotes, largeDataNote, type ClusterNote } from '../../../core/verdict/notes';
 import { isOnSameDisk } from '../../../runtime/storage/sameDisk';
 import type { ScheduleReport } from '../../doctor/scheduleReport';
 
@@ -109,11 +109,15 @@ export function statusCommand(program: Command, withCli: WithCli): void {
 }
 
 /** Only the locations that have just responded are looked at. */
-async function notesOf({ out }: Cli, { config, seenCopies = [] }: ClusterReport) {
+async function notesOf(
+  { out, services }: Cli,
+  { config, verdict, seenCopies = [] }: ClusterReport,
+) {
   const sameDisk: string[] = [];
   for (const { at, state } of seenCopies)
     if (state === 'present' && (await isOnSameDisk(at, config.backupFolder))) sameDisk.push(at);
-  return clusterNotes(config, sameDisk).map((note) => ({
+  const largeData = largeDataNote(config, await services.system(config.system), verdict.backup);
+  return applicableEntries([...clusterNotes(config, sameDisk), largeData]).map((note) => ({
     code: note.code,
     text: note.text,
     next: out.adviceText(adviceOf(note)),

@@ -24,6 +24,7 @@ export const FIX_BUTTONS: Readonly<Record<FixType, FixButton>> = {
   acknowledge: review,
   addRecipient: button(commands.addRecipient, 'Add Recipient…', 'add a recipient'),
   addServer: button(commands.addServer, 'Add Server…'),
+  allowIncremental: button(commands.allowIncremental, 'Make Incremental Backups…'),
   allowPause: button(commands.dumpDatabases, 'Allow Short Pause…', 'allow'),
   allowRelay: button(commands.allowRelay, 'Allow Relay…', 'fix'),
   allowSecretValues: button(commands.allowSecretValues, 'Store Values of Secrets…', 'fix'),
