@@ -1,5 +1,6 @@
 import type { RowChanges } from '../core/model/plan';
 import type { TableFormat } from '../core/model/tableFormats';
+import type { DumpContents, StoredDatabase } from './record';
 import type { DumpStream, ServerConnection } from './serverConnection';
 
 /** Some tables of a database, named as in `Table`, or the whole database. */
@@ -144,8 +145,32 @@ export type FindRelated = (
 
 export type { TableFormat };
 
+/** The files with which a temporary server starts. */
+export interface FileChoice {
+  /** An estimate of their size. */
+  bytes: number;
+  /** @param path of a file or folder, below the data folder */
+  isLeftOut(path: string, size: number): boolean;
+}
+
+/** Lets a temporary server start with only the files that a selection needs. */
+export interface SomeFiles {
+  /** Returns what to try before all files are restored, the smallest first. */
+  choices(
+    server: StoredDatabase,
+    contents: DumpContents | undefined,
+    selections: readonly Selection[],
+  ): FileChoice[];
+  /** Writes all that the server's recovery has changed to its files. */
+  flush(server: ServerConnection): Promise<void>;
+  /** Asks the server whether it has all files of the selections. */
+  hasSelected(server: ServerConnection, selections: readonly Selection[]): Promise<boolean>;
+}
+
 /** Moves tables and databases between running servers of one type. Its methods throw `database.*`. */
 export interface LiveEngine {
+  /** Absent if the server needs all of its files. */
+  someFiles?: SomeFiles;
   /**
    * Reads a selection, and does not change the server.
    *

@@ -3,6 +3,19 @@ export function literalPattern(path: string): string {
   return path.replace(/[\\*?[]/g, '\\$&');
 }
 
+const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
+
+/**
+ * Returns the line for a path in a file of patterns. restic expands variables and trims lines there, and a final slash
+ * means nothing.
+ *
+ * @param path absolute, with one character for each byte
+ */
+export function patternLine(path: string): string {
+  const pattern = literalPattern(path).replace(/^\/$/, '/*');
+  return `${pattern.replace(/\$/g, '$$$$').replaceAll('\n', ONLY_LINE_FEED)}/\n`;
+}
+
 /** What Go's patterns understand as git's do: plain and escaped characters, and simple classes. */
 const TRANSLATABLE = /^(?:[^\\[]|\\[^/]|\[[!^]?(?:[\w.]-[\w.]|[\w.])+\])*$/;
 

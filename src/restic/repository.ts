@@ -7,7 +7,7 @@ import { lineSplitter } from './output';
 import type { RepositoryPlace } from './places';
 import { runRestic, type ResticRun } from './program';
 
-type Options = Omit<ResticRun, 'args' | 'env' | 'onStart'>;
+type Options = Omit<ResticRun, 'args' | 'env'>;
 
 /** A repository with its password, for this machine's restic. */
 export class Repository {
@@ -29,6 +29,7 @@ export class Repository {
     yield* runRestic({
       ...options,
       onStart: (pid) => {
+        options.onStart?.(pid);
         if (!args.includes('--no-lock'))
           marked = markProcess(this.place, { host: hostname(), pid, where: 'here' });
       },

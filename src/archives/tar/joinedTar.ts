@@ -182,7 +182,7 @@ function isAfterResumePoint(path: string, from: ResumePoint): boolean {
 }
 
 /** Compares paths in the order of a sorted folder walk: the contents of a folder come before longer sibling names. */
-function compareWalkOrder(one: string, other: string): number {
+export function compareWalkOrder(one: string, other: string): number {
   const length = Math.min(one.length, other.length);
   for (let i = 0; i < length; i++) {
     const a = one.charCodeAt(i);

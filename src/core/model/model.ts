@@ -110,6 +110,8 @@ export interface BackupScope {
   only?: ItemSelector[] | undefined;
   /** Files that count as secrets even if the cluster does not show it, as `NODE/PATH`. This selects nothing. */
   secretFiles?: string[] | undefined;
+  /** For a safety backup: the only paths that it has of the places in `only`. The manifest stores them as `only`. */
+  files?: string[] | undefined;
   /** For a safety backup: the paths that the restore writes, which `only` sums up. Not stored in the manifest. */
   writes?: { created: string[]; overwritten: string[] } | undefined;
 }

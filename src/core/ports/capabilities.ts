@@ -84,7 +84,7 @@ export interface Capabilities {
   /** Returns the fields of a cluster's entry that limit what is backed up. */
   selection?: (connection: unknown) => SelectionRule[];
   /** Its clusters have these fields, which give backups more access. See `PERMISSIONS`. */
-  permissions?: readonly ('relay' | 'secretValues')[];
+  permissions?: readonly ('relay' | 'secretValues' | 'incremental')[];
   /** Backups contain the folders that the cluster mounts. */
   folders?: MountedFolders;
   /** Its clusters have the field `databases`. */

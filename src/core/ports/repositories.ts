@@ -73,6 +73,10 @@ export interface UnpackRequest extends DataPath, Partial<Pick<DataContent, 'time
   keepsTop?: boolean | undefined;
   /** Files get the ACLs of NFS 4 that the storage gives them, because it may refuse others. */
   keepsNfsAcls?: boolean;
+  /** The helper has the repository's folder at `REPOSITORY_MOUNT`. */
+  isMounted?: boolean;
+  /** Called if `unpack` finds damaged data, before it has changed anything. */
+  onRefused?: (() => void) | undefined;
   /** For the progress. */
   phase: string;
 }
@@ -84,6 +88,14 @@ export interface Survey {
   isSame: boolean | undefined;
   /** Why it would fail, and what to do. */
   obstacle: string | undefined;
+}
+
+/** What the comparison of a place with a snapshot has shown. */
+export interface ComparedPlace {
+  /** Whether `unpack` leaves the bytes of a file alone, because they are the snapshot's and have not changed since. */
+  stays(file: Pick<PlacedEntry, 'name' | 'inode' | 'ctime' | 'links'>): boolean;
+  /** Set if each file with the snapshot's size and time has its bytes too. A backup may then build on that snapshot. */
+  exactAt: Pick<DataPath, 'snapshot' | 'path'> | undefined;
 }
 
 /** Runs work in a helper. */
@@ -107,13 +119,18 @@ export interface DataReader {
   /** Tries the way on which `unpack` gets its data. Throws if restic in this helper can't open the repository in time. */
   assertReachable(shell: HelperShell, at: DataPath, context: RunContext): Promise<void>;
   /** Reads all data that `unpack` may need. A helper reads only its bucket, or a repository that `isMounted` in it. */
-  assertReadable(
-    withShell: WithShell,
-    request: UnpackRequest & { isMounted?: boolean },
+  assertReadable(withShell: WithShell, request: UnpackRequest, context: RunContext): Promise<void>;
+  /**
+   * Changes nothing. It reads the existing files while programs run, so that `unpack` need only read the changed ones.
+   * It also verifies the data that replaces files, and `unpack` does so for files that change later.
+   *
+   * @returns undefined if the place can't be compared. Then only `assertReadable` verifies the data
+   */
+  compareAhead(
+    shell: HelperShell,
+    request: UnpackRequest,
     context: RunContext,
-  ): Promise<void>;
-  /** Changes nothing. It reads the existing files while programs run, so that `unpack` need only read the changed ones. */
-  compareAhead(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<void>;
+  ): Promise<ComparedPlace | undefined>;
   /** Changes nothing, and reads no data of the repository. With `compares`, the helper may read the existing files. */
   survey(
     shell: HelperShell,
@@ -164,6 +181,8 @@ export interface SaveStop {
   begin: () => Promise<void>;
   /** Called when that pass has read all files, which may be before they are uploaded. */
   end?: () => Promise<void>;
+  /** By the IDs of the contents. Only the files that the restore replaces or deletes are read back of these. */
+  compared?: ReadonlyMap<string, ComparedPlace>;
 }
 
 export interface SaveRequest {

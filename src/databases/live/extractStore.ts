@@ -1,29 +1,14 @@
-import { createCipheriv, createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
-import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir, readdir, stat, utimes } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
 import { isClusterBackupError, messageOf } from '../../core/errors';
 import type { FileListings } from '../../core/model/plan';
-import { rm } from '../../host/fs/retryingFs';
+import { readSealed, SealedFolders, sealSchema, writeSealed } from '../../host/state/sealedFiles';
 import { databaseErrors } from '../errors';
 import type { Extract, PresentDatabase, Selection, StorePiece } from '../liveEngine';
 
-const CIPHER = 'aes-256-gcm';
-/** Each piece has a key of its own. */
-const NONCE = Buffer.alloc(12);
 const LISTING = 'extracts';
-/** A plan that is confirmed later reads its backup again. */
-const KEPT_MS = 3600_000;
 const IN_USE_INTERVAL_MS = 60_000;
 
-const pieceSchema = z.object({
-  name: z.string(),
-  bytes: z.number(),
-  key: z.string(),
-  tag: z.string(),
-});
+const pieceSchema = sealSchema.extend({ name: z.string() });
 const storedSchema = z.object({
   folder: z.uuid(),
   dump: z.string(),
@@ -52,17 +37,14 @@ type Stored = z.infer<typeof storedSchema>;
 export type StoredExtract = Extract &
   Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'hasAllRows' | 'related'>;
 
-/**
- * Keeps extracts from a plan until its restore, which may run in another process. They are encrypted, and only the plan
- * has their keys, so nobody can read what is left of a plan that was not confirmed.
- */
+/** Keeps extracts from a plan until its restore, in sealed files. */
 export class ExtractStore {
-  readonly #root: string;
+  readonly #folders: SealedFolders;
   #stored: Stored[] = [];
 
   /** @param state the user's state folder */
-  constructor(state: string) {
-    this.#root = join(state, 'extracts');
+  constructor(private readonly state: string) {
+    this.#folders = new SealedFolders(state);
   }
 
   get listings(): FileListings {
@@ -100,28 +82,29 @@ export class ExtractStore {
     about: Selection & Pick<Stored, 'dump' | 'ignored' | 'emptied' | 'related'>,
     fill: (store: StorePiece) => Promise<unknown>,
   ): Promise<StoredExtract> {
-    const stored: Stored = { ...about, folder: randomUUID(), pieces: [] };
-    this.#stored.push(stored);
+    let stored: Stored | undefined;
     try {
-      await mkdir(join(this.#root, stored.folder), { recursive: true, mode: 0o700 });
-      const result = await fill((name, chunks) => this.#write(stored, name, chunks));
-      if (result === true) stored.hasAllRows = true;
+      const added: Stored = { ...about, folder: await this.#folders.create(), pieces: [] };
+      stored = added;
+      this.#stored.push(added);
+      const result = await fill((name, chunks) => this.#write(added, name, chunks));
+      if (result === true) added.hasAllRows = true;
+      return this.#extractOf(added);
     } catch (error) {
       this.#stored = this.#stored.filter((other) => other !== stored);
-      await this.#delete(stored.folder);
+      if (stored !== undefined) await this.#folders.delete(stored.folder);
       if (isClusterBackupError(error) || !(error instanceof Error && 'syscall' in error))
         throw error;
       throw databaseErrors.noSpace({
-        message: `The rows can't be stored in ${this.#root}: ${messageOf(error)}`,
+        message: `The rows can't be stored in ${this.#folders.root}: ${messageOf(error)}`,
         next: 'Make that folder writable, or free space on its disk.',
       });
     }
-    return this.#extractOf(stored);
   }
 
   /** Runs work that keeps output for a while, as `PresentDatabase` describes. */
   async withScratch<T>(work: (keep: PresentDatabase['keep']) => Promise<T>): Promise<T> {
-    const scratch = new ExtractStore(dirname(this.#root));
+    const scratch = new ExtractStore(this.state);
     const keep: PresentDatabase['keep'] = async (chunks) => {
       const about = { dump: '', database: '', ignored: '' };
       const kept = await scratch.add(about, (put) => put('output', chunks));
@@ -131,26 +114,15 @@ export class ExtractStore {
   }
 
   async deleteAll(): Promise<void> {
-    for (const { folder } of this.#stored.splice(0)) await this.#delete(folder);
-  }
-
-  /** Deletes what any plan has left. */
-  async deleteExpired(): Promise<void> {
-    for (const folder of await readdir(this.#root).catch(() => [])) {
-      const used = await stat(join(this.#root, folder)).catch(() => undefined);
-      if (used && Date.now() - used.mtimeMs > KEPT_MS) await this.#delete(folder);
-    }
+    for (const { folder } of this.#stored.splice(0)) await this.#folders.delete(folder);
   }
 
   async #write({ folder, pieces }: Stored, ...[name, chunks]: Parameters<StorePiece>) {
-    const key = randomBytes(32);
-    const cipher = createCipheriv(CIPHER, key, NONCE);
-    const file = createWriteStream(join(this.#root, folder, String(pieces.length)));
-    const piece = { name, key: key.toString('hex'), bytes: 0, tag: '' };
+    const path = this.#folders.pathOf(folder, String(pieces.length));
+    // The next piece may begin before this one is complete.
+    const piece = { name, bytes: 0, key: '', tag: '' };
     pieces.push(piece);
-    await pipeline(chunks, cipher, file);
-    piece.bytes = file.bytesWritten;
-    piece.tag = cipher.getAuthTag().toString('hex');
+    Object.assign(piece, await writeSealed(path, chunks));
   }
 
   #extractOf({ folder, pieces, ...about }: Stored): StoredExtract {
@@ -159,40 +131,22 @@ export class ExtractStore {
       const at = names.indexOf(name);
       const piece = pieces[at];
       if (!piece) throw databaseErrors.dumpCut({ message: `The stored rows lack "${name}".` });
-      return { bytes: piece.bytes, chunks: readPiece(join(this.#root, folder, String(at)), piece) };
+      const path = this.#folders.pathOf(folder, String(at));
+      return { bytes: piece.bytes, chunks: readPiece(path, piece) };
     };
     return { ...about, pieces: names, read };
   }
 
-  /** @returns whether it exists */
   #markAsUsed({ folder }: Stored): Promise<boolean> {
-    const now = new Date();
-    return utimes(join(this.#root, folder), now, now).then(
-      () => true,
-      () => false,
-    );
-  }
-
-  /** What is left now expires later. */
-  #delete(folder: string): Promise<void> {
-    return rm(join(this.#root, folder), { recursive: true, force: true }).catch(() => undefined);
+    return this.#folders.markAsUsed(folder);
   }
 }
 
-/** The last chunk waits for the verdict, because a script counts the bytes of its input. */
-async function* readPiece(path: string, { key, tag }: Piece): AsyncGenerator<Buffer> {
-  const decipher = createDecipheriv(CIPHER, Buffer.from(key, 'hex'), NONCE);
-  decipher.setAuthTag(Buffer.from(tag, 'hex'));
-  let held: Buffer | undefined;
+async function* readPiece(path: string, piece: Piece): AsyncGenerator<Buffer> {
   try {
-    for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
-      if (held !== undefined) yield held;
-      held = decipher.update(chunk);
-    }
-    decipher.final();
+    yield* readSealed(path, piece);
   } catch (cause) {
     const message = `The temporary file ${path} is missing or damaged.`;
     throw databaseErrors.failed({ message, next: 'Start the restore again.', cause });
   }
-  if (held !== undefined) yield held;
 }

@@ -32,9 +32,9 @@ export async function printTable(
     if (saved === undefined) throw noDatabaseError();
     const contents = source.report.databases?.[dump];
     const selections = [{ database, tables: [table] }];
-    await withSavedServer(site, saved, contents, selections, context, async (server) => {
-      const engine = await liveEngineOf(server.type);
-      for await (const chunk of engine.print(server, { database, name: table }, format))
+    await withSavedServer(site, saved, contents, selections, context, async ({ connection }) => {
+      const engine = await liveEngineOf(connection.type);
+      for await (const chunk of engine.print(connection, { database, name: table }, format))
         await write(chunk);
     });
   } catch (error) {

@@ -17,6 +17,7 @@ import type {
   StorePiece,
 } from '../liveEngine';
 import { selectedUnlogged, withSavedServer } from './savedServer';
+import type { SavedServer } from './serverFromFiles';
 
 /** The running server that gets the extracts. */
 export interface ExtractTarget {
@@ -37,15 +38,15 @@ interface Reading {
 /** A failure must not keep the selected tables from coming back. */
 async function findRelated(
   engine: LiveEngine,
-  server: ServerConnection,
+  { connection, lacksFiles }: SavedServer,
   { database, tables }: Selection,
   present: PresentDatabase,
 ): Promise<(Partial<RelatedRows> & { tables: string[]; unknown?: string }) | undefined> {
   if (tables === undefined || engine.findRelated === undefined) return undefined;
   try {
-    return { tables: [], ...(await engine.findRelated(server, { database, tables }, present)) };
+    return { tables: [], ...(await engine.findRelated(connection, { database, tables }, present)) };
   } catch (error) {
-    if (!hasCode(error, 'database.failed')) throw error;
+    if (lacksFiles || !hasCode(error, 'database.failed')) throw error;
     return { tables: [], unknown: messageOf(error) };
   }
 }
@@ -67,10 +68,10 @@ export async function readExtracts(
   const countsDecide = hasSchemas(dump) && selections.every(({ tables }) => tables);
   const extractAll = async (
     saved: SavedDatabase,
-    server: ServerConnection,
-    ignored: string,
+    savedServer: SavedServer,
     keep: PresentDatabase['keep'],
   ) => {
+    const { connection: server, ignored } = savedServer;
     const engine = await liveEngineOf(server.type);
     const extracts: StoredExtract[] = [];
     for (const selection of selections) {
@@ -78,7 +79,7 @@ export async function readExtracts(
       const emptied = contents ? [] : selectedUnlogged(saved, [selection]);
       const database = target.nameOf(selection.database);
       const present = { connection: target.connection, database, keep };
-      const found = await findRelated(engine, server, selection, present);
+      const found = await findRelated(engine, savedServer, selection, present);
       const related = found && {
         target: targetOf(selection),
         tables: found.tables,
@@ -121,7 +122,7 @@ export async function readExtracts(
       contents,
       selections,
       context,
-      (server, ignored) => store.withScratch((keep) => extractAll(saved, server, ignored, keep)),
+      (server) => store.withScratch((keep) => extractAll(saved, server, keep)),
       isLenient || (countsDecide && 'verbatim'),
     );
   } catch (error) {

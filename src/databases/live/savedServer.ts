@@ -4,18 +4,16 @@ import { truncatedListText } from '../../text/figures';
 import { databaseErrors } from '../errors';
 import { LENIENT_HINT } from '../load/loadLine';
 import type { DumpContents } from '../record';
-import { restoreServerFiles } from '../rehearse/scratchFiles';
 import { dumpOf, withScratch } from '../rehearse/scratchServer';
 import type { DatabaseSite, SavedDatabase } from '../rehearse/site';
-import type { ServerConnection } from '../serverConnection';
 import type { Selection } from '../liveEngine';
+import { startFromFiles, withSomeFiles, type SavedServer } from './serverFromFiles';
 
 /**
  * Runs work with a temporary server that has the state of a backup. It starts from the server's files, which are exact
  * and need no load. If those fail or lack a part of the selection, the work runs again with the dump.
  *
  * @param contents of the dump, if that is complete
- * @param work gets the errors that a lenient load has ignored
  */
 export async function withSavedServer<T>(
   site: DatabaseSite,
@@ -23,22 +21,20 @@ export async function withSavedServer<T>(
   contents: DumpContents | undefined,
   selections: readonly Selection[],
   context: RunContext,
-  work: (server: ServerConnection, ignored: string) => Promise<T>,
+  work: (server: SavedServer) => Promise<T>,
   isLenient: boolean | 'verbatim' = false,
 ): Promise<T> {
   const unlogged = selectedUnlogged(saved, selections);
   const needsDump = contents !== undefined && unlogged.length > 0;
   if (saved.fileBytes !== undefined && !needsDump) {
+    const done = await withSomeFiles(site, saved, { contents, selections }, context, work);
+    if (done !== undefined) return done.result;
     const progress = { hasStarted: false };
     try {
       return await withScratch(site, saved, 'files', context, async (scratch) => {
-        context.progress({ phase: `Starting ${saved.name} as it was in the backup` });
-        if (!(await restoreServerFiles(saved, scratch)))
-          throw databaseErrors.failed({ message: `${saved.name} links to other folders.` });
-        const server = await scratch.server();
-        await server.start({ isScratch: true });
+        const connection = await startFromFiles(saved, scratch, context);
         progress.hasStarted = true;
-        return work(server.connection, '');
+        return work({ connection, ignored: '', lacksFiles: false });
       });
     } catch (error) {
       const mayHelp = progress.hasStarted
@@ -59,7 +55,7 @@ export async function withSavedServer<T>(
         : '';
       throw databaseErrors.loadFailed({ message: why + messageOf(error), next: LENIENT_HINT });
     });
-    return work(server.connection, ignored);
+    return work({ connection: server.connection, ignored, lacksFiles: false });
   });
 }
 

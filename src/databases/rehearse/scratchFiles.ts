@@ -5,17 +5,19 @@ import type { Scratch } from './scratchServer';
 import { runCommand } from '../scripts';
 import detachFiles from '../scripts/detachFiles.sh';
 import moveAside from '../scripts/moveAside.sh';
-import type { SavedDatabase } from './site';
+import type { LeftOutTest, SavedDatabase } from './site';
 import { TemporaryServer } from '../load/temporaryServer';
 
 /**
  * Writes a server's files and its log into a temporary volume.
  *
+ * @param isLeftOut for the place with the data folder
  * @returns false if the server also needs folders that the backup does not locate
  */
 export async function restoreServerFiles(
   { server, logs }: SavedDatabase,
   { container, folder, signal }: Scratch,
+  isLeftOut?: LeftOutTest,
 ): Promise<boolean> {
   // Backups of 0.5.0 name only the places.
   if (server.linkedPlaces && !server.links) return false;
@@ -36,7 +38,7 @@ export async function restoreServerFiles(
     );
     if (code !== 0) throw databaseErrors.failed({ message: errors });
   }
-  await container.restoreFiles(server.place, signal);
+  await container.restoreFiles(server.place, signal, isLeftOut);
   const { output: brokenLinks } = await run(
     shellScript([detachFiles], {
       data: folder,

@@ -49,12 +49,15 @@ export interface RunningTerminal {
   end(): Promise<{ code: number }>;
 }
 
+/** Says whether a file or folder is not needed. Its path is relative to its place. */
+export type LeftOutTest = (path: string, size: number) => boolean;
+
 /** A container with the database's image, no network, and an empty volume that nothing else uses. */
 export interface ScratchContainer extends TemporaryContainer {
   /** Where it has that volume. */
   volume: string;
   /** Writes one of the database's places to the top of the volume. Owners are kept where possible. */
-  restoreFiles(place: string, signal: AbortSignal): Promise<void>;
+  restoreFiles(place: string, signal: AbortSignal, isLeftOut?: LeftOutTest): Promise<void>;
   terminal(request: TerminalRequest): Promise<RunningTerminal>;
 }
 

@@ -16,6 +16,8 @@ export const STALL_MINUTES = 30;
 interface HelperRun {
   args: readonly string[];
   onLine: (line: string) => void;
+  /** Gets restic's process ID in the helper. */
+  onStart?: ((pid: number) => void) | undefined;
   /** Serves a repository that is in a folder. */
   serve: (connection: Duplex) => void;
   signal: AbortSignal;
@@ -24,7 +26,7 @@ interface HelperRun {
 /** Runs restic in a helper container, and returns its exit code. */
 export async function runInHelper(
   { repository, shell }: { repository: Repository; shell: HelperShell },
-  { args, onLine, serve, signal }: HelperRun,
+  { args, onLine, onStart, serve, signal }: HelperRun,
 ): Promise<number> {
   const { place } = repository;
   const { address } = place;
@@ -43,6 +45,7 @@ export async function runInHelper(
     }
     const [pid, host = ''] = line.slice(STARTING.length).split(' ');
     restic = { host, pid: Number(pid) };
+    onStart?.(restic.pid);
     if (!args.includes('--no-lock'))
       marked = markProcess(place, { ...restic, where: isRemote(address) ? 'node' : 'cutOff' });
   });

@@ -13,6 +13,7 @@ const summarySchema = z.object({
   backup_start: z.iso.datetime({ offset: true }),
   data_added_packed: count,
   total_files_processed: count,
+  total_bytes_processed: count,
   dirs_new: count,
   dirs_changed: count,
   dirs_unmodified: count,

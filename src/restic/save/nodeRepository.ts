@@ -4,6 +4,8 @@ import type { DataContent, RepositoryRef } from '../../core/model/incrementalDat
 import { isExact } from '../../core/incremental/parent';
 import { DATA_ROOT } from '../../core/ports';
 import type {
+  ComparedPlace,
+  DataPath,
   DataEntry,
   HelperShell,
   NodeRepository,
@@ -24,6 +26,8 @@ import { BackupOutput } from './backupOutput';
 import { HelperBackup } from './helperBackup';
 import { copyWithout } from './helperRewrite';
 import { RecentFiles } from './recentFiles';
+import { readSomeFiles } from '../read/readFiles';
+import { ReplacedFiles } from './replacedFiles';
 
 /** restic 0.18.0 can't put its input into a folder. */
 const STREAM_NAME = 'dump';
@@ -57,19 +61,26 @@ export class ResticNodeRepository implements NodeRepository {
 
   private async saveAtStop(
     shell: HelperShell,
-    request: SaveRequest,
-    { readsAhead, begin, end }: SaveStop,
+    given: SaveRequest,
+    { readsAhead, begin, end, compared = new Map() }: SaveStop,
     context: RunContext,
   ): Promise<SavedSnapshot> {
     const { signal } = context;
+    const replaced = compared.size > 0 ? new ReplacedFiles(given.contents, compared) : undefined;
+    const onEntry: SaveRequest['onEntry'] = (id, entry) => {
+      given.onEntry?.(id, entry);
+      replaced?.add(id, entry);
+    };
+    const request = { ...given, onEntry };
     const read = (parent: string | undefined, around?: SaveRequest['around']) =>
       this.read(shell, { ...request, parent, around }, context);
     const inStop = (readFiles: () => Promise<void>) =>
       untilCancelled(begin(), signal).then(readFiles).then(end);
-    const exact = this.exactParentOf(request);
+    const exact = this.exactParentOf(request) ?? this.comparedParentOf(request, compared);
     const first = await read(exact, readsAhead ? undefined : inStop);
-    await this.verify(first, shell, context);
+    if (replaced === undefined) await this.verify(first, shell, context);
     const listing = this.list(first, request, context);
+    if (replaced !== undefined) await this.verifyReplaced(await listing, replaced, shell, context);
     if (!readsAhead) return listing;
 
     // The last pass starts during the listing. If that shows files that may hide a write, it needs another parent.
@@ -82,6 +93,7 @@ export class ResticNodeRepository implements NodeRepository {
     // Listing the same files again would only make the stop longer.
     const isListed = last === started && ahead.problems.size === 0 && equalsParent(last);
     const saved = isListed ? ahead : await this.list(last, request, context);
+    if (replaced !== undefined) await this.verifyReplaced(saved, replaced, shell, context);
     for (const made of new Set([ahead.snapshot, parent, last.summary?.snapshot_id]))
       if (made !== undefined && made !== saved.snapshot) await this.discard(made, signal);
     return { ...saved, added: ahead.added + (last.summary?.data_added_packed ?? 0) };
@@ -90,13 +102,39 @@ export class ResticNodeRepository implements NodeRepository {
   /** restic does not read the earlier data that a snapshot reuses, so it would not notice damage. */
   private async verify({ summary }: BackupOutput, shell: HelperShell, context: RunContext) {
     if (!this.verifiesData || summary === undefined) return;
+    const { snapshot_id: snapshot, total_bytes_processed: bytes } = summary;
+    await this.readAll({ snapshot, path: DATA_ROOT, bytes }, shell, context);
+  }
+
+  /** As `verify`, for the files that a restore is about to replace or delete. */
+  private async verifyReplaced(
+    { snapshot, contents }: SavedSnapshot,
+    replaced: ReplacedFiles,
+    shell: HelperShell,
+    context: RunContext,
+  ): Promise<void> {
+    const helper = { repository: this.repository, shell };
+    for (const { id, path, files } of replaced.take()) {
+      const bytes = contents.find((content) => content.id === id)?.bytes;
+      // A content that is missing makes the backup incomplete.
+      if (bytes === undefined) continue;
+      const folder = { snapshot, path, bytes, phase: `Verifying the data of ${this.ref.node}` };
+      const isRead = files !== undefined && (await readSomeFiles(helper, folder, files, context));
+      if (!isRead) await this.readAll(folder, shell, context);
+    }
+  }
+
+  private readAll(
+    folder: Omit<DataPath, 'repository'> & { bytes: number },
+    shell: HelperShell,
+    context: RunContext,
+  ): Promise<void> {
     const { repository } = this;
-    const saved = { snapshot: summary.snapshot_id, path: DATA_ROOT };
-    context.progress({ phase: `Verifying the data of ${this.ref.node}` });
+    const at = { ...folder, phase: `Verifying the data of ${this.ref.node}` };
     const reading = isRemote(repository.place.address)
-      ? readAllInHelper({ repository, shell }, saved, context)
-      : readAllHere(repository, saved, context.signal);
-    await reading.catch(adviseRetry);
+      ? readAllInHelper({ repository, shell }, at, context)
+      : readAllHere(repository, at, context);
+    return reading.catch(adviseRetry);
   }
 
   /** Returns a snapshot that lacks some files of another. Undefined if there is none. */
@@ -121,6 +159,19 @@ export class ResticNodeRepository implements NodeRepository {
     const hasAll = ({ snapshot }: DataContent) =>
       ids.every((id) => exact.some((one) => one.id === id && one.snapshot === snapshot));
     return exact.find(hasAll)?.snapshot;
+  }
+
+  /** The snapshot that is restored is exact too, if the comparison has found no hidden write in any content. */
+  private comparedParentOf(
+    { contents }: SaveRequest,
+    compared: ReadonlyMap<string, ComparedPlace>,
+  ): string | undefined {
+    const isExactIn = (snapshot: string) =>
+      contents.every(({ id, path }) => {
+        const exactAt = compared.get(id)?.exactAt;
+        return exactAt?.snapshot === snapshot && exactAt.path === path;
+      });
+    return this.earlier.map(({ snapshot }) => snapshot).find(isExactIn);
   }
 
   private read(shell: HelperShell, request: SaveRequest, context: RunContext) {
@@ -170,7 +221,11 @@ export class ResticNodeRepository implements NodeRepository {
     );
     const saved = await this.readBack(output, path, { contents }, signal);
     if (this.verifiesData)
-      await readAllHere(this.repository, { ...saved, path }, signal).catch(adviseRetry);
+      await readAllHere(
+        this.repository,
+        { ...saved, path, phase: '' },
+        { signal, progress: () => undefined },
+      ).catch(adviseRetry);
     const stored = saved.contents[0]?.bytes ?? 0;
     if (stored === sent) return saved;
     throw resticErrors.failed({ message: `restic stored ${stored} of ${sent} bytes of ${id}.` });

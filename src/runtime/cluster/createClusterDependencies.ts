@@ -81,8 +81,8 @@ export function withClusterDependencies<T>(
       const { name, system, connection } = cluster.connected;
       const host = cluster.config?.policy?.drill?.host;
       deps.databaseHost = { cluster: { name, system, connection, host }, env, state };
-      const { ExtractStore } = await import('../../databases/live/extractStore');
-      await new ExtractStore(state).deleteExpired();
+      const { SealedFolders } = await import('../../host/state/sealedFiles');
+      await new SealedFolders(state).deleteExpired();
     }
     return run(deps);
   });

@@ -45,6 +45,7 @@ import { inventoryReasons } from '../../core/protection/protection';
 import { databaseErrors } from '../../databases/errors';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 import { joinedNeeds, untestedNeedsNotes } from '../../core/model/restoreNeeds';
+import { SOME_FILES_VERSION } from '../../core/model/manifest';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
@@ -193,9 +194,10 @@ async function restoreIntoSystem(
     const { error } = await readToEnd(whole ?? stored, decryption, reader, reading);
     if (error !== undefined) throw fromErrorInfo(error);
     const report = await reader.partial();
-    if (report.format === TABLES_KIND.id) {
+    const hasTables = report.format === TABLES_KIND.id;
+    if (hasTables || report.manifestVersion === SOME_FILES_VERSION) {
       throw coreErrors.unsupported({
-        message: `${stored.name} has only the tables that a restore has changed, so it can't be rehearsed.`,
+        message: `${stored.name} has only the ${hasTables ? 'tables' : 'files'} that a restore has changed, so it can't be rehearsed.`,
         next: 'Rehearse a backup of the cluster.',
       });
     }

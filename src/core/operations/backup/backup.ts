@@ -1,6 +1,7 @@
 import { ulid } from 'ulid';
 import { encryptionAdvice } from '../../advice';
 import type { DatabaseEntry } from '../../model/inventory';
+import { selectorOfId } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
@@ -348,9 +349,10 @@ function remarksOf(
 
 /** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */
 function manifestScope(
-  { secretFiles: _, writes: _writes, declined: _declined, ...scope }: BackupScope,
+  { secretFiles: _, writes: _writes, declined: _declined, files, ...scope }: BackupScope,
   { capabilities }: SystemDefinition,
 ): NonNullable<Manifest['scope']> {
+  if (files !== undefined) return { ...scope, only: files.map(selectorOfId) };
   const { parts: chosen, only = [] } = scope;
   const defaultParts = (capabilities.parts ?? []).filter((one) => one.byDefault && !one.isExtra);
   const isComplete =

@@ -24,7 +24,7 @@ import { replacing } from './finishChoices';
 import { concerns, groupsOf, mergeUsers, endsMark } from './marks';
 import { distinct } from '../../util/distinct';
 import type { Records } from './records';
-import { filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
+import { awaitsLaterStep, filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
 
 /** Programs are started again also after a cancel. Each may first wait for the health of another. */
 const RELEASE_TIMEOUT_MS = 600_000;
@@ -191,7 +191,9 @@ export class ReplacementRun implements Replacement {
   private marksOf(places: readonly Place[], inherited: RestoreRecord): Mark[] {
     const { complete } = this.sortPlaces(inherited);
     const groups = groupsOf(places, this.plan.users);
-    const earlier = inherited.marks.filter((mark) => !endsMark(complete, mark));
+    const earlier = inherited.marks.filter(
+      (mark) => !endsMark(complete, mark) || awaitsLaterStep(mark, this.plan, inherited),
+    );
     const own = places.map(({ id, paths, savedAs, letsUsersRun, live }) => {
       const before = earlier.find((mark) => mark.id === id);
       const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);

@@ -5,6 +5,7 @@ import type { Place } from '../../ports';
 import { selectorOfId } from '../../model/restoreChoices';
 import {
   unseenPlaces,
+  type Mark,
   type RestoreRecord,
   type UnfinishedRestore,
   type WayOut,
@@ -62,42 +63,55 @@ export function waysOutOf(
   // Each place is in one of the restores. Otherwise its programs would start between them.
   const changesOf = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
   const remaining = isSuperseded ? [] : earlier.finish.map((way) => without(way, changesOf(own)));
-  // This safety backup has a mix of what was marked before, so those places go back to the earlier one.
+  // This safety backup has a mix of what was marked before, so that goes back to the earlier one.
   const marked = new Set(earlier.marks.map(({ id }) => id));
-  const unmarked = places.filter(({ id }) => !marked.has(id));
+  const extended = places.filter((place) => writesMoreFiles(place, earlier));
+  const saving = [...places.filter(({ id }) => !marked.has(id)), ...extended];
   // One restore has either files or whole places.
-  const hasOnlyFiles = unmarked.every(({ savedAs, savedFiles }) => savedFiles ?? !savedAs);
-  const saved = unmarked.flatMap(
+  const hasOnlyFiles = saving.every(({ savedAs, savedFiles }) => savedFiles ?? !savedAs);
+  const saved = saving.flatMap(
     ({ savedAs, savedDatabase, savedFiles }) =>
       savedDatabase?.path ?? (hasOnlyFiles ? savedFiles : savedAs) ?? [],
   );
   const choices: RestoreChoices = {
     only: [...saved.map(selectorOfId), ...objects],
-    except: [...marked],
+    except: [...marked].filter((id) => !extended.some((place) => place.id === id)),
     conflict: 'replace',
+    ...(extended.length > 0 && { accept: ['core.halfRestoredBackup'] }),
   };
   const back = safetyBackup && saved.length > 0 ? [{ backup: safetyBackup, choices }] : [];
   return {
     finish: distinct([...remaining, ...(finish ? [without(finish, changesOf(filled))] : [])]),
-    back: [...back, ...earlier.back.map((way) => widened(way, places, earlier))],
+    back: [...back, ...earlier.back],
   };
 }
 
-/** A way back of single files becomes one of whole places, once more of such a place is written. */
-function widened(way: WayOut, places: readonly Place[], { marks }: RestoreRecord): WayOut {
-  const partial = marks.flatMap(({ id, paths }) => (paths ? { id, paths, isReplaced: true } : []));
-  const writesMore = places.some(
-    ({ id, paths }) =>
-      partial.some((place) => place.id === id) && !endsMark(partial, { id, paths }),
-  );
-  if (!writesMore || way.choices.only === undefined) return way;
-  const only = way.choices.only.map((selector) => {
-    const place = partial.find(({ id }) =>
-      `${selector.kind}/${selector.name}`.startsWith(`${id}/`),
-    );
-    return place ? selectorOfId(place.id) : selector;
+/** Whether a place goes back file by file, and the restore writes other files of it than those. */
+function writesMoreFiles({ id, paths }: Place, { marks, back }: RestoreRecord): boolean {
+  const goesBackInPart = back.flatMap(selectedPaths).some((path) => path.startsWith(`${id}/`));
+  const marked = marks.map((mark) => ({ id: mark.id, paths: mark.paths, isReplaced: true }));
+  return goesBackInPart && !endsMark(marked, { id, paths });
+}
+
+/**
+ * Whether a later step of going back restores the files of a mark. The present step brings back their mix, so their
+ * programs must stay stopped.
+ */
+export function awaitsLaterStep(
+  { id, paths = [] }: Mark,
+  { finish }: Pick<Writing, 'finish'>,
+  { back }: RestoreRecord,
+): boolean {
+  const step = back.findIndex(({ backup }) => backup === finish?.backup);
+  if (step < 0 || paths.length === 0) return false;
+  return back.slice(step + 1).some((way) => {
+    const selected = new Set(selectedPaths(way));
+    return paths.every((path) => selected.has(id + (path || '/')));
   });
-  return { ...way, choices: { ...way.choices, only: distinct(only) } };
+}
+
+function selectedPaths({ choices: { only = [] } }: WayOut): string[] {
+  return only.map(({ kind, name }) => `${kind}/${name}`);
 }
 
 function without(way: WayOut, changes: readonly string[]): WayOut {

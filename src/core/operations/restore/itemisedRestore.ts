@@ -109,7 +109,8 @@ export async function prepareItemisedRestore(
     const { stream, close } = await openVerified();
     let results: ChangeResult[];
     try {
-      const applying = { ...request, stream, changes: now.changes, ...means, reportProgram };
+      const planned = { changes: now.changes, listings: now.listings ?? listings };
+      const applying = { ...request, ...planned, stream, ...means, reportProgram };
       results = await record(await adapter.applyChanges(applying, context));
     } catch (error) {
       const reported = toErrorInfo(error).changes;

@@ -7,6 +7,7 @@ SELECT 'version', split_part(current_setting('server_version'), ' ', 1);
 SELECT 'setting.superuser', rolname FROM pg_roles WHERE oid = 10;
 SELECT unnest(ARRAY['setting.encoding', 'setting.collate', 'setting.ctype']),
   unnest(ARRAY[pg_encoding_to_char(encoding), datcollate, datctype]::text[]) FROM pg_database WHERE datname = 'template0';
+SELECT 'setting.database_folders', oid || ' ' || translate(datname, E'\t\r\n', '   ') FROM pg_database ORDER BY oid LIMIT 500;
 SELECT 'setting.checksums', current_setting('data_checksums');
 SELECT 'setting.libraries', current_setting('shared_preload_libraries');
 -- All that the user has set, except what ties a server to its machine or to other servers. Categories are translated.

@@ -1,27 +1,29 @@
 import type { RunContext, UnpackRequest, WithShell } from '../../../core/ports';
 import { readAllHere, readAllInHelper } from '../readAll';
 import { isHelpersBucket } from './helperRestore';
-import type { SavedEntries } from './savedEntries';
+import { keyOf, type SavedEntries } from './savedEntries';
 
-/** As `DataReader.assertReadable`. Until the programs stop they can change any file, so all files may be needed. */
+/** As `DataReader.assertReadable`. Without a comparison, any file may be needed. */
 export async function assertReadable(
   saved: SavedEntries,
   withShell: WithShell,
-  request: UnpackRequest & { isMounted?: boolean },
+  request: UnpackRequest,
   context: RunContext,
 ): Promise<void> {
   const { repository } = saved;
-  const { snapshot, phase } = request;
-  const { signal, progress } = context;
-  progress({ phase });
-  const paths = await pathsToRead(saved, request, signal);
+  const { snapshot, phase, include } = request;
+  context.progress({ phase });
+  const paths = await pathsToRead(saved, request, context.signal);
+  const at = { snapshot, phase, bytes: include === undefined ? request.bytes : undefined };
   if (request.isMounted === true || isHelpersBucket(repository)) {
-    return withShell(async (shell) => {
+    await withShell(async (shell) => {
       for (const path of paths)
-        await readAllInHelper({ repository, shell }, { snapshot, path }, context);
+        await readAllInHelper({ repository, shell }, { ...at, path }, context);
     });
+  } else {
+    for (const path of paths) await readAllHere(repository, { ...at, path }, context);
   }
-  for (const path of paths) await readAllHere(repository, { snapshot, path }, signal);
+  if (include === undefined) saved.verified.add(keyOf(request));
 }
 
 async function pathsToRead(saved: SavedEntries, request: UnpackRequest, signal: AbortSignal) {

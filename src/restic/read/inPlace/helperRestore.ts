@@ -58,6 +58,10 @@ export interface Reading {
   isProbe?: boolean;
   /** Gets the files whose bytes a verbose restore writes. */
   onChanged?: ((item: string) => void) | undefined;
+  /** An error that does not count. */
+  ignoredError?: RegExp;
+  /** Gets restic's process ID in the helper. */
+  onStart?: (pid: number) => void;
   /** Called when a restore has written all, before it verifies. */
   onWritten?: () => void;
 }
@@ -65,7 +69,7 @@ export interface Reading {
 /** Runs restic in a helper that may only read the repository. @returns how many entries a restore has selected */
 export async function readInHelper(
   target: { repository: Repository; shell: HelperShell },
-  { purpose, args, phase, isProbe, onChanged, onWritten }: Reading,
+  { purpose, args, phase, isProbe, ignoredError, onStart, onChanged, onWritten }: Reading,
   context: RunContext,
 ): Promise<number> {
   const stop = new AbortController();
@@ -82,13 +86,20 @@ export async function readInHelper(
         STALL_MINUTES * 60_000,
       );
   if (phase === undefined && !isProbe) clearTimeout(stall);
-  const said: { error?: string; last?: string; progress?: number; count?: number } = {};
+  const said: {
+    error?: string;
+    hasIgnored?: true;
+    last?: string;
+    progress?: number;
+    count?: number;
+  } = {};
   const onLine = (line: string) => {
     // A comparison prints one for each file.
     if (line.startsWith('{"message_type":"verbose_status","action":"unchanged"')) return;
     const data = parseJson(line, messageSchema);
     if (isProbe && line.includes('retrying after')) stop.abort(failure(reasonOf(line)));
     else if (data === undefined) said.last = reasonOf(line);
+    else if ('error' in data && ignoredError?.test(data.error.message)) said.hasIgnored = true;
     else if ('error' in data) said.error ??= reasonOf(data.error.message);
     else if (data.message_type === 'verbose_status') {
       if (data.action === 'updated' || (data.action === 'restored' && data.size > 0))
@@ -110,13 +121,20 @@ export async function readInHelper(
       });
     }
   };
-  const run = { args: ['--json', '--no-lock', '--cache-dir=/tmp/cache', ...args], onLine, signal };
+  const run = {
+    args: ['--json', '--no-lock', '--cache-dir=/tmp/cache', ...args],
+    onLine,
+    onStart,
+    signal,
+  };
   const onFailure = (error: unknown) => stop.abort(error);
   const code = await runWithRepository(target, run, onFailure).catch(onFailure);
   clearTimeout(stall);
   throwIfCancelled(context.signal);
   if (stop.signal.aborted) throw asError(stop.signal.reason);
-  if (code !== 0) throw failure(said.error ?? said.last ?? `it exited with ${String(code)}`);
+  const hasOnlyIgnored = said.hasIgnored && said.error === undefined && said.count !== undefined;
+  if (code !== 0 && !hasOnlyIgnored)
+    throw failure(said.error ?? said.last ?? `it exited with ${String(code)}`);
   return said.count ?? 0;
 }
 

@@ -38,6 +38,8 @@ function recentCache(): Cache {
 export class SavedEntries {
   /** By `keyOf`. */
   readonly compared = new Map<string, ComparedFiles>();
+  /** The folders whose data was read completely, by `keyOf`. */
+  readonly verified = new Set<string>();
   private cache: Cache | undefined;
   /** The running searches for holes, by snapshot. */
   private readonly searches = new Map<string, Promise<Map<string, number>>>();

@@ -1,11 +1,19 @@
 import { posix } from 'node:path';
 import { hasCode, messageOf } from '../../../core/errors';
-import type { HelperShell, RunContext, Survey, UnpackRequest } from '../../../core/ports';
+import type {
+  ComparedPlace,
+  HelperShell,
+  RunContext,
+  Survey,
+  UnpackRequest,
+} from '../../../core/ports';
 import { succeeds } from '../../../core/util/catchErrors';
 import { together } from '../../../core/util/together';
 import { shellScript } from '../../../text/script';
 import { resticErrors } from '../../errors';
-import { literalPattern } from '../../patterns';
+import { patternLine } from '../../patterns';
+import { readSomeFiles } from '../readFiles';
+import { assertReadable } from './assertReadable';
 import { Clearing, type Step } from './clearing';
 import { ComparedFiles, LARGE_BYTES } from './comparedFiles';
 import { diskOf, flushExactTimes, HelperList, runScript, unknownBecause } from './helperFiles';
@@ -27,7 +35,6 @@ const attributesOf = ({ keepsNfsAcls }: UnpackRequest) =>
     (name) => `--include-xattr=${name}`,
   );
 const DRY_RUN = ['--dry-run', '--verbose=2'];
-const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
 
 /** A folder in a helper, and the same folder in a snapshot. */
 export class Unpacking {
@@ -78,26 +85,48 @@ export class Unpacking {
   }
 
   /** As `DataReader.compareAhead`. */
-  async compareAhead(): Promise<void> {
-    if (this.request.include !== undefined) return;
-    await this.compareAll().catch((error: unknown) => {
+  async compareAhead(): Promise<ComparedPlace | undefined> {
+    const { saved, request, context } = this;
+    if (request.include !== undefined) return undefined;
+    const files = await this.compareAll().catch((error: unknown) => {
       if (!hasCode(error, 'restic.failed')) throw error;
-      this.context.log.info(`${this.request.phase} has to wait for the stop. ${messageOf(error)}`);
+      context.log.info(`${request.phase} has to wait for the stop. ${messageOf(error)}`);
     });
+    if (!files?.isUsable) return undefined;
+    const replaced: SavedEntry[] = [];
+    for await (const entry of saved.list(request, context.signal))
+      if (files.noteSaved(entry)) replaced.push(entry);
+    await this.verifyData(files, replaced);
+    saved.compared.set(keyOf(request), files);
+    return {
+      stays: (file) => files.stays(file),
+      exactAt: files.hidesNoWrite ? request : undefined,
+    };
   }
 
-  private async compareAll(): Promise<void> {
-    const { saved, shell, request, target } = this;
+  private async compareAll(): Promise<ComparedFiles | undefined> {
+    const { shell, request, target } = this;
     const flushedAt = await flushExactTimes(shell, request.path, this.context.signal);
-    if (flushedAt === undefined) return;
-    const files = new ComparedFiles(flushedAt);
+    if (flushedAt === undefined) return undefined;
+    const files = new ComparedFiles(flushedAt, request.path);
     // Files that `isLeftAlone` are compared too, because the restore decides about them again.
     for await (const pair of this.pairs(true)) files.add(pair);
-    if (!files.isUsable) return;
+    if (!files.isUsable) return undefined;
     await this.restore(await this.selection(), DRY_RUN, {
       onChanged: (item) => files.addDifferent(posix.join(target, item)),
     });
-    saved.compared.set(keyOf(request), files);
+    return files;
+  }
+
+  /** Reads the data of these files, unless all data of the folder was read. */
+  private async verifyData(files: ComparedFiles, entries: readonly SavedEntry[]): Promise<void> {
+    const { saved, shell, request, context } = this;
+    if (saved.verified.has(keyOf(request))) return;
+    const { snapshot, path, bytes = 0 } = request;
+    const folder = { snapshot, path, bytes, phase: 'Verifying the data that replaces files' };
+    if (await readSomeFiles({ repository: saved.repository, shell }, folder, entries, context))
+      for (const { name } of entries) files.verified.add(name);
+    else await assertReadable(saved, (work) => work(shell), { ...request, ...folder }, context);
   }
 
   private async selection(): Promise<HelperList> {
@@ -174,14 +203,22 @@ export class Unpacking {
       else if (step.action === 'leaveOut') await patterns.add(`!${this.patternOf(name)}`);
       else if (step.action !== 'compareLink') await lists[step.action].add(`./${name}\0`);
     };
-    const test = this.saved.compared.get(keyOf(this.request))?.laterTest();
+    const compared = this.saved.compared.get(keyOf(this.request));
     const found = { isCompared: true };
+    const changedSince: SavedEntry[] = [];
     const untouched = new UntouchedFolders(Date.parse(this.request.time ?? ''), MAX_PATTERNS);
     const { obstacle } = await this.walk(false, onStep, (pair) => {
-      found.isCompared &&= test?.(pair) === true;
+      found.isCompared &&= compared?.canTrustTimes(pair) === true;
       if (found.isCompared) untouched.add(pair);
+      if (pair.saved && compared?.needsUnverifiedData(pair)) changedSince.push(pair.saved);
     });
     if (obstacle !== undefined) throw resticErrors.failed({ message: obstacleText(obstacle) });
+    if (compared !== undefined) {
+      await this.verifyData(compared, changedSince).catch((error: unknown) => {
+        this.request.onRefused?.();
+        throw error;
+      });
+    }
     if (found.isCompared)
       for (const name of untouched.names()) await patterns.add(`!${this.patternOf(name)}`);
     await this.apply(patterns, [
@@ -243,11 +280,9 @@ export class Unpacking {
     );
   }
 
-  /** In a file of patterns, restic expands variables and trims lines. A final slash means nothing. */
   private patternOf(name: string): string {
     const top = Buffer.from(posix.relative(this.target, this.request.path)).toString('latin1');
-    const pattern = literalPattern(posix.join('/', top, name)).replace(/^\/$/, '/*');
-    return `${pattern.replace(/\$/g, '$$$$').replaceAll('\n', ONLY_LINE_FEED)}/\n`;
+    return patternLine(posix.join('/', top, name));
   }
 
   private list(name: string): HelperList {

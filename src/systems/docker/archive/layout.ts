@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { SOME_FILES_VERSION } from '../../../core/model/manifest';
 import { incrementalDataSchema } from '../../../core/model/incrementalData';
 import { maskSharePasswords } from '../../../core/util/redact';
 import {
@@ -36,6 +37,7 @@ import { PIECE_BYTES } from '../../../archives/tar/gzipPiece';
  * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either. Versions 5
  * and 6 are 2 and 4 with dumps that stand for the files of databases. Their images come first, because a load needs one.
  * Versions 8 and 9 are 5 and 6 with the files and logs of databases. Their `order` also places the dumps and logs.
+ * Version 11 is 2 with only some files of each volume and folder. Version 10 is the format of saved tables.
  */
 
 /** The version of a backup in one file. All earlier ones are read. */
@@ -46,22 +48,25 @@ const SHARED_IMAGES_VERSION = 4;
 const DATABASES_VERSION = 5;
 const INCREMENTAL_DATABASES_VERSION = 6;
 const ORDERED_VERSION = 8;
-export const NEWEST_VERSION = 9;
+const INCREMENTAL_ORDERED_VERSION = 9;
+export const NEWEST_VERSION = SOME_FILES_VERSION;
 
 /** Returns the oldest version that no reader of it would misread. */
 export function versionFor(has: {
   repositories: boolean;
   largeImages: boolean;
   orderedDumps: boolean;
+  onlySomeFiles: boolean;
 }) {
-  if (has.orderedDumps) return has.repositories ? NEWEST_VERSION : ORDERED_VERSION;
+  if (has.onlySomeFiles) return SOME_FILES_VERSION;
+  if (has.orderedDumps) return has.repositories ? INCREMENTAL_ORDERED_VERSION : ORDERED_VERSION;
   if (!has.repositories) return FORMAT_VERSION;
   return has.largeImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION;
 }
 
 /** Returns the version that an incremental backup has as one file. */
 export function versionInOneFile({ version }: Pick<SwarmManifest, 'version'>) {
-  if (version === NEWEST_VERSION) return ORDERED_VERSION;
+  if (version === INCREMENTAL_ORDERED_VERSION) return ORDERED_VERSION;
   return version === INCREMENTAL_DATABASES_VERSION ? DATABASES_VERSION : FORMAT_VERSION;
 }
 
@@ -71,7 +76,11 @@ export function isIncremental(manifest: Pick<SwarmManifest, 'version'>): boolean
 
 /** Whether the images are in the repositories too. */
 export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boolean {
-  return [SHARED_IMAGES_VERSION, INCREMENTAL_DATABASES_VERSION, NEWEST_VERSION].includes(version);
+  return [
+    SHARED_IMAGES_VERSION,
+    INCREMENTAL_DATABASES_VERSION,
+    INCREMENTAL_ORDERED_VERSION,
+  ].includes(version);
 }
 
 /** The manifest's `by` of an archive that was converted from the output of this command. */
@@ -284,7 +293,8 @@ export const swarmManifestSchema = z.object({
     DATABASES_VERSION,
     INCREMENTAL_DATABASES_VERSION,
     ORDERED_VERSION,
-    NEWEST_VERSION,
+    INCREMENTAL_ORDERED_VERSION,
+    SOME_FILES_VERSION,
   ]),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
   rebuilt: z.boolean().optional(),
@@ -316,6 +326,8 @@ export const swarmManifestSchema = z.object({
   mode: z.enum(['live', 'consistent', 'cold']),
   parts: z.array(z.enum(['definitions', 'secrets', 'volumes', 'dumps', 'images', 'raft'])),
   only: z.array(z.object({ kind: text, name: text })).optional(),
+  /** The only paths that were read of the volumes and folders, as `ls` prints them. One that is not stored did not exist. */
+  files: z.array(z.string()).optional(),
   countedTables: countedTablesSchema.optional(),
   /** How many definitions of each kind follow. */
   definitions: z.partialRecord(z.enum(DEFINITION_KINDS), count),
@@ -476,7 +488,7 @@ export function imagesOf({ images = [] }: SwarmManifest): { id: string; folder: 
   return images.map(({ name, folder }) => ({ id: imageId(name), folder }));
 }
 
-const contentSummarySchema = z.object({
+export const contentSummarySchema = z.object({
   folder: text,
   /** The checksum of the joined, uncompressed pieces: the tar as the engine sent it. */
   sha256: z.string().regex(/^[0-9a-f]{64}$/),

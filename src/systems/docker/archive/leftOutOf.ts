@@ -1,4 +1,5 @@
 import type { SnapshotReport } from '../../../core/ports';
+import { selectorOfId } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import { type SwarmManifest, type SwarmSummary, streamsOf } from './layout';
 
@@ -7,7 +8,8 @@ export function leftOutOf(
   manifest: SwarmManifest,
   summary: SwarmSummary | undefined,
 ): SnapshotReport['leftOut'] {
-  const { parts, only, left, volumes, folders: mounted = [], halfRestored } = manifest;
+  const { parts, left, volumes, folders: mounted = [], halfRestored } = manifest;
+  const only = manifest.files?.map(selectorOfId) ?? manifest.only;
   // An archive does not list the part `dumps` if no service has a dump command.
   const hasDefaultParts = parts.includes('definitions') && parts.includes('volumes');
   const scope = defined({ parts: hasDefaultParts ? undefined : parts, only });

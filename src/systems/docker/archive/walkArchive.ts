@@ -64,6 +64,21 @@ export interface ContentSink {
   abort?(error: Error): Promise<void>;
 }
 
+/** Passes a content to several sinks. */
+export function joinSinks(...sinks: ContentSink[]): Required<ContentSink> {
+  return {
+    async write(chunk) {
+      for (const sink of sinks) await sink.write(chunk);
+    },
+    async end(summary) {
+      for (const sink of sinks) await sink.end(summary);
+    },
+    async abort(error) {
+      for (const sink of sinks) await sink.abort?.(error);
+    },
+  };
+}
+
 export interface WalkHandlers {
   /** Before any content. */
   head?(head: SwarmHead): Promise<void> | void;

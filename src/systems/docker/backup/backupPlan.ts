@@ -243,11 +243,16 @@ export async function planBackup(
   return {
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
-      version: versionFor({ repositories: isIncremental, largeImages, orderedDumps }),
+      version: versionFor({
+        repositories: isIncremental,
+        largeImages,
+        orderedDumps,
+        onlySomeFiles: scope?.files !== undefined,
+      }),
       ...defined({ nodeIds: nodeIdsOf(nodes.nodes) }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
-      ...defined({ only: chosen.only, countedTables: request.countedTables }),
+      ...defined({ only: chosen.only, files: scope?.files, countedTables: request.countedTables }),
       definitions: countByKind(definitions),
       ...contents.manifest,
       ...((orderedDumps || folders.folders.length > 0 || groups !== contents.groups) && { order }),

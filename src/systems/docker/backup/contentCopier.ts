@@ -21,6 +21,7 @@ import type { EngineOf } from '../inventory/volumes';
 import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/serverFiles';
 import { mapTogether } from '../../../core/util/together';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
+import { pathsIn, tarOfPaths } from './tarOfPaths';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;
@@ -66,14 +67,20 @@ export class ContentCopier {
   readonly #looks = new Set<Promise<void>>();
   readonly #removals = new Set<Promise<void>>();
 
-  /** @param note adds a note to the backup */
+  /**
+   * @param note adds a note to the backup
+   * @param options.files as `SwarmManifest.files`
+   */
   constructor(
     private readonly archive: SwarmArchiveWriter,
     readonly helpersOn: (engine: DockerEngine) => HelperContainers,
     private readonly connections: Pick<DockerConnections, 'retryDelaysMs' | 'openTempFile'>,
     private readonly context: RunContext,
     private readonly note: (text: string) => void,
-    private readonly sqlite?: SqlitePause,
+    private readonly options: {
+      sqlite?: SqlitePause | undefined;
+      files?: string[] | undefined;
+    } = {},
   ) {}
 
   /** Copies volumes and mounted folders, one at a time. */
@@ -135,9 +142,10 @@ export class ContentCopier {
     const isDumped = dumpedPathTest(volume);
     const folder = isPlannedFolder(volume) ? volume.source.folder : undefined;
     const filter = (folder ?? isDumped) && new FolderFilter(folder, isDumped);
-    const sqlite = this.sqlite && new SqliteFilter(volume, this.sqlite, isPaused());
+    const pause = this.options.sqlite;
+    const sqlite = pause && new SqliteFilter(volume, pause, isPaused());
     const lookAgain = async (look: LookAtFiles) =>
-      isPaused() ? undefined : this.sqlite?.lookAgain(volume, look, this.context);
+      isPaused() ? undefined : pause?.lookAgain(volume, look, this.context);
     return { ...copy, filter, sqlite, lookAgain };
   }
 
@@ -214,7 +222,9 @@ export class ContentCopier {
     let looking: Promise<void> | undefined;
     let bytes = 0;
     try {
-      const body = await helpers.read(container, signal);
+      const paths = pathsIn(id, this.options.files);
+      const readEntry = (name: string) => helpers.readEntry(container, name, signal);
+      const body = paths ? tarOfPaths(paths, readEntry) : await helpers.read(container, signal);
       for await (const chunk of body as AsyncIterable<Buffer>) {
         bytes += chunk.length;
         for (const part of tar.push(chunk)) await write(reading, part);

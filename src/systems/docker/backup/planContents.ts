@@ -90,7 +90,8 @@ export async function planContents(
   const noted = left.filter((one) => one.undecided === undefined || chosen.only !== undefined);
   const services = parseServices(cluster.definitions);
   // restic measures what it reads.
-  const isMeasured = incrementalPlanOf(connections, request) === undefined;
+  const isMeasured =
+    incrementalPlanOf(connections, request) === undefined && request.scope?.files === undefined;
   const folderSizes = await measurePausedFolders(
     isMeasured ? groups : [],
     engineOf,
@@ -100,7 +101,7 @@ export async function planContents(
   // Engines measure volumes file by file, which can take minutes.
   const volumeSizes =
     volumes.every(({ id }) => connections.plannedSizes.has(id)) || !isMeasured
-      ? Promise.resolve(connections.plannedSizes)
+      ? Promise.resolve(request.scope?.files ? [] : connections.plannedSizes)
       : readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal).catch(
           () => [],
         );

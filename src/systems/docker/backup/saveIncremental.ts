@@ -1,10 +1,16 @@
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { IncrementalData } from '../../../core/model/incrementalData';
-import type { NodeRepository, Progress, ProgressUpdate, RunContext } from '../../../core/ports';
+import type {
+  ComparedPlace,
+  NodeRepository,
+  Progress,
+  ProgressUpdate,
+  RunContext,
+} from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { afterAll } from '../../../core/util/afterAll';
 import { type DataStore, type Stage, backUpData } from '../../../databases/backup/backUpData';
-import type { Preparation } from '../cluster/preparation';
+import { storeKey, type Preparation } from '../cluster/preparation';
 import type { HelperContainers } from '../helperContainers/helperContainers';
 import type { DockerEngine } from '../engine/engine';
 import type { BackupPlan } from './backupPlan';
@@ -15,12 +21,15 @@ import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/ba
 import type { SqlitePause } from '../data/pause/sqlitePause';
 import { imageId, sharesImages } from '../archive/layout';
 import { imageTar, recordOfStopped } from './serviceParts';
+import type { VolumeGroup } from '../data/pause/volumeGroups';
+import { machinePathOf } from '../objects/folders/folder';
 
 interface DataBackup {
   plan: BackupPlan;
   incremental: IncrementalPlan;
   helpers: (engine: DockerEngine) => HelperContainers;
-  writers: Preparation['writers'];
+  /** Of the restore for which a safety backup is made. */
+  preparation: Preparation;
   pausing: Pausing | undefined;
   sqlite: SqlitePause | undefined;
   /** Stops the programs for a safety backup. */
@@ -121,7 +130,7 @@ async function saveNodes(
     plan,
     incremental: { image, bucket },
     helpers,
-    writers,
+    preparation,
     pausing,
     sqlite,
     stopPrograms,
@@ -147,7 +156,7 @@ async function saveNodes(
   };
   const saveNode = async ({ node, engine, groups }: (typeof nodes)[number]) => {
     const needsNetwork = bucket !== undefined;
-    const writer = writers.get(engine.where);
+    const writer = preparation.writers.get(engine.where);
     const host = {
       node,
       engine,
@@ -159,12 +168,30 @@ async function saveNodes(
     const own = { ...context, signal, progress: progressOf(node) };
     const backup = new NodeBackup(host, await repositoryOf(node), data, own, sqlite);
     await (jointStop
-      ? backup.runWithStop(groups, jointStop)
+      ? backup.runWithStop(groups, {
+          ...jointStop,
+          compared: comparedIn(groups, engine, preparation),
+        })
       : backup.run(groups, pausing, stage === 'logged'));
   };
   await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));
   throwIfCancelled(context.signal);
   if (stop.signal.aborted) throw asError(stop.signal.reason);
+}
+
+function comparedIn(
+  groups: readonly VolumeGroup[],
+  engine: DockerEngine,
+  { compared }: Preparation,
+) {
+  const found = new Map<string, ComparedPlace>();
+  for (const place of groups.flatMap(({ volumes }) => volumes)) {
+    const store =
+      place.kind === 'folder' ? { folder: machinePathOf(place) } : { volume: place.name };
+    const comparison = compared.get(storeKey(engine, store));
+    if (comparison !== undefined) found.set(place.id, comparison);
+  }
+  return found;
 }
 
 /** Adds up the bytes of several nodes, whose own figures would take turns. */

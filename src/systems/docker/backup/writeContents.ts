@@ -71,7 +71,10 @@ export async function writeContents(
       context,
     );
   const sqlite = databases?.sqlitePause(forSqlite && { reader: forSqlite, limit: limitSeconds });
-  const reader = new ContentCopier(archive, helpers, connections, context, note, sqlite);
+  const reader = new ContentCopier(archive, helpers, connections, context, note, {
+    sqlite,
+    files: plan.manifest.files,
+  });
   const live = new Map<string, string>();
   const markLive: Writing['markLive'] = (all, reason) => {
     const volumes = all.filter(({ id }) => !reader.failed.has(id));
@@ -189,12 +192,12 @@ async function saveToRepositories(
   const helpers = reader.helpersOn;
   const { name: cluster } = connections.cluster;
   const pausing = quiet && { reader: quiet, limitSeconds: incremental.pauseSeconds, cluster, note };
-  const { writers } = connections.preparation;
+  const { preparation } = connections;
   const backup = {
     plan,
     incremental,
     helpers,
-    writers,
+    preparation,
     pausing,
     sqlite,
     stopPrograms: stop?.begin,

@@ -13,6 +13,9 @@ import type {
 import { MASK, maskSharePasswords } from '../../../core/util/redact';
 import { serverRules } from '../../../databases/backup/serverTables';
 import { TarFileReporter } from '../../../archives/tar/fileWalker';
+import { decodeRawName } from '../../../archives/tar/tarHeaders';
+import { patternFor } from '../../shared/pathPatterns';
+import { pathsIn } from '../backup/tarOfPaths';
 import { SwarmChecker } from '../archive/checker';
 import { folderCoverageOf } from '../objects/folders/coverage';
 import { isSingleFile } from '../objects/folders/folder';
@@ -206,6 +209,7 @@ function coverageOf(
     return { prefix: rootOf(id), depth: 0, isCovered: true, sharedAs: otherIds.map(rootOf) };
   });
   return [
+    ...savedFileRules(manifest),
     ...serverRules(serversWithContents(manifest, summary), manifest.countedTables),
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
@@ -217,6 +221,20 @@ function coverageOf(
     // Last, because an earlier release that reads the index takes them for ordinary rules.
     ...shares,
   ];
+}
+
+/** A safety backup of single files says nothing about the other files of their volumes and folders. */
+function savedFileRules({ files, volumes, folders = [] }: SwarmManifest): CoverageRule[] {
+  return [...volumes, ...folders].flatMap(({ id }) => {
+    const paths = pathsIn(id, files)?.filter((path) => path !== '' && !path.endsWith('/'));
+    if (paths === undefined) return [];
+    const patterns = paths.map((path) => patternFor(`/${decodeRawName(path)}`));
+    const place = { prefix: `${pathName(Buffer.from(id))}/`, depth: 0 };
+    return [
+      { ...place, patterns, isCovered: true },
+      { ...place, isCovered: false },
+    ];
+  });
 }
 
 /** Adds a secret's value to its description. */

@@ -1,7 +1,8 @@
 import { DEFAULT_ENTRY_LIMITS } from '../../../archives/tar/entryChecker';
 import type { EntryState } from '../../../archives/tar/entryStates';
-import type { ContentSink } from '../archive/walkArchive';
+import { joinSinks, type ContentSink } from '../archive/walkArchive';
 import type { EntrySelection } from '../data/entryListings';
+import type { KeptSelections } from '../data/keptSelections';
 import type { SavedBackup } from '../data/incremental/restore/walkBackup';
 import { assertContentUnchanged, buildRestoreSource } from './source';
 
@@ -12,6 +13,8 @@ export interface WantedEntries {
   selection: EntrySelection;
   /** What is read of a repository, with one character for each byte. Default: all. */
   paths?: string[];
+  /** Gets the entries' bytes, if these are to be written. */
+  kept?: KeptSelections | undefined;
   onEntry: (path: string, state: EntryState) => void;
 }
 
@@ -29,19 +32,24 @@ export async function readSavedEntries(
   for (const [id, content] of buildRestoreSource(backup.head, backup.report).contents) {
     const request = wanted.get(id);
     if (request === undefined) continue;
-    const { selection, onEntry } = request;
-    const listed = backup.listings.find(content.sha256, selection);
+    const { selection, onEntry, kept } = request;
+    // Nothing else verifies the data in a repository, so each plan reads what is not kept.
+    const isInRepository = backup.inRepositories.has(content.folder);
+    const isKept = kept?.has(content.sha256, selection) === true;
+    const listed =
+      isInRepository && !isKept ? undefined : backup.listings.find(content.sha256, selection);
     for (const entry of listed ?? []) onEntry(...entry);
     if (listed !== undefined) continue;
-    const sink = backup.listings.record(id, selection, onEntry);
-    unlisted.set(content.folder, {
-      ...sink,
+    const listing = backup.listings.record(id, selection, onEntry);
+    const checking: ContentSink = {
+      write: (chunk) => listing.write(chunk),
       async end(summary) {
         assertContentUnchanged(id, summary, content);
-        // Nothing else verifies the data in a repository, so each plan reads it.
-        if (!backup.inRepositories.has(content.folder)) await sink.end(summary);
+        if (!isInRepository || kept) await listing.end(summary);
       },
-    });
+    };
+    const keeping = kept && !isKept ? [kept.record(id, selection)] : [];
+    unlisted.set(content.folder, joinSinks(checking, ...keeping));
   }
   if (unlisted.size === 0) return;
   await backup.walk({

@@ -19,6 +19,12 @@ import { answeredYes } from './model';
 import { WITHOUT_CONTAINERS } from './rehearsal';
 import type { RestoreChoices } from '../../../core/model/model';
 
+/** A whole volume or folder must never be replaced with the few files that a safety backup has of it. */
+const ONLY_SOME_FILES = {
+  code: 'snapshot.onlySomeFiles',
+  message: 'This safety backup has only the files that a restore has replaced. Select these files.',
+};
+
 /**
  * Builds the restore source from the archive's head and its verification report.
  *
@@ -48,7 +54,7 @@ export function buildRestoreSource(
     const remarks = defined({
       fileBytes: amounts?.[id]?.bytes,
       lostTimes: lostTimes.get(folder),
-      refused: refusedOf(folder),
+      refused: refusedOf(folder) ?? (manifest.files && ONLY_SOME_FILES),
       sparse: sparse.get(folder),
     });
     return [id, { folder, sha256, bytes, ...remarks }];

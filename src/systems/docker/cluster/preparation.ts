@@ -1,3 +1,4 @@
+import type { ComparedPlace } from '../../../core/ports';
 import type { HelperMount } from '../helperContainers/helperMounts';
 import type { SharedShell } from '../helperContainers/sharedShell';
 
@@ -22,12 +23,22 @@ export interface ResticRoute {
   shared: SharedShell;
 }
 
+/** Identifies a volume or a folder of an engine. */
+export function storeKey(
+  engine: { where: string },
+  store: { volume: string } | { folder: string },
+) {
+  return `${engine.where} ${'volume' in store ? store.volume : store.folder}`;
+}
+
 /** What a restore finds out before any program stops, and relies on while it writes. */
 export class Preparation {
   /** By engine and repository. Undefined if restic can't restore on that node. */
   readonly routes = new Map<string, Promise<ResticRoute | undefined>>();
   /** By engine: the helper that will write its volumes, and that the safety backup can use before. */
   readonly writers = new Map<string, { shared: SharedShell; needsNetwork: boolean }>();
+  /** The places that were compared with their snapshots, by `storeKey`. */
+  readonly compared = new Map<string, ComparedPlace>();
   /** By engine: the helper that measures the space for new volumes, if this machine can't see that disk. */
   readonly diskHelpers = new Map<string, SharedShell>();
   /** The contents that replace folders through the engine, by their folders in the archive. */

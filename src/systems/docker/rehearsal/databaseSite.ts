@@ -35,8 +35,17 @@ import { isStoredAs } from '../restore/databases/databaseRun';
 import { namesInHelper, TarRequest, type SendTar } from '../restore/contents/tarRequest';
 import { FLUSH_TIMEOUT_SECONDS } from '../restore/contents/placeWriter';
 import { sshVariablesOf } from './configuredEngine';
+import { normalizeEntryPath } from '../../../archives/tar/entryStates';
+import type { TarEntry } from '../../../archives/tar/tarHeaders';
+import { defined } from '../../../core/util/defined';
+import type { LeftOutTest } from '../../../databases/rehearse/site';
+import { unpackOnNode } from './unpackOnNode';
 
-type Saved = SavedDatabase & { readFiles(place: string): AsyncIterable<Buffer> };
+type Saved = SavedDatabase & {
+  /** The size of the place with its data folder. */
+  placeBytes: number | undefined;
+  readFiles(place: string): AsyncIterable<Buffer>;
+};
 
 /** Starts databases on the engine in `drill.host`, or else on the cluster's own engines. */
 export const dockerDatabases = temporaryDatabases(openSite, findLiveTargets);
@@ -58,18 +67,27 @@ async function openSite(from: DatabaseSource, context: RunContext): Promise<Data
       if (cluster.host !== undefined) await resumeRuns(engines, context);
       const { all, main } = await engines.reach(signal, log, { anyMain: true });
       const own = all.find(({ node }) => node === saved.server.place.split('/')[1]) ?? main;
-      const { engine, image } = await provideImage(saved, [own, ...all], backup, context);
+      const { on, image } = await provideImage(saved, [own, ...all], backup, context);
+      const { engine } = on;
       const host = { engine, image, helpers: await helpers.on(engine) };
       return withScratchContainer(host, signal, (container) =>
         work({
           ...container,
-          restoreFiles: (place, until) =>
-            sendFiles(saved, place, (body, failed) =>
+          async restoreFiles(place, until, isLeftOut) {
+            const folder = source.contents.get(place)?.folder ?? '';
+            // A helper gets the repository's password, so none runs on a host for rehearsals.
+            if (isLeftOut && cluster.host === undefined && backup.inRepositories.has(folder)) {
+              const files = { backup, folder, isLeftOut };
+              const target = { engines, helpers, on, container: container.id };
+              if (await unpackOnNode(files, target, { ...context, signal: until })) return;
+            }
+            await sendFiles(saved, { place, isLeftOut }, context, (body, failed) =>
               host.helpers.write(container.id, body, {
                 timeout: FLUSH_TIMEOUT_SECONDS,
                 signal: AbortSignal.any([until, failed]),
               }),
-            ),
+            );
+          },
         }),
       );
     },
@@ -132,6 +150,7 @@ function savedDatabase(
         bytes: source.dumps.get(log.id)?.bytes ?? 0,
         read: () => readContent(backup, log.id, source.dumps.get(log.id)),
       })),
+    placeBytes: place?.bytes,
     readDump: () => readContent(backup, id, dump),
     readFiles: (placeId) => readContent(backup, placeId, source.contents.get(placeId)),
   };
@@ -161,12 +180,27 @@ async function* readContent(backup: SavedBackup, id: string, content: SourceCont
   yield* bytes as AsyncIterable<Buffer>;
 }
 
-async function sendFiles(saved: Saved, place: string, send: SendTar): Promise<void> {
+async function sendFiles(
+  saved: Saved,
+  { place, isLeftOut }: { place: string; isLeftOut: LeftOutTest | undefined },
+  { progress }: RunContext,
+  send: SendTar,
+): Promise<void> {
   const subject = `The content of ${place}`;
-  const picker = new EntryPicker((entry) => namesInHelper(subject, entry), subject);
+  const pick = (entry: TarEntry) =>
+    isLeftOut?.(normalizeEntryPath(entry.path), entry.size) !== true &&
+    namesInHelper(subject, entry);
+  const picker = new EntryPicker(pick, subject);
+  const phase = `Reading the files of ${saved.name}`;
+  const total = place === saved.server.place ? saved.placeBytes : undefined;
+  let done = 0;
   const request = new TarRequest(send);
   try {
-    for await (const chunk of saved.readFiles(place)) await request.write(picker.push(chunk));
+    for await (const chunk of saved.readFiles(place)) {
+      await request.write(picker.push(chunk));
+      done += chunk.length;
+      progress({ phase, done, ...defined({ total }), unit: 'bytes' });
+    }
     await request.write(picker.end());
   } catch (error) {
     throw await request.abort(asError(error));
@@ -181,9 +215,9 @@ async function provideImage(
   backup: SavedBackup,
   context: RunContext,
 ) {
-  for (const { engine } of new Set(candidates)) {
-    const image = await findDatabaseImage(engine, server.image, context.signal);
-    if (image !== undefined) return { engine, image };
+  for (const on of new Set(candidates)) {
+    const image = await findDatabaseImage(on.engine, server.image, context.signal);
+    if (image !== undefined) return { on, image };
   }
   const [on] = candidates;
   const stored = backup.head.manifest.images?.find((one) => isStoredAs(server.image, one));
@@ -193,5 +227,5 @@ async function provideImage(
         folder === stored.folder ? loadImage(stored.name, [on], context) : undefined,
     });
   }
-  return { engine: on.engine, image: await ensureDatabaseImage(on.engine, server.image, context) };
+  return { on, image: await ensureDatabaseImage(on.engine, server.image, context) };
 }

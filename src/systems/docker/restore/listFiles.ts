@@ -4,16 +4,17 @@ import type { FileListings } from '../../../core/model/plan';
 import type { RunContext } from '../../../core/ports';
 import { conflictPolicyOf, selectorPath } from '../../../core/model/restoreChoices';
 import { type Definition, contentFolders } from '../archive/layout';
-import { type ContentSink, walkSwarmArchive } from '../archive/walkArchive';
+import { type ContentSink, joinSinks, walkSwarmArchive } from '../archive/walkArchive';
 import { answeredYes } from '../changes/model';
 import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
 import { FILE_RESTORE_LIMITS } from '../changes/savedEntries';
 import type { DockerConnections } from '../cluster/connections';
 import { ALL_ENTRIES, EntryListings } from '../data/entryListings';
+import { KeptSelections } from '../data/keptSelections';
 import { bindDeviceOf } from '../data/folders/write/pathsInUse';
 import { FileSelection } from './singleFiles/savedFiles';
 
-/** As `ItemisedAdapter.listFiles`: the chosen files, and the folders that will probably be compared or replaced. */
+/** As `ItemisedAdapter.listFiles`: keeps the chosen files, and lists the folders that will probably be replaced. */
 export async function listFiles(
   docker: DockerConnections,
   stream: Readable,
@@ -21,6 +22,7 @@ export async function listFiles(
   { signal }: RunContext,
 ): Promise<FileListings> {
   const listings = new EntryListings();
+  const kept = new KeptSelections(docker.state);
   const sinks = new Map<string, ContentSink>();
   let hasHead = false;
   await walkSwarmArchive(stream, {
@@ -32,7 +34,8 @@ export async function listFiles(
         const definition = definitions.find((one) => one.id === id);
         if (definition === undefined || !inFile.has(folder)) continue;
         const files = new FileSelection(id, choices.only);
-        if (files.paths.size > 0) sinks.set(folder, listings.record(id, files));
+        if (files.paths.size > 0)
+          sinks.set(folder, joinSinks(listings.record(id, files), kept.record(id, files)));
         else if (isChosenFolder(definition, choices)) {
           // A new machine has no folders to compare, and its restore is urgent.
           const mayExist =
@@ -55,8 +58,10 @@ export async function listFiles(
         }
       );
     },
+  }).finally(async () => {
+    for (const sink of sinks.values()) await sink.abort?.(new Error('It was not read.'));
   });
-  return listings.kept;
+  return { ...listings.kept, ...kept.listings };
 }
 
 /** Only the plan can tell which folders a project, a stack or one of their programs brings along. */

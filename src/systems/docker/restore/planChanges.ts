@@ -58,9 +58,11 @@ import { planDatabases, selectsDatabases } from './databases/planDatabases';
 import { addLoadedBytes, loadNotices } from '../changes/loads';
 import { withShareNodes, withSharePaths } from '../changes/shares';
 import { withTargetStorage } from './places/targetStorage';
+import { KeptSelections } from '../data/keptSelections';
+import { withSavedFiles } from './singleFiles/fromSafetyBackup';
 
 type Request = Parameters<ItemisedAdapter['planChanges']>[0];
-type OpenRequest = Request & { backup: SavedBackup };
+type OpenRequest = Request & { backup: SavedBackup; kept: KeptSelections };
 
 /**
  * Plans a restore, object by object. It changes nothing, except for temporary containers that look at volumes and
@@ -76,10 +78,12 @@ export async function planChanges(
   const backup = await openSavedBackup(request, context);
   const source = buildRestoreSource(backup.head, request.content, request.choices);
   const [saved, named] = await withTargetPaths(swarm, source, request.choices, context);
-  const choices = withSharePaths(named, saved);
+  const choices = withSavedFiles(withSharePaths(named, saved), saved);
+  const kept = new KeptSelections(swarm.state, request.listings);
+  await kept.verify();
   const plan = {
-    ...(await planSelection(swarm, saved, { ...request, choices, backup }, context)),
-    listings: backup.listings.kept,
+    ...(await planSelection(swarm, saved, { ...request, choices, backup, kept }, context)),
+    listings: { ...backup.listings.kept, ...kept.listings },
   };
   await assertDataPresent(plan.changes, backup);
   const { only, except, conflicts } = choices;

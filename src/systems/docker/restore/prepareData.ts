@@ -24,6 +24,7 @@ import { tryWriting } from './volumes/tryWriting';
 import { keepsVolume } from './apply/targetVolume';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
+import { BLOCKER_CODES } from '../changes/model';
 
 type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
 
@@ -99,8 +100,10 @@ async function readNeeded(
     return engines.get(targetNodeFor(node, { source, target, choices })?.name ?? '');
   };
   let targets: TargetFolders | undefined;
-  const replacedFolder = async ({ id, destructive }: PlannedChange) => {
-    if (destructive !== true || live === undefined) return undefined;
+  const replacedFolder = async ({ id, destructive, code }: PlannedChange) => {
+    // The engine writes all files of a folder that stays in use.
+    const isInUse = code === BLOCKER_CODES.volumeInUse;
+    if (destructive !== true || isInUse || live === undefined) return undefined;
     const from = { swarm, helpers, signal: context.signal };
     targets ??= new TargetFolders({ source, choices: request.choices }, live, from);
     // The plan that follows reports why a folder can't be used.
@@ -133,7 +136,7 @@ async function readNeeded(
         listings.set(folder, new Map());
       if (stored || listings.has(folder)) asTar.add(folder);
     };
-    // A node's first content tries the route for the others, and a large one already runs restic twice at once.
+    // A node's first content tries the route for the others, and its helper serves one at a time.
     steps.push({ stored, lane: on?.node, work });
   }
   await lanes.run(steps);

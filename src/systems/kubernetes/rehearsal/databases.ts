@@ -201,11 +201,11 @@ function withScratchPod<T>(
     return work({
       ...container,
       volume,
-      restoreFiles: (place, signal) =>
+      restoreFiles: (place, signal, isLeftOut) =>
         sendFiles(
           helper.confirmedShell,
           readFiles(place, signal),
-          { server: dump.database, volume },
+          { server: dump.database, volume, isLeftOut },
           signal,
         ),
       terminal: ({ user, command, ...rest }) =>

@@ -4,6 +4,7 @@ import { Client } from './client';
 import { findRelated } from './findRelated';
 import { examineTables, loadTables } from './loadTables';
 import { extractTables, printTable } from './savedTables';
+import { somePostgresFiles } from './someFiles';
 import { examineDatabase, extractDatabase, loadDatabase } from './wholeDatabase';
 
 const clientFor = (to: ServerConnection, { database, lockSeconds }: LoadRequest) =>
@@ -15,6 +16,7 @@ export const postgresEngine: LiveEngine = {
     return tables ? extractTables(client, tables, store) : extractDatabase(client, store);
   },
   findRelated,
+  someFiles: somePostgresFiles,
   async examine(to, request) {
     if (request.extract.tables) return examineTables(clientFor(to, request), request);
     return [await examineDatabase(to, request)];

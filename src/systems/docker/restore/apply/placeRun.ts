@@ -90,7 +90,8 @@ export class PlaceRun {
     if (onNode === undefined) await selection?.prepare();
     const store = selection ? { folder: await selection.createRoot() } : { volume: volume.name };
     if (onNode !== undefined) {
-      await onNode.unpack(target ? folderPlace(target, isReplaced) : { store });
+      const place = target ? folderPlace(target, isReplaced) : { store };
+      await onNode.unpack(place, () => volume.markUntouched());
       if (volume.isCreated) await volume.release();
       await this.finish();
       return undefined;

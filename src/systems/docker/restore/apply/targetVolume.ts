@@ -143,7 +143,7 @@ export class TargetVolume {
   }
 
   /** Notes that a failed restore has changed no file. */
-  private markUntouched(): void {
+  markUntouched(): void {
     this.run.writes.get(this.change.id)?.revert();
     this.run.writes.delete(this.change.id);
   }

@@ -15,6 +15,8 @@ import type { VolumeFiles } from './liveFiles';
 import { BLOCKER_CODES } from '../../changes/model';
 import { fileId, FileSelection, type SavedFiles } from './savedFiles';
 import type { Selection } from '../contents/placeWriter';
+import { parentFolders } from '../../objects/folders/folder';
+import { isDeletion } from './fromSafetyBackup';
 
 interface FilesTask {
   /** The volume's ID. */
@@ -23,7 +25,7 @@ interface FilesTask {
   changes: readonly PlannedChange[];
   choices: RestoreChoices;
   files: VolumeFiles;
-  /** Set if files are replaced. Only then does the safety backup have the volume. */
+  /** Set if files are replaced. Only then does the safety backup have them. */
   deleteFiles: ((paths: string[]) => Promise<void>) | undefined;
 }
 
@@ -102,6 +104,7 @@ export class ChosenEntries implements Selection {
     const active = changes.filter(isActiveChange);
     try {
       if (failure && !isVerified) throw failure;
+      await this.deleteLacking(active.filter(isDeletion));
       const live = await files.readCurrent(
         this.saved,
         new FileSelection(volume, choices.only).withRelated,
@@ -117,7 +120,7 @@ export class ChosenEntries implements Selection {
         ? changes.filter(({ action }) => action === 'leave')
         : [];
       const changed = left.find(
-        ({ id }) => !id.endsWith('/') && remaining.get(id)?.action !== 'leave',
+        ({ id, code }) => !id.endsWith('/') && !code && remaining.get(id)?.action !== 'leave',
       );
       if (changed) throw new Error(`${changed.id} has changed since the plan was made.`);
       for (const { id, reason } of active) {
@@ -144,6 +147,20 @@ export class ChosenEntries implements Selection {
     } catch (error) {
       for (const { id } of active) this.failed(id, failure ?? error);
     }
+  }
+
+  private async deleteLacking(deletions: readonly PlannedChange[]): Promise<void> {
+    const { volume, files, deleteFiles } = this.work;
+    const paths = deletions.map(({ id }) =>
+      pathBytes(id.slice(volume.length + 1)).toString('latin1'),
+    );
+    const existing: string[] = [];
+    for (const path of paths) {
+      // The engine would create a deleted folder again to delete a path in it.
+      const isInDeleted = parentFolders(path).some((folder) => paths.includes(folder));
+      if (!isInDeleted && (await files.exists(path))) existing.push(path);
+    }
+    await deleteFiles?.(existing);
   }
 
   private failed(id: string, error: unknown): void {

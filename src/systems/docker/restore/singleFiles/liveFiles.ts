@@ -22,6 +22,8 @@ export interface LiveFiles {
   files: ReadonlyMap<string, LiveFile>;
   /** The size of each folder at a path where the backup has a non-folder. */
   inFolders: ReadonlyMap<string, { files: number; bytes: number }>;
+  /** Counts the files in a folder that the backup lacks. */
+  filesBelow(folder: string): number;
 }
 
 const statSchema = z.looseObject({ mode: z.number(), size: z.number() });
@@ -35,6 +37,8 @@ const MAX_ATTEMPTS = 3;
 export class VolumeFiles {
   private readonly files = new Map<string, LiveFile>();
   private readonly inFolders = new Map<string, { files: number; bytes: number }>();
+  /** By the paths that the backup lacks. */
+  private fileCounts = new Map<string, number>();
 
   constructor(
     private readonly engine: DockerEngine,
@@ -46,9 +50,15 @@ export class VolumeFiles {
    * Reads the existing files, and those that the chosen hard links point to.
    *
    * @param chosen the chosen paths, without a trailing slash
+   * @param lacking further paths to report, which the backup lacks
    * @throws the engine's error
    */
-  async readCurrent({ files, origins }: SavedFiles, chosen: Iterable<string>): Promise<LiveFiles> {
+  async readCurrent(
+    { files, origins }: SavedFiles,
+    chosen: Iterable<string>,
+    lacking: readonly string[] = [],
+  ): Promise<LiveFiles> {
+    this.fileCounts = new Map(lacking.map((path) => [path, 0]));
     this.files.clear();
     this.inFolders.clear();
     const first = origins.size > MAX_LINK_TARGETS ? [] : [...origins];
@@ -68,7 +78,9 @@ export class VolumeFiles {
       }
       if (isReached) await this.readAll(root, saved);
     }
-    return { files: this.files, inFolders: this.inFolders };
+    const { fileCounts } = this;
+    const filesBelow = (folder: string) => fileCounts.get(folder) ?? 0;
+    return { files: this.files, inFolders: this.inFolders, filesBelow };
   }
 
   async exists(path: string): Promise<boolean> {
@@ -156,7 +168,8 @@ export class VolumeFiles {
             blockingFolder = path;
             this.inFolders.set(path, { files: 0, bytes: 0 });
           }
-          return before !== undefined || saved.has(mainFileOf(path));
+          if (type !== 'directory') this.countInLackingFolders(path);
+          return before !== undefined || saved.has(mainFileOf(path)) || this.fileCounts.has(path);
         },
       },
     );
@@ -177,6 +190,15 @@ export class VolumeFiles {
       else this.files.set(path, first);
     }
     return unresolvedLinks;
+  }
+
+  private countInLackingFolders(file: string): void {
+    const { fileCounts } = this;
+    if (fileCounts.size === 0) return;
+    for (const folder of parentFolders(file)) {
+      const count = fileCounts.get(folder);
+      if (count !== undefined) fileCounts.set(folder, count + 1);
+    }
   }
 
   /** Requests a path's tar. Returns undefined if the path does not exist. */

@@ -7,18 +7,18 @@ import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../.
 import { isActiveChange, selectorOfId } from '../../../../core/model/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
 import { pathBytes } from '../../../../core/contents/pathName';
+import { defined } from '../../../../core/util/defined';
 import { truncatedListText } from '../../../../text/figures';
 import { cancelledAfter } from '../../../shared/objects/outcomes';
 import { loggedFileLines } from '../../changes/loads';
-import { FILE_RESTORE_LIMITS } from '../../changes/savedEntries';
 import { swarmErrors } from '../../errors';
 import { RunHelpers } from '../../helperContainers/runHelpers';
-import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
+import type { KeptSelections } from '../../data/keptSelections';
+import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { lostKeysLines } from '../../changes/keysInMemory';
 import type { DockerConnections } from '../../cluster/connections';
 import { secretFilesOf } from '../../compose/files/secretPaths';
 import {
-  type PlannedFiles,
   lookAtNewFiles,
   planFilesPlace,
   replacesFiles,
@@ -48,6 +48,9 @@ import type { RestoreSource, TargetFacts } from '../../changes/model';
 import { emptyPlanning } from '../plan/planner';
 import { inactiveResult } from '../apply/results';
 import { fileId, FileSelection, readSavedFiles } from './savedFiles';
+import { decideDeletions, lackingPaths } from './fromSafetyBackup';
+import { withOwnSafetyFiles, type ComparedPlace } from './safetyFiles';
+import { walkChosenFiles, type FileHandlers } from './walkChosenFiles';
 import { buildRestoreSource } from '../../changes/source';
 import { readTarget, ownPortsOf } from '../../changes/target';
 import { targetNodeFor } from '../../changes/targetNode';
@@ -77,25 +80,28 @@ export function selectsVolumeFiles(
 export async function planFiles(
   swarm: DockerConnections,
   source: RestoreSource,
-  { choices, backup }: Request & { backup: SavedBackup },
+  { choices, backup, kept }: Request & { backup: SavedBackup; kept: KeptSelections },
   context: RunContext,
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
   const changes: PlannedChange[] = [];
   const items: PlanLine[] = [];
-  const planned: PlannedFiles[] = [];
+  const planned: ComparedPlace[] = [];
   try {
-    for (const [id, saved] of await readSavedFiles(backup, source.contents.keys(), choices.only)) {
-      if (saved.files.size === 0) continue;
+    const chosenFiles = await readSavedFiles(backup, source.contents.keys(), choices.only, kept);
+    for (const [id, saved] of chosenFiles) {
+      const selection = new FileSelection(id, choices.only);
+      const lacking = lackingPaths(source, { id, selection, saved });
+      if (saved.files.size + lacking.length === 0) continue;
       context.progress({ phase: `Comparing the files of ${id}` });
       try {
-        const selection = new FileSelection(id, choices.only);
         const { files, target, definition, on, store } = await volumes.open(id);
-        const live = await files.readCurrent(saved, selection.withRelated);
+        const live = await files.readCurrent(saved, selection.withRelated, lacking);
         const guard = (some: PlannedChange[]) =>
           target ? guardFiles(some, { id, target, saved, live }) : some;
-        const decided = guard(decideFiles(id, saved, live, choices));
+        const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
+        const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
         const own = planFilesPlace(together, definition, selection, volumes.planning);
         const exists = (path: string) =>
@@ -107,7 +113,7 @@ export async function planFiles(
           const chosen = { id, folder, on, store, saved, live };
           own.place.space = await measureFiles(own, chosen, volumes);
         }
-        planned.push(own);
+        planned.push({ ...own, contentId: id, saved, live });
         for (const change of own.changes) changes.push(change);
         if (target !== undefined)
           items.push(
@@ -131,7 +137,7 @@ export async function planFiles(
   } finally {
     await volumes.close();
   }
-  const places = planned.flatMap(({ place }) => place ?? []);
+  const { places, files } = withOwnSafetyFiles(planned, Boolean(swarm.connection.incremental));
   const stops = planned.flatMap(({ stopping }) => stopping ?? []);
   const users = usersToHold(stops, volumes.planning, volumes.live);
   const only = places.flatMap(({ savedAs }) => savedAs ?? []).map(selectorOfId);
@@ -151,7 +157,9 @@ export async function planFiles(
     ],
     data: { places, users, records: volumes.live.target.records ?? [] },
     safety:
-      only.length === 0 ? { parts: ['definitions'] } : { parts: ['volumes'], only, ...secrets },
+      only.length === 0
+        ? { parts: ['definitions'] }
+        : { parts: ['volumes'], only, ...secrets, ...defined({ files }) },
   };
 }
 
@@ -173,30 +181,28 @@ function contentIdOf(file: string, source: RestoreSource | undefined): string {
 /** Restores files while the backup is streamed, and reads them back to check the result. */
 export async function applyFiles(
   swarm: DockerConnections,
-  { choices, changes, content, stream, data, replacement }: ApplyRequest,
+  request: ApplyRequest,
   context: RunContext,
 ): Promise<ChangeResult[]> {
+  const { choices, changes, content, replacement } = request;
   const results = new Map<string, ChangeResult>();
   let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
   const writes = new Map<PlaceWrite, PlannedChange[]>();
   let failure = 'It was not in the backup.';
+  const changesIn = (id: string) =>
+    changes.filter((change) => change.chosen && contentIdOf(change.id, source) === id);
   try {
-    await walkBackup({ stream, content, data }, context, {
-      paths: (id) => new FileSelection(id, choices.only).rawPaths,
-      limits: FILE_RESTORE_LIMITS,
+    const handlers: FileHandlers = {
       async head(head) {
         const saved = buildRestoreSource(head, content);
         source = moveFolders(...(await withTargetPaths(swarm, saved, choices, context)));
         volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
+        return new Map([...source.contents].filter(([id]) => changesIn(id).some(isActiveChange)));
       },
-      async content(folder) {
-        const found = [...(source?.contents ?? [])].find(([, one]) => one.folder === folder);
-        const [id = '', checked] = found ?? [];
-        const volumeChanges = changes.filter(
-          (change) => change.chosen && contentIdOf(change.id, source) === id,
-        );
-        if (volumes === undefined || !volumeChanges.some(isActiveChange)) return undefined;
+      async content(id, checked) {
+        const volumeChanges = changesIn(id);
+        if (volumes === undefined) return undefined;
         context.progress({ phase: `Restoring files of ${id}` });
         const report = (result: ChangeResult) => void results.set(result.id, result);
         try {
@@ -222,7 +228,7 @@ export async function applyFiles(
             helpers,
             store,
             selection,
-            sparse: volumes.sparse.find(on, folder),
+            sparse: volumes.sparse.find(on, checked.folder),
             signal: context.signal,
             onEnd: (error, isVerified) => selection.readBack(error, isVerified),
           });
@@ -235,7 +241,8 @@ export async function applyFiles(
           return undefined;
         }
       },
-    });
+    };
+    await walkChosenFiles(request, swarm.state, handlers, context);
   } catch (error) {
     // If some files were already restored, the error is reported along with their results.
     if (context.signal.aborted || isCancellation(error)) throw cancelledAfter(results.values());

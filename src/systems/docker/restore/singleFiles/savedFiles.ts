@@ -4,6 +4,7 @@ import { relatedFiles } from '../../../../core/operations/replace/relatedFiles';
 import type { EntryState } from '../../../../archives/tar/entryStates';
 import { type WantedEntries, readSavedEntries } from '../../changes/savedEntries';
 import type { EntrySelection } from '../../data/entryListings';
+import type { KeptSelections } from '../../data/keptSelections';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { parentFolders } from '../../objects/folders/folder';
 
@@ -76,6 +77,7 @@ export async function readSavedFiles(
   backup: SavedBackup,
   volumes: Iterable<string>,
   only: readonly ItemSelector[] | undefined,
+  kept: KeptSelections,
 ): Promise<Map<string, SavedFiles>> {
   const saved = new Map<string, SavedFiles>();
   const chosen = new Map<string, WantedEntries>();
@@ -87,6 +89,7 @@ export async function readSavedFiles(
     chosen.set(id, {
       selection,
       paths: selection.rawPaths,
+      kept,
       onEntry: (path, state) => files.set(path, state),
     });
   }
@@ -97,6 +100,7 @@ export async function readSavedFiles(
     if (missing.size === 0) continue;
     linked.set(id, {
       ...chosen.get(id),
+      kept: undefined,
       selection: { key: JSON.stringify([...missing]), has: (path) => missing.has(path) },
       onEntry: (path, state) => origins.set(path, state),
     });

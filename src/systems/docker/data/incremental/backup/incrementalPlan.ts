@@ -21,6 +21,8 @@ export function incrementalPlanOf(
   const { repositories, scope } = request;
   const hasData = requestedParts(scope).some((part) => part === 'volumes' || part === 'dumps');
   if (settings === undefined || repositories === undefined || !hasData) return undefined;
+  // A few files are read faster than restic starts.
+  if (scope?.files !== undefined) return undefined;
   return {
     ...settings,
     repositories,

@@ -1,4 +1,10 @@
-import type { HelperShell, RunContext, Survey, UnpackRequest } from '../../../../../core/ports';
+import type {
+  ComparedPlace,
+  HelperShell,
+  RunContext,
+  Survey,
+  UnpackRequest,
+} from '../../../../../core/ports';
 import { isWorthComparingAhead } from '../../../../../restic/read/inPlace/comparedFiles';
 import { lookAt, runScript } from '../../../../../restic/read/inPlace/helperFiles';
 import type { ResticRoute } from '../../../cluster/preparation';
@@ -6,6 +12,7 @@ import type { HelperMount } from '../../../helperContainers/helperContainers';
 import { withResticOn, type HelperHost } from '../backup/resticHelper';
 import type { RepositoryContent } from './repositoryContent';
 import { isHardware, type ResticPlace } from './resticPlace';
+import type { Store } from '../../folders/write/deleteEntries';
 
 /** A content that restic reads on a node. A place of any name is mounted at the path that the snapshot has. */
 export class ContentOnNode {
@@ -18,26 +25,28 @@ export class ContentOnNode {
     private readonly context: RunContext,
   ) {}
 
-  /** Reads all of the content before programs stop. @param findReplaced its place, which is compared meanwhile */
-  async readAhead(findReplaced: () => Promise<ResticPlace | undefined>): Promise<void> {
-    const { host, route, content, context } = this;
+  /**
+   * Verifies the data that the restore needs, before programs stop. That is all of it, unless its place can be compared.
+   *
+   * @param findReplaced returns that place
+   */
+  async readAhead(
+    findReplaced: () => Promise<ResticPlace | undefined>,
+  ): Promise<{ store: Store; compared: ComparedPlace } | undefined> {
+    const { route, content, context } = this;
     const reader = content.repositories();
-    const request = {
-      ...this.requestFor(undefined, 'Reading the backup of'),
-      isMounted: route.mounts.length > 0,
-    };
     const place = isWorthComparingAhead(content.stored) ? await findReplaced() : undefined;
-    const compare = (shell: HelperShell) =>
-      reader.compareAhead(shell, this.requestFor(place, 'Comparing'), context);
     const read = async (shell: HelperShell) => {
-      const verifying = reader.assertReadable((work) => work(shell), request, context);
-      // For a bucket, each start of restic writes the same file of CAs.
-      if (host.needsNetwork) await verifying;
-      await Promise.all([verifying, place && compare(shell)]);
+      const compared =
+        place && (await reader.compareAhead(shell, this.requestFor(place, 'Comparing'), context));
+      if (compared) return { store: place.store, compared };
+      const request = this.requestFor(undefined, 'Reading the backup of');
+      await reader.assertReadable((work) => work(shell), request, context);
+      return undefined;
     };
-    await (!place && route.shared.isFree
+    return !place && route.shared.isFree
       ? route.shared.use(read)
-      : this.withShell(place?.store, read));
+      : this.withShell(place?.store, read);
   }
 
   /** As `PlaceAccess.look`. */
@@ -68,9 +77,11 @@ export class ContentOnNode {
     return survey;
   }
 
-  unpack(place: ResticPlace): Promise<void> {
+  /** @param onRefused as in `UnpackRequest` */
+  unpack(place: ResticPlace, onRefused?: () => void): Promise<void> {
+    const request = { ...this.requestFor(place, 'Restoring'), onRefused };
     return this.withShell({ ...place.store, writable: true }, (shell) =>
-      this.content.repositories().unpack(shell, this.requestFor(place, 'Restoring'), this.context),
+      this.content.repositories().unpack(shell, request, this.context),
     );
   }
 
@@ -80,6 +91,7 @@ export class ContentOnNode {
     return {
       ...stored,
       phase: `${action} ${stored.id}`,
+      isMounted: this.route.mounts.length > 0,
       exclude: place?.exclude,
       isLeftAlone: place?.isLeftAlone ?? (stored.special > 0 ? devices : undefined),
     };

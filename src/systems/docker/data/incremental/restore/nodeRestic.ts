@@ -17,6 +17,7 @@ import { type HelperHost, startRestic } from '../backup/resticHelper';
 import type { RepositoryContent, RepositoryContents } from './repositoryContent';
 import { ContentOnNode } from './contentOnNode';
 import type { ResticPlace } from './resticPlace';
+import { storeKey } from '../../../cluster/preparation';
 
 /** What a node's helper is started for. */
 export interface HelperUse {
@@ -100,7 +101,10 @@ export class NodeRestic {
     const volume = volumes.find((listed) => listed.folder === folder)?.volume;
     const isMounted = volume !== undefined && shared.hasVolume(volume);
     try {
-      await found.readAhead(async () => (isMounted ? { store: { volume } } : findFolder()));
+      const read = await found.readAhead(async () =>
+        isMounted ? { store: { volume } } : findFolder(),
+      );
+      if (read) this.swarm.preparation.compared.set(storeKey(on.engine, read.store), read.compared);
     } catch (error) {
       // This was restic's first use of the mount. If the data is damaged, this machine finds that too.
       if (!isFirst || mounts.length === 0 || !hasCode(error, 'restic.failed')) throw error;

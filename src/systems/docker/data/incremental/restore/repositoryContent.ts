@@ -14,7 +14,6 @@ import { dataSummaries } from '../../../archive/listedData';
 import { ContentReader } from './contentReader';
 import { joinNames, parentNameOf, type DataItem } from './dataItem';
 import { engineTar } from './engineTar';
-import { reusingLastRead } from './lastRead';
 import { selectedItems } from './selectedItems';
 
 /** A volume, mounted folder, dump or image of an incremental backup. Its methods throw `restic.*`. */
@@ -96,10 +95,8 @@ export class RepositoryContent {
     const reader = this.reader();
     if (isStreamed(this.summary.folder)) return reader.bytes('', stored.bytes);
     if (mounted?.Type === 'file') return engineTar(reader.singleFile(), () => true, isPodman);
-    if (names === undefined) return engineTar(reader.whole(), this.filter(), isPodman);
-    return reusingLastRead(JSON.stringify([stored, origin, names]), () =>
-      engineTar(selectedItems(reader, names), this.filter(), isPodman),
-    );
+    const items = names === undefined ? reader.whole() : selectedItems(reader, names);
+    return engineTar(items, this.filter(), isPodman);
   }
 
   /** A folder's snapshot may contain more than a backup in one file would. */

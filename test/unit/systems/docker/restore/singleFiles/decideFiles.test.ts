@@ -8,7 +8,7 @@ const folder: EntryState = { ...common, type: 'directory', link: '', device: '',
 const file: EntryState = { ...folder, type: 'file', sum: 'old' };
 const saved = { files: new Map(Object.entries({ up: folder, 'up/a': file })), origins: new Map() };
 const now = { up: { ...folder, time: 2, inode: '1' }, 'up/a': { ...file, sum: 'new', inode: '2' } };
-const live = { files: new Map(Object.entries(now)), inFolders: new Map() };
+const live = { files: new Map(Object.entries(now)), inFolders: new Map(), filesBelow: () => 0 };
 
 const actionsOf = (id: string, choices: RestoreChoices = {}) =>
   decideFiles(id, saved, live, choices).map(({ action }) => action);
