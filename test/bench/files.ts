@@ -6,14 +6,20 @@ import { memory, type BenchRow, type Measured } from './measure';
 import { withSite, type Site } from './site';
 
 /** Each folder has 100 text files, and one of random bytes. */
-interface Shape {
+export interface Shape {
   title: string;
   folders: number;
   textBytes: number;
   mediaBytes: number;
 }
 
-const ONE_GB: Shape = { title: '1 GB', folders: 200, textBytes: 4000, mediaBytes: 4_600_000 };
+export const ONE_GB: Shape = {
+  title: '1 GB',
+  folders: 200,
+  textBytes: 4000,
+  mediaBytes: 4_600_000,
+};
+export const TEN_GB: Shape = { ...ONE_GB, title: '10 GB', folders: 2000 };
 const SMALL_FILES = { textBytes: 100, mediaBytes: 0 };
 /** A backup in one file lists its files for the index. */
 const MILLION_FILES_MB = 250;
@@ -26,7 +32,7 @@ export const bench = (): Promise<BenchRow[]> =>
 /** `files:large` needs 40 GB of disk. */
 export const parts = {
   large: () =>
-    growth(ONE_GB, { ...ONE_GB, title: '10 GB', folders: 2000 }, [
+    growth(ONE_GB, TEN_GB, [
       'A backup in one file: 10 GB',
       'An incremental backup: 10 GB',
       'Its restore: 10 GB',
@@ -44,7 +50,7 @@ export const parts = {
     ),
 };
 
-async function fill({ engine, volume }: Site, shape: Shape): Promise<void> {
+export async function fill({ engine, volume }: Site, shape: Shape): Promise<void> {
   await engine.importBusybox('app:1');
   await engine.docker(
     'run',

@@ -7,7 +7,7 @@ import { importResticImage } from '../programs/storage/restic';
 import { MixedVolume } from '../support/swarm/mixedVolume';
 import { measureCommand } from './measure';
 
-const VOLUME = 'volume/bench/data';
+export const VOLUME = 'volume/bench/data';
 
 /** An engine with one volume, which both restic and the command line back up. */
 export class Site {
@@ -63,7 +63,7 @@ export class Site {
   }
 
   /** No command pays for the writes of the one before. */
-  private async measure(program: string, args: string[]) {
+  async measure(program: string, args: string[]) {
     await run('sync', []);
     return measureCommand(program, args, this.env);
   }

@@ -52,8 +52,12 @@ export function largeDataNote(
 ): ClusterNote | undefined {
   const canTurnOn = system && offersPermission(system, 'incremental') && !connection['incremental'];
   const manifest = backup && isStored(backup) ? backup.files[0].manifest : undefined;
-  const bytes = manifest?.snapshot?.size ?? manifest?.bytes ?? 0;
-  if (!canTurnOn || bytes < LARGE_DATA_BYTES) return undefined;
+  if (!canTurnOn || manifest === undefined) return undefined;
+  // Unpacking takes its time too, so well compressed data counts with its whole size.
+  const places = Object.values(manifest.inventory?.stored ?? {});
+  const unpackedBytes = places.reduce((sum, place) => sum + place.bytes, 0);
+  const bytes = Math.max(unpackedBytes, manifest.bytes);
+  if (bytes < LARGE_DATA_BYTES) return undefined;
   return {
     code: 'largeData',
     text: `Getting one file back reads the whole backup, which has ${bytesText(bytes)} of data. Incremental backups read only that file.`,

@@ -18,7 +18,10 @@ export class SeekableBackupFile {
 
   /** Returns undefined if the file can only be streamed. */
   async plainBytes(): Promise<SeekableBytes | undefined> {
-    const { ino, size, mtimeMs } = await stat(this.path);
+    // Its stream reports what is wrong with a missing file.
+    const found = await stat(this.path).catch(() => undefined);
+    if (found === undefined) return undefined;
+    const { ino, size, mtimeMs } = found;
     // A file that was encrypted again has another key.
     const version = [ino, size, mtimeMs].join();
     if (this.#opened?.version !== version)

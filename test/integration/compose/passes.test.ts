@@ -44,12 +44,12 @@ describe('A Docker backup in one file', () => {
   });
   after(() => site.remove());
 
-  it('is read twice to restore one file, whose listing is not printed', async () => {
+  it('is read once to restore one file, whose listing is not printed', async () => {
     await site.inVolume('data', 'echo changed > rows');
     const passes = await countPasses(async () =>
       assert.doesNotMatch(JSON.stringify(await restore(file)), /listings/),
     );
-    assert.equal(passes, 2);
+    assert.equal(passes, 1);
     assert.equal(await site.inVolume('data', 'cat rows'), 'saved\n');
   });
 
@@ -82,7 +82,7 @@ describe('A Docker backup in one file', () => {
     assert.equal(await site.inVolume('data', 'cat rows'), 'saved\n');
   });
 
-  it('is read twice to print or export one file', async () => {
+  it('is read once to print or export one file', async () => {
     const into = join(site.fixture.folder, 'exported');
     for (const args of [
       ['cat', backup.id, file],
@@ -92,7 +92,7 @@ describe('A Docker backup in one file', () => {
         const { code, err } = await cli.run(args);
         assert.equal(code, 0, err);
       });
-      assert.equal(passes, 2);
+      assert.equal(passes, 1);
     }
   });
 });

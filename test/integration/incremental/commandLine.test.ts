@@ -58,11 +58,11 @@ describe('An incremental cluster on the command line @repeatable', () => {
   });
   after(() => site.remove());
 
-  it('is proposed by init for large data, with what is missing', async () => {
+  it('is proposed by init for large data', async () => {
     const address = ['--system', 'docker', '--set', `host=${site.engine.host}`];
     await at.configure({});
     const { err } = await at.run(['init', 'plain', '--no-encrypt', ...address], { PATH: '' });
-    assert.match(err, /1\.10 GB[^]*passphrase plain --turn-on[^]*manage get-restic/);
+    assert.match(err, /1\.10 GB[^]*manage allow plain incremental/);
     await at.configure({});
     const { text } = await onTerminal(
       at,
@@ -71,6 +71,26 @@ describe('An incremental cluster on the command line @repeatable', () => {
     );
     assert.match(text, /Large data +in incremental backups/);
     assert.match(await readFile(at.config, 'utf8'), /"incremental": true/, text);
+  });
+
+  it('is proposed by status after a large backup in one file, and is turned on as printed', async () => {
+    const other = new CliWorkspace(join(site.fixture.folder, 'other'), at.env);
+    const entry = { system: 'docker', host: site.engine.host };
+    const turnOn = ['manage', 'allow', 'prod', 'incremental'];
+    await other.configure({ prod: { ...entry, encryption: 'none' } });
+    assert.match((await other.run(turnOn)).err, /need a passphrase[^]*passphrase prod --turn-on/);
+    await other.configure({ prod: { ...entry, encryption: { passphrase: { env: 'KEY' } } } });
+    assert.match((await other.run(turnOn, { PATH: '' })).err, /manage get-restic/);
+
+    await other.json(['backup', 'prod']);
+    const { code, err } = await other.run(['status']);
+    assert.equal(code, 0, err);
+    assert.equal(err.match(/reads the whole backup, which has 1\.10 GB/g)?.length, 1, err);
+    const printed = printedBlock('docs/incremental.md', 'Turn them on');
+    assert.ok(err.replace(/\s+/g, ' ').includes(printed.trim()), err);
+    await runPrinted(other, [printed]);
+    assert.match(await readFile(other.config, 'utf8'), /"incremental": true/);
+    assert.doesNotMatch((await other.run(['status'])).err, /whole backup/);
   });
 
   it('offers a person one longer pause, and shows both sizes', async () => {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
 import { pack } from 'tar-stream';
 import * as z from 'zod';
 import { isClusterBackupError } from '../../../core/errors';
@@ -246,9 +247,11 @@ export class HelperContainers {
     settings?: RunnableSettings,
   ): Promise<string> {
     if (mounts.some((one) => 'folder' in one && one.writable === true)) this.paths.forget();
+    const earlierLabels = new Map<HelperMount, VolumeLabels>();
     await mapTogether(mounts, PARALLEL_REQUESTS, async (mount) => {
-      if ((await this.#readVolumeLabels(mount, signal)) === undefined)
-        throw volumeLostError(this.engine, nameOf(mount));
+      const labels = await this.#readVolumeLabels(mount, signal);
+      if (labels === undefined) throw volumeLostError(this.engine, nameOf(mount));
+      earlierLabels.set(mount, labels);
     });
     const hasOwnVolume = mounts.some(
       (one) => 'temporary' in one || ('folder' in one && one.isIsolated === true),
@@ -266,7 +269,10 @@ export class HelperContainers {
       await mapTogether(mounts, PARALLEL_REQUESTS, async (mount) => {
         const labels = await this.#readVolumeLabels(mount, signal);
         // If the volume was deleted in the meantime, the mount has recreated it empty, with this run's label.
-        if (labels?.[RUN_LABEL] === this.run && labels[TEMPORARY_LABEL] === undefined)
+        if (
+          labels?.[RUN_LABEL] === this.run &&
+          !isDeepStrictEqual(labels, earlierLabels.get(mount))
+        )
           lost.push(nameOf(mount));
       });
     } catch (error) {

@@ -6,7 +6,7 @@ import { memoryTempFile } from '../../../support/snapshots/reading';
 import { coreContext } from '../../core/mocks';
 import { encryptBytes, passphrase, streamOf } from '../../openpgp/fixtures';
 
-describe('the files of an encrypted backup', () => {
+describe('the files of an encrypted backup that can only be streamed', () => {
   const plain = randomBytes(300_000);
 
   /** Reads four ranges, one request each, and counts what that took. */
