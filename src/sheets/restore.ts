@@ -136,9 +136,15 @@ export function verdictSentences(plan: AnyPlan): Notice {
       const period = plan.to.live ? 'since the backup' : 'between the backups';
       return notice('good', 'Nothing to do', `Nothing changed ${period}.`);
     }
-    return isAlreadyRestored(plan)
-      ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
-      : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
+    if (!isAlreadyRestored(plan))
+      return notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
+    return items.some(({ code }) => code === 'core.afterRestore')
+      ? notice(
+          'warning',
+          'Nothing to write',
+          'Values in use may differ from the backup. See the warnings.',
+        )
+      : notice('good', 'Nothing to do', 'Everything you chose already matches the backup.');
   }
   const unresolvedCount = conflict + cannot;
   const [danger] = dangersOf(items);

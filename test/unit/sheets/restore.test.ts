@@ -54,6 +54,17 @@ describe('A restore plan', () => {
     );
   });
 
+  it('claims no match if a warning says that a setting may differ', () => {
+    const changes = [change('secret/key', { action: 'leave' })];
+    const found = verdict({
+      ...plan([item('warning', 'core.afterRestore')]),
+      changes,
+      possible: false,
+    });
+    assert.equal(found.tone, 'warning');
+    assert.doesNotMatch(noticeText(found), /matches/);
+  });
+
   it('says in one sentence whether the restore is possible', () => {
     assert.equal(verdict(plan([item('info', 'a')])).tone, 'good');
     const warned = verdict(plan([item('warning', 'a'), item('warning', 'b')]));

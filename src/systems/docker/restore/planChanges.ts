@@ -129,7 +129,7 @@ async function planSelection(
     ...projectNotices(changes, emptyPlanning(input)),
     ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
-    ...readerNotices(changes, input.source),
+    ...readerNotices(changes, input),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes, withoutParent),

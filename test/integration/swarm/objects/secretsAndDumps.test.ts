@@ -156,6 +156,22 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     assert.match(plan.out, /\[noContent\]\n.*exit code 3/);
   });
 
+  it('come back with the printed command after a secret was created again', async () => {
+    const file = join(folder.path, 'other value');
+    await writeFile(file, 'other');
+    await engine.docker('service', 'rm', 'db', 'web');
+    await engine.docker('secret', 'rm', 'password');
+    await engine.docker('secret', 'create', 'password', file);
+    await createService(engine, 'web', ['--secret', 'password']);
+    const { out } = await run('restore', id, '--only', 'secret/password', '--yes');
+    assert.match(out, /Created again since the backup: secret\/password/);
+    assert.doesNotMatch(out, /already matches/);
+    const [, command = ''] = /secrets and services: cluster-backup (.+)/.exec(out) ?? [];
+    const restored = await run(...command.replace('--dry-run', '--yes').split(' '));
+    assert.equal(restored.code, 0, out + restored.out + restored.err);
+    assert.equal(await inTask(engine, 'web', 'cat', '/run/secrets/password'), VALUE);
+  });
+
   it('appear in no output and in no file except the encrypted backup', async () => {
     assert.ok(!output.includes('hush-5f1c'));
     const found = await engine.docker('version').then(() => grep(at.folder, 'hush-5f1c'));

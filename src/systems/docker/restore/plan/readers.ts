@@ -1,8 +1,11 @@
 import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
+import { warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
+import { truncatedListText } from '../../../../text/figures';
+import { textAt } from '../../../shared/jsonValues';
 import { readerLines } from '../../../shared/readerLines';
 import type { Definition } from '../../archive/layout';
-import type { RestoreSource } from '../../changes/model';
+import type { PlanInput, RestoreSource } from '../../changes/model';
 import { filesMountedBy } from '../../compose/files/decideFile';
 import { serviceDependencies } from '../../swarm/restore/applyObjects';
 
@@ -11,10 +14,8 @@ import { serviceDependencies } from '../../swarm/restore/applyObjects';
  * Docker needs no other line of `readerLines`: a written file stops its users, a config gets a new name, and a missing
  * one blocks its reader.
  */
-export function readerNotices(
-  changes: readonly PlannedChange[],
-  source: RestoreSource,
-): PlanLine[] {
+export function readerNotices(changes: readonly PlannedChange[], input: PlanInput): PlanLine[] {
+  const { source } = input;
   const differing = new Set(changes.filter(staysDifferent).map(({ id }) => id));
   const written = new Set(changes.filter(isActiveChange).map(({ id }) => id));
   const started = source.definitions
@@ -24,7 +25,94 @@ export function readerNotices(
       missing: [],
       differing: readBy(definition, source).filter((id) => differing.has(id)),
     }));
-  return readerLines([], started);
+  return [
+    ...readerLines([], started),
+    ...recreatedSecretLines(changes, input),
+    ...newNameLines(changes, input),
+  ];
+}
+
+const idsText = (objects: readonly { id: string }[]) =>
+  truncatedListText(objects.map(({ id }) => id));
+
+function servicesUsing(
+  settings: readonly PlannedChange[],
+  cluster: Pick<RestoreSource, 'definitions' | 'names'>,
+): Definition[] {
+  const ids = new Set(settings.map(({ id }) => id));
+  if (ids.size === 0) return [];
+  return cluster.definitions
+    .filter(({ kind }) => kind === 'service')
+    .filter((service) => serviceDependencies(service, cluster).some((id) => ids.has(id)));
+}
+
+/** Values can't be compared, but a value never changes under one ID. A restore leaves no mark on a secret it creates. */
+function recreatedSecretLines(
+  changes: readonly PlannedChange[],
+  { source, target }: PlanInput,
+): PlanLine[] {
+  if (target.swarmId === undefined || source.manifest.swarm?.id !== target.swarmId) return [];
+  const savedIds = secretIdsOf(source.definitions);
+  const liveIds = secretIdsOf(target.definitions);
+  const recreated = changes.filter(
+    ({ id, chosen, action, target: newName }) =>
+      chosen &&
+      action === 'leave' &&
+      newName === undefined &&
+      savedIds.has(id) &&
+      savedIds.get(id) !== liveIds.get(id),
+  );
+  if (recreated.length === 0) return [];
+  const stored = recreated.filter(({ id }) => source.secrets[id]);
+  // A replaced secret gets a new name, which only restored services use.
+  const services = servicesUsing(stored, source);
+  const replaced = [...stored, ...services];
+  const choices = {
+    only: replaced.map(({ kind, name }) => ({ kind, name })),
+    except: [],
+    conflicts: Object.fromEntries(replaced.map(({ id }) => [id, 'replace' as const])),
+  };
+  const kept =
+    "The present value is kept, and can't be compared. It may differ from the backup, unless a restore created the secret.";
+  const title = `Created again since the backup: ${idsText(recreated)}`;
+  if (services.length === 0) return [warning('core.afterRestore', title, kept)];
+  const advice = `To use the backup's value, replace ${idsText(stored)} together with ${idsText(services)}.`;
+  const instead = [{ action: 'Replace Secrets and Services', choices }];
+  return [warning('core.afterRestore', title, `${kept} ${advice}`, { instead })];
+}
+
+/** Docker's IDs by path. A secret that a driver provides has no value of its own. */
+function secretIdsOf(definitions: readonly Definition[]): Map<string, string> {
+  return new Map(
+    definitions.flatMap(({ id, kind, value }) => {
+      const dockerId = textAt(value, 'ID');
+      const hasValue = kind === 'secret' && textAt(value, 'Spec', 'Driver', 'Name') === undefined;
+      return hasValue && dockerId !== undefined ? [[id, dockerId] as const] : [];
+    }),
+  );
+}
+
+/** Only restored services use a config or secret under its new name. */
+function newNameLines(changes: readonly PlannedChange[], { target }: PlanInput): PlanLine[] {
+  const restored = changes.filter(
+    (change) => isActiveChange(change) || (change.chosen && change.action === 'leave'),
+  );
+  const restoredIds = new Set(restored.map(({ id }) => id));
+  const definitions = target.definitions.filter(({ id }) => !restoredIds.has(id));
+  const others = { definitions, names: target.names };
+  const renamed = restored
+    .filter(({ kind }) => kind === 'config' || kind === 'secret')
+    .filter(({ name, target: newName = name }) => newName !== name)
+    .filter((change) => servicesUsing([change], others).length > 0);
+  if (renamed.length === 0) return [];
+  const newPaths = renamed.map(({ kind, name, target: newName = name }) => `${kind}/${newName}`);
+  return [
+    warning(
+      'core.afterRestore',
+      `The present ${idsText(renamed)} stays in use by ${idsText(servicesUsing(renamed, others))}`,
+      `Only restored services use ${truncatedListText(newPaths)}. Replace these services too, or change them with "docker service update".`,
+    ),
+  ];
 }
 
 function staysDifferent({ kind, chosen, action, differences = [] }: PlannedChange): boolean {

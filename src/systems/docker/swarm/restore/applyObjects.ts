@@ -181,7 +181,10 @@ export async function applyService(work: ChangeTask, ids: TargetIds): Promise<st
 }
 
 /** Lists the IDs of the backup's objects that a service needs. */
-export function serviceDependencies(definition: Definition, source: RestoreSource): string[] {
+export function serviceDependencies(
+  definition: Definition,
+  source: Pick<RestoreSource, 'definitions' | 'names'>,
+): string[] {
   const needs = foldersMountedBy(definition, source.definitions).map(({ id }) => id);
   const note = (kind: 'network' | 'secret' | 'config') => (name: string) => {
     needs.push(`${kind}/${name}`);
