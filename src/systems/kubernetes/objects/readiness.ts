@@ -77,6 +77,15 @@ function ofDaemonSet(object: JsonObject): Readiness {
   return ofCounts(object, statusCount(object, 'numberReady'), wanted, isUpdated);
 }
 
+/** Whether a workload still has pods of an earlier template. */
+export function isRollingOut(workload: JsonObject): boolean {
+  return (
+    statusCount(workload, 'updatedReplicas') < statusCount(workload, 'replicas') ||
+    statusCount(workload, 'updatedNumberScheduled') <
+      statusCount(workload, 'currentNumberScheduled')
+  );
+}
+
 function ofJob(object: JsonObject): Readiness {
   if (hasCondition(object, 'Failed')) return { isReady: false, text: 'failed' };
   if (hasCondition(object, 'Complete')) return { isReady: true, text: 'completed' };

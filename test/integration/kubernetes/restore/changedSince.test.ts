@@ -63,6 +63,28 @@ describe('A restore into a Kubernetes that has changed since the backup', functi
     await hasMode('good');
   });
 
+  it('names a restored workload whose rollout is stuck, because its old pods stay', async () => {
+    const url = urlsIn('stuck');
+    const web = url('deployments.apps/web');
+    const spec = {
+      ...podSpec(undefined, fromKey('configMapKeyRef', 'app', 'MODE')),
+      schedulerName: 'none',
+    };
+    await cluster.create(
+      namespaceOf('stuck'),
+      objectOf('ConfigMap', 'stuck/app', { data: { MODE: 'good' } }),
+      deploymentOf('stuck/web', spec),
+    );
+    const site = await siteOf(cluster, 'stuck');
+    const backup = await site.backUp();
+    await patch(cluster, url('configmaps/app'), { data: { MODE: 'bad' } });
+    // The new pod stays pending, so the old pod is kept.
+    await patch(cluster, web, { spec: { template: { spec: podSpec('sleep 1') } } });
+    await waitForObject(cluster, web, (found) => valueAt(found, 'status', 'replicas') === 2);
+    const [restart = ''] = followUpsOf(await planRestore(site, backup, { conflict: 'replace' }));
+    assert.match(restart, /rollout restart -n stuck deployment\/web/);
+  });
+
   it('names what a restored workload reads that is missing or differs', async () => {
     const url = urlsIn('inputs');
     const envFrom = [{ secretRef: { name: 'login' } }, { configMapRef: { name: 'app' } }];

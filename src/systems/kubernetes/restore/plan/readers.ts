@@ -7,6 +7,7 @@ import { readAll } from '../../cluster/readAll';
 import { asStarted, replicasOf } from '../../objects/marks';
 import type { KubernetesObject } from '../../objects/object';
 import { parsePath, pathOf } from '../../objects/paths';
+import { isRollingOut } from '../../objects/readiness';
 import {
   differsFor,
   digestsOf,
@@ -68,13 +69,13 @@ async function findStarted(cluster: Cluster, { steps, restarted = [] }: Restore)
   return started.filter(({ wanted }) => hasPods(wanted));
 }
 
-function isAmong(workloads: readonly Started[], ref: Located['ref']): boolean {
+function isAmong(workloads: readonly Pick<Located, 'ref'>[], ref: Located['ref']): boolean {
   return workloads.some((workload) => pathOf(workload.ref) === pathOf(ref));
 }
 
 async function findRunningReaders(
   cluster: Cluster,
-  { steps }: Restore,
+  { steps, restarted = [] }: Restore,
   started: readonly Started[],
 ): Promise<RunningReader[]> {
   const replaced = steps.filter((step) => SETTINGS.includes(step.ref.resource) && overwrites(step));
@@ -85,6 +86,10 @@ async function findRunningReaders(
       const { live, wanted } = replacedAt.get(path) ?? {};
       return live && wanted && differsFor(use, digestsOf(live), digestsOf(wanted)) ? path : [];
     });
+  const updated = steps.filter(
+    (step) => step.action === 'replace' && !isAmong(restarted, step.ref),
+  );
+  const updatedAt = new Map(updated.map(({ ref, wanted }) => [pathOf(ref), wanted]));
   const readers: RunningReader[] = [];
   for (const namespace of new Set(replaced.map(({ ref }) => ref.namespace ?? ''))) {
     for (const resource of WORKLOADS) {
@@ -92,10 +97,12 @@ async function findRunningReaders(
       for (const workload of listed instanceof Refusal ? [] : listed) {
         const { name } = workload.metadata;
         const ref = { resource: resource.id, namespace, name };
-        if (isAmong(started, ref)) continue;
+        // Pods from before a stuck rollout already have the restored template, so they are not replaced.
+        const rolledBack = isRollingOut(workload) ? updatedAt.get(pathOf(ref)) : undefined;
+        if (isAmong(started, ref) && rolledBack === undefined) continue;
         const command = `kubectl rollout restart -n ${namespace}`;
         const restart = { command, argument: `${resource.kind.toLowerCase()}/${name}` };
-        readers.push({ id: pathOf(ref), restored: restoredFor(workload), restart });
+        readers.push({ id: pathOf(ref), restored: restoredFor(rolledBack ?? workload), restart });
       }
     }
   }
