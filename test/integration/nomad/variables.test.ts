@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { parseSelector } from '../../../src/core/model/model';
+import { restartCommand } from '../../../src/systems/nomad/objects/readers';
 import { startNomad, type RunningNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';
 import { NomadSite } from './support/nomadSite';
@@ -13,12 +14,12 @@ describe('Nomad: jobs and the variables that they read', function () {
   let site: NomadSite;
   let backup: SiteBackup;
 
-  function addReader(ID: string, ChangeMode: string) {
+  function addReader(ID: string, template: object, Type = 'system') {
     const EmbeddedTmpl = 'PASSWORD={{ with nomadVar "whole/login" }}{{ .password }}{{ end }}';
-    const Templates = [{ EmbeddedTmpl, DestPath: 'secrets/env', Envvars: true, ChangeMode }];
+    const Templates = [{ EmbeddedTmpl, DestPath: 'secrets/env', Envvars: true, ...template }];
     const Tasks = [{ Name: 'main', Driver: 'exec', Config: { command: '/bin/true' }, Templates }];
     // A system job runs without a client.
-    const Job = { ID, Type: 'system', TaskGroups: [{ Name: 'main', Tasks }] };
+    const Job = { ID, Type, TaskGroups: [{ Name: 'main', Tasks }] };
     return nomad.api('POST', '/v1/jobs', { Job });
   }
 
@@ -33,8 +34,8 @@ describe('Nomad: jobs and the variables that they read', function () {
     nomad = await startNomad({ version: 'newest' });
     site = await NomadSite.make(nomad);
     await setPassword(nomad, 'first');
-    await addReader('keeps', 'noop');
-    await addReader('restarts', 'restart');
+    await addReader('keeps', { ChangeMode: 'noop' });
+    await addReader('restarts', { ChangeMode: 'restart' });
     backup = await site.backUp();
     await setPassword(nomad, 'second');
   });
@@ -44,7 +45,27 @@ describe('Nomad: jobs and the variables that they read', function () {
     const lines = await followUps(LOGIN);
     assert.match(lines, /^Restart job\/default\/keeps after/);
     const [, command = ''] = /"nomad ([^"]+)"/.exec(lines) ?? [];
+    assert.match(command, / -reschedule /);
     await nomad.cli(command.split(' '));
+  });
+
+  it('names a job whose file is rendered only once', async () => {
+    await addReader('once', { Envvars: false, ChangeMode: 'restart', Once: true });
+    const lines = await followUps(LOGIN);
+    const [, command = ''] = /"nomad ([^"]+ once)"/.exec(lines) ?? [];
+    assert.match(command, / -reschedule /, lines);
+    await nomad.cli(command.split(' '));
+    await purgeJob(nomad, 'once');
+  });
+
+  it('does not advise to reschedule a sysbatch job, which Nomad refuses', async () => {
+    await addReader('sweep', { ChangeMode: 'noop' }, 'sysbatch');
+    // Without a client it does not run, so no plan names it.
+    const restartAs = (type: string) =>
+      nomad.cli(restartCommand('default', 'sweep', type).split(' ').slice(1));
+    await assert.rejects(restartAs('service'), /not allowed to be rescheduled/);
+    await restartAs('sysbatch');
+    await purgeJob(nomad, 'sweep');
   });
 
   it('names the variable of a restored job that differs or is missing', async () => {

@@ -27,7 +27,18 @@ export function variablesReadBy(job: unknown, namespace: string): string[] {
   return templatesOf(job).flatMap((template) => variablesIn(template, namespace));
 }
 
-/** Nomad renders each template again. But a task gets new environment variables only when it restarts. */
+/** Nomad renders a template again, unless it has `once`. A task gets new environment variables only when it restarts. */
+function keepsValues(template: unknown): boolean {
+  if (valueAt(template, 'Once') === true) return true;
+  return valueAt(template, 'Envvars') === true && textAt(template, 'ChangeMode') !== 'restart';
+}
+
+/** A restart in place does not always render templates again. Nomad refuses to reschedule a sysbatch job. */
+export function restartCommand(namespace: string, id: string, type: string | undefined): string {
+  const reschedule = type === 'sysbatch' ? '' : ' -reschedule';
+  return `nomad job restart${reschedule} -on-error=fail -namespace ${shellWord(namespace)} ${shellWord(id)}`;
+}
+
 async function findRunningReaders(
   { client, signal }: Access,
   namespace: string,
@@ -40,11 +51,10 @@ async function findRunningReaders(
   for (const { ID } of jobs.filter(({ Status }) => Status === 'running')) {
     const job = await client.find(`/v1/job/${encodeURIComponent(ID)}`, z.unknown(), question);
     const restored = templatesOf(job)
-      .filter((template) => valueAt(template, 'Envvars') === true)
-      .filter((template) => textAt(template, 'ChangeMode') !== 'restart')
+      .filter(keepsValues)
       .flatMap((template) => variablesIn(template, namespace))
       .filter((path) => written.includes(path));
-    const command = `nomad job restart -on-error=fail -namespace ${shellWord(namespace)} ${shellWord(ID)}`;
+    const command = restartCommand(namespace, ID, textAt(job, 'Type'));
     readers.push({ id: objectPath('job', namespace, ID), restored, restart: { command } });
   }
   return readers;
