@@ -13,6 +13,9 @@ export const AUDIT_SETUP_ADVICE =
 export const auditRequestAdvice = (program: string) =>
   `Look for "failed to audit" in the leader's log. If it names a file, free space for it. If it names a socket or syslog, start the receiver. If that is gone, give its address to any machine, and run "socat -u TCP-LISTEN:PORT,fork,reuseaddr STDOUT" there. Then "${program} audit disable PATH" deletes the device, with a token from the time of the backup.`;
 
+export const sealedAdvice = (cluster: string) =>
+  advise`Unseal the server with "vault operator unseal", or with ${commandPart({ type: 'recover', step: 'unseal' }, cluster)}. With auto-unseal, check that the server can reach its key service.`;
+
 /** HashiCorp Vault and OpenBao. The codes that start with `vault.` are about the backup folder. */
 export const vaultErrors = errorTable('hashicorpVault', {
   /** The configuration of the cluster is not valid: its address, its login, or a file that it names. */
@@ -38,7 +41,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The server is sealed. */
   sealed: {
     category: 'refused',
-    next: advise`Unseal the server with "vault operator unseal", or with ${commandPart({ type: 'recover', step: 'unseal' }, 'CLUSTER')}. With auto-unseal, check that the server can reach its key service.`,
+    next: sealedAdvice('CLUSTER'),
   },
   /** The server is not initialized, so it has no data. */
   notInitialized: {

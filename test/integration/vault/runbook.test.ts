@@ -157,7 +157,8 @@ describe('Vault: standbys and printed commands', function () {
     assert.deepEqual([health, servers.length], ['degraded', 3]);
     assert.ok(reason?.includes(`${address} is sealed.`), reason);
     await site.configure({ address });
-    await expectError(site.backUp(), 'hashicorpVault.sealed');
+    const { next } = await expectError(site.backUp(), 'hashicorpVault.sealed');
+    assert.match(next, /repair prod --step unseal/);
     await site.configure({ address: address.replace('https', 'http') });
     await expectError(site.backUp(), 'hashicorpVault.badConnection');
   });

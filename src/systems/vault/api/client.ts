@@ -5,7 +5,7 @@ import type { HttpReply, HttpSettings, HttpUpload } from '../../shared/http/clie
 import { hasHttpStatus, JsonApi } from '../../shared/http/jsonApi';
 import type { ApiCommand, ApiErrors, ApiRequest } from '../../shared/http/jsonApi';
 import type { Tokens } from '../../shared/http/tokenCache';
-import { vaultErrors } from '../errors';
+import { sealedAdvice, vaultErrors } from '../errors';
 
 const API_ERRORS: ApiErrors = {
   denied: vaultErrors.denied,
@@ -24,6 +24,7 @@ export class VaultClient {
 
   /** @param where for messages: `Vault "prod" at https://10.0.0.1:8200` */
   constructor(
+    readonly clusterName: string,
     readonly address: string,
     readonly where: string,
     private readonly loadSettings: () => Promise<HttpSettings>,
@@ -89,7 +90,11 @@ export class VaultClient {
           because('the token has expired, was revoked, or belongs to another cluster'),
         );
       }
-      if (reports(503, /is sealed/)) throw vaultErrors.sealed(because('the server is sealed'));
+      if (reports(503, /is sealed/))
+        throw vaultErrors.sealed({
+          ...because('the server is sealed'),
+          next: sealedAdvice(this.clusterName),
+        });
       throw error;
     }
   }

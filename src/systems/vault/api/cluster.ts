@@ -58,7 +58,7 @@ export class VaultCluster {
 
   /** @throws `hashicorpVault.leaderNotTrusted` unless `mayContact` */
   member(named: string): VaultClient {
-    const { title } = this.target;
+    const { name, title } = this.target;
     if (!this.mayContact(named)) {
       throw vaultErrors.leaderNotTrusted({
         message: `${title} names a server whose address can't be verified.`,
@@ -72,7 +72,7 @@ export class VaultCluster {
     };
     const client =
       this.#clients.get(address) ??
-      new VaultClient(address, where, () => this.#settings(address, where), tokens);
+      new VaultClient(name, address, where, () => this.#settings(address, where), tokens);
     this.#clients.set(address, client);
     return client;
   }

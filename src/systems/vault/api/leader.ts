@@ -7,7 +7,7 @@ import {
   throwIfCancelled,
   unlessCancelled,
 } from '../../../core/errors';
-import { vaultErrors } from '../errors';
+import { sealedAdvice, vaultErrors } from '../errors';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import type { VaultClient } from './client';
 import { readSealStatus } from './sys';
@@ -152,7 +152,11 @@ async function readRole(
   }
   if (!seal.initialized)
     throw vaultErrors.notInitialized({ message: `${where} is not initialized.` });
-  if (seal.sealed) throw vaultErrors.sealed({ message: `${where} is sealed.` });
+  if (seal.sealed)
+    throw vaultErrors.sealed({
+      message: `${where} is sealed.`,
+      next: sealedAdvice(client.clusterName),
+    });
   const role = await client.get(
     { path: '/v1/sys/leader', purpose: 'name its leader', open: true, signal },
     leaderSchema,
