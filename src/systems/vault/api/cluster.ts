@@ -40,6 +40,18 @@ export class VaultCluster {
     this.#mayBeNew = true;
   }
 
+  /** Says which login needs the right to restore: a root token in the environment does not replace a configured login. */
+  restoreRightAdvice(path: string): string {
+    const { login, toolLogin, product } = this.target;
+    const variable = `${product.prefix}_TOKEN`;
+    const usesToolToken =
+      this.#lacksAppRole || (login.kind === 'token' && login.token.trim() === toolLogin?.token);
+    if (usesToolToken)
+      return `Grant the token in ${variable} "update" on ${path}, or use another token.`;
+    const configured = login.kind === 'appRole' ? 'AppRole' : 'token';
+    return `Grant the configured ${configured} "update" on ${path}. ${variable} is not used, because the cluster has its own login.`;
+  }
+
   /** The same servers with another login. The caller closes it. */
   withToken(token: string): VaultCluster {
     const other = new VaultCluster(this.connected, this.env);
@@ -109,8 +121,12 @@ export class VaultCluster {
       if (!hasCode(error, 'hashicorpVault.loginRefused')) throw error;
       this.#lacksAppRole = true;
       if (toolToken !== undefined) return toolToken;
+      const ignored =
+        toolLogin === undefined
+          ? ''
+          : `${product.prefix}_TOKEN was not used, because ${product.prefix}_ADDR is not ${address}. `;
       throw rewordError(error, ({ next }) => ({
-        next: `A new cluster has no AppRole yet. To restore into it, use a terminal with ${product.prefix}_ADDR=${address}, and with its root token in ${product.prefix}_TOKEN. If the cluster is not new: ${next}`,
+        next: `${ignored}A new cluster has no AppRole yet. To restore into it, use a terminal with ${product.prefix}_ADDR=${address}, and with its root token in ${product.prefix}_TOKEN. If the cluster is not new: ${next}`,
       }));
     }
   }

@@ -59,8 +59,8 @@ async function planLines(
   const isForced = allowsForce(request);
   const others = [...absent, ...unchecked];
   return applicableLines(
-    await permissionLine(leader, SNAPSHOT_PATH, signal),
-    isForced && (await permissionLine(leader, FORCE_PATH, signal)),
+    await permissionLine(cluster, leader, SNAPSHOT_PATH, signal),
+    isForced && (await permissionLine(cluster, leader, FORCE_PATH, signal)),
     ...keyLines(source, seal, isForced),
     isForced && canForce(source, seal) && givenKeysLine(source, givenKeyCount),
     ...(await checkedNeedLines(cluster, request, context)),
@@ -82,14 +82,19 @@ async function planLines(
   );
 }
 
-async function permissionLine(leader: VaultClient, path: string, signal: AbortSignal) {
+async function permissionLine(
+  cluster: VaultCluster,
+  leader: VaultClient,
+  path: string,
+  signal: AbortSignal,
+) {
   const capabilities = await readCapabilities(leader, path, signal);
   if (capabilities?.some((name) => name === 'update' || name === 'root') !== false)
     return undefined;
   return blocker(
     'hashicorpVault.denied',
     'The token may not restore',
-    `Use a token or an AppRole with "update" on ${path}.`,
+    cluster.restoreRightAdvice(path),
   );
 }
 

@@ -40,7 +40,8 @@ export async function sendSnapshot(
               ? error.cause
               : error;
           }),
-        statusError: (response) => refusalError(leader.where, path, response, failure),
+        statusError: (response) =>
+          refusalError(leader.where, cluster.restoreRightAdvice(path), response, failure),
         notSent: vaultErrors.restoreNotSent,
         unconfirmed: vaultErrors.restoreUnconfirmed,
       },
@@ -73,7 +74,7 @@ export async function sendSnapshot(
 /** @param cause the client's error for this response, whose message has no secrets */
 function refusalError(
   where: string,
-  path: string,
+  deniedAdvice: string,
   { status, text }: HttpStatusError,
   cause: unknown,
 ): Error {
@@ -84,12 +85,7 @@ function refusalError(
       cause,
     });
   }
-  if (status === 403)
-    return vaultErrors.denied({
-      message,
-      next: `Use a token or an AppRole with "update" on ${path}.`,
-      cause,
-    });
+  if (status === 403) return vaultErrors.denied({ message, next: deniedAdvice, cause });
   if (status === 413 || /read tcp.*i\/o timeout|body too large/.test(text))
     return vaultErrors.restoreNotSent({ message, cause });
   if (status < 500 || REJECTED_UNCHANGED.test(text))

@@ -40,11 +40,38 @@ describe('Vault after a disaster', function () {
     site.cli.env['VAULT_TOKEN'] = fresh.token;
     const refusal = await site.run(3, [...restore, '--dry-run']);
     const [, address = ''] = /VAULT_ADDR=(\S+),.* root token in VAULT_TOKEN/.exec(refusal) ?? [];
+    assert.match(refusal, /VAULT_TOKEN was not used, because VAULT_ADDR is not /);
     site.cli.env['VAULT_ADDR'] = address;
     await site.run(3, ['backup', 'prod', '--new-cluster']);
     await site.run(0, [...restore, ...FORCE, ...WITH_KEYS, '--yes'], lost.keys);
     assert.equal(await readMark(fresh, lost.token), 'saved');
     await site.run(0, ['backup', 'prod']);
+  });
+
+  it('says to grant the configured AppRole the right to restore, even with a root token at hand', async () => {
+    const vault = await site.start();
+    await vault.api('POST', '/v1/sys/auth/approle', { type: 'approle' });
+    const grant = (capabilities: string) =>
+      vault.api('PUT', '/v1/sys/policies/acl/backup', {
+        policy: `path "sys/storage/raft/snapshot" { capabilities = [${capabilities}] }`,
+      });
+    await grant('"read"');
+    const role = '/v1/auth/approle/role/backup';
+    await vault.api('POST', role, { role_id: 'robot', token_policies: ['backup'] });
+    await vault.api('POST', `${role}/custom-secret-id`, { secret_id: 'made up' });
+    const dryRun = [...(await site.backUp(vault)), '--dry-run'];
+    Object.assign(site.cli.env, {
+      ID: 'made up',
+      VAULT_ADDR: vault.address,
+      VAULT_TOKEN: vault.token,
+    });
+    await site.use(vault, { token: undefined, roleId: 'robot', secretId: { env: 'ID' } });
+    assert.match(
+      await site.run(3, dryRun),
+      /Grant the configured AppRole "update" on sys\/storage\/raft\/snapshot\. VAULT_TOKEN is not used/,
+    );
+    await grant('"read", "update"');
+    await site.run(0, dryRun);
   });
 
   it('names the rotated passwords, with the commands that make them work again', async () => {
