@@ -142,8 +142,10 @@ async function completed(
   const site = caller.found.includes(chosen) ? status?.site?.name : draft.reached?.name;
   // Flags get exactly the addresses that they name.
   const mayAddServers = status !== undefined && caller.given?.cluster === undefined;
-  const connection = mayAddServers ? await withOtherServers(caller, draft, status) : draft;
-  return { connection, tested, name: proposedName(caller, chosen, site) };
+  const name = proposedName(caller, chosen, site);
+  if (!mayAddServers) return { connection: draft, tested, name };
+  const added = await withOtherServers(caller, draft, status);
+  return { connection: added.draft, tested: { status: added.status }, name };
 }
 
 function proposedName(

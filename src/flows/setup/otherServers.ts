@@ -8,33 +8,37 @@ const TEST_TIMEOUT_MS = 5000;
 /**
  * If the address is that of one of several servers, adds those others that allow a backup with the same settings.
  * Backups then go on when one server is lost. Any other address may be a load balancer, and stays as it is.
+ *
+ * @returns also the status with these addresses, whose warnings can differ
  */
 export async function withOtherServers(
   { dialog, machine, secrets }: SetupCaller,
   draft: Draft,
   status: ClusterStatus,
-): Promise<Draft> {
+): Promise<{ draft: Draft; status: ClusterStatus }> {
+  const unchanged = { draft, status };
   const { address } = draft.fields;
-  if (typeof address !== 'string') return draft;
+  if (typeof address !== 'string') return unchanged;
   const others = otherAddresses(address, status);
   const takesList = draft.system.schema.partial().safeParse({ address: [address] }).success;
-  if (others.length === 0 || !takesList) return draft;
+  if (others.length === 0 || !takesList) return unchanged;
   const withAddresses = (list: string[]) => ({
     ...draft,
     fields: { ...draft.fields, address: list },
   });
-  const allowsBackup = async (other: string, cancelled: AbortSignal) => {
-    const cluster = await resolveDraft(withAddresses([other]), secrets.stored);
+  const statusAt = async (list: string[], cancelled: AbortSignal) => {
+    const cluster = await resolveDraft(withAddresses(list), secrets.stored);
     const signal = AbortSignal.any([cancelled, AbortSignal.timeout(TEST_TIMEOUT_MS)]);
-    await machine.call('status', { cluster, testAccess: true }, { signal });
+    return machine.call('status', { cluster, testAccess: true }, { signal });
   };
-  const results = await dialog.skippable(() =>
-    dialog.wait('Testing the other servers…', (signal) =>
-      Promise.all(others.map((other) => succeeds(allowsBackup(other, signal)))),
-    ),
-  );
-  const working = others.filter((_, at) => results?.[at]);
-  return working.length === 0 ? draft : withAddresses([address, ...working]);
+  const addWorking = async (signal: AbortSignal) => {
+    const results = await Promise.all(others.map((other) => succeeds(statusAt([other], signal))));
+    const list = [address, ...others.filter((_, at) => results[at])];
+    if (list.length === 1) return unchanged;
+    return { draft: withAddresses(list), status: await statusAt(list, signal).catch(() => status) };
+  };
+  const added = await dialog.skippable(() => dialog.wait('Testing the other servers…', addWorking));
+  return added ?? unchanged;
 }
 
 /** Servers report their Raft addresses, so the scheme, the port and the path are taken from the known address. */

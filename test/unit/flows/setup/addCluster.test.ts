@@ -168,6 +168,30 @@ describe('The summary of a set-up', () => {
     assert.equal(await addressAfter('https://balancer:8501'), 'https://balancer:8501');
   });
 
+  it('shows the warnings of the connection with the added servers', async () => {
+    const servers = [1, 2].map((number) => ({
+      name: `s${number}`,
+      address: `10.0.0.${number}:8300`,
+      leader: number === 1,
+      voter: true,
+      healthy: true,
+    }));
+    const status = (params: { cluster: ResolvedCluster }) => {
+      const hasBoth = String(connectionOf(params)['address']).includes(',');
+      return { ...HEALTHY, warnings: [hasBoth ? 'Start a server.' : 'Add the other servers.'] };
+    };
+    const setup = mockSetup({
+      ...CONSUL,
+      status: { servers, warnings: ['Add the other servers.', 'Start a server.'] },
+      operations: { status },
+      answers: ACCEPT_WITH_PASSPHRASE,
+    });
+    await setup.run();
+    const row = setup.summaries[0]?.['Connection'] ?? '';
+    assert.match(row, /Start a server/);
+    assert.doesNotMatch(row, /Add the other servers/);
+  });
+
   it('starts no relay before it is accepted, and then includes the workers’ folders', async () => {
     const folder = { node: 'worker1', path: '/srv/files', users: ['web'], state: 'undecided' };
     const relays: [uses: boolean, summaries: number][] = [];
