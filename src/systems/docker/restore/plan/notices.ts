@@ -141,7 +141,8 @@ export function otherSwarmNotices(
   { swarm }: SwarmManifest,
   { swarmId }: RestoreTarget,
 ): RestorePlanItem[] {
-  if (swarm === undefined || swarmId === undefined || swarm.id === swarmId) return [];
+  // The output of `docker service inspect` does not name its swarm.
+  if (!swarm?.id || swarmId === undefined || swarm.id === swarmId) return [];
   const detail = `IDs are converted from swarm ${swarm.id} to ${swarmId}.`;
   return [info('swarm.otherSwarm', 'The backup is of another swarm', detail)];
 }
