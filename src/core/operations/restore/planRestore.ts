@@ -319,7 +319,12 @@ async function planBySystem(
   if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
   const manifest = source.backup?.manifest ?? source.manifest;
-  if (!isItemised(adapter, choices)) return adapter.planRestore({ ...request, manifest }, context);
+  if (!isItemised(adapter, choices)) {
+    const whole = await adapter.planRestore({ ...request, manifest }, context);
+    if (!damage) return whole;
+    // The other lines describe a restore that can't happen, from contents that were not fully read.
+    return { ...whole, items: whole.items.filter(({ severity }) => severity === 'blocker') };
+  }
   // The contents of a damaged backup can't be trusted, so they are not read.
   if (damage) return { items: [], changes: [] };
   const open = () => openHead(source, deps, context);

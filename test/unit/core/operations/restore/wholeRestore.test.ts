@@ -321,6 +321,16 @@ describe('a restore of a whole cluster', () => {
     assert.equal(once.opened, 1);
   });
 
+  it('shows only the blockers of the cluster type for a damaged backup', async () => {
+    const blocked: PlanLine = { severity: 'blocker', code: 'letters.full', title: 'No room' };
+    cluster.plan = { items: [told, warned, blocked] };
+    const { items } = await plan(source('then is cut off'));
+    assert.deepEqual(
+      items.map(({ title }) => title),
+      ['The backup is damaged', 'No room'],
+    );
+  });
+
   it('removes nothing if the backup was changed or damaged after the plan', async () => {
     cluster.plan = { items: [], removesFirst: true };
     const made = await plan();
