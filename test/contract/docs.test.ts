@@ -75,7 +75,7 @@ function commandsIn(text: string): WrittenCommand[] {
 
 const ADVISED_OPTION = /\b(?:add|with|use|give|pass|without|out|or|and) (--[a-z][a-z-]+)/gi;
 /** Of etcd's tools and of Docker. */
-const FOREIGN_OPTIONS = ['--bump-revision', '--learner', '--wal-dir', '--rm'];
+const FOREIGN_OPTIONS = ['--bump-revision', '--learner', '--wal-dir', '--rm', '--pretty'];
 
 class CommandAccepted extends Error {}
 

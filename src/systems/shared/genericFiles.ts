@@ -47,6 +47,11 @@ export function describeGenericFile(head: Buffer): GenericFile {
       title: 'web page, such as a login page',
       next: 'Log in, and download the backup again.',
     };
+  if (/^\s*ID:\s+\w+\s+Name:\s+\S+\s+(Labels|Service Mode):/.test(start))
+    return {
+      title: 'summary from "docker service inspect --pretty"',
+      next: 'Run that command without --pretty, and use its output.',
+    };
   return { title: isText(head) ? 'text file' : 'file of an unknown kind', next: GET_ORIGINAL };
 }
 

@@ -71,6 +71,11 @@ describe('Docker Swarm: a file of "docker service inspect" @repeatable', functio
     }
   });
 
+  it('is refused if it was saved with --pretty, with the advice to leave that out', async () => {
+    await writeTo('pretty.txt', await docker('service inspect --pretty web mail'));
+    assert.match(await run('restore ./pretty.txt --to prod --yes', 3), /without --pretty/);
+  });
+
   it('is refused if it is cut off', async () => {
     await writeTo('cut.json', saved.slice(0, -200));
     assert.match(await run('restore ./cut.json --to prod --yes', 3), /cut off/);
