@@ -160,6 +160,7 @@ describe('the layers', () => {
       'host/environment/container.ts',
       'host/environment/thisMachine.ts',
       'host/locks/processOwner.ts',
+      'restic/read/readAll.ts',
       'runtime/program/placeProgram.ts',
       'systems/docker/backup/localMounts.ts',
       'systems/docker/cluster/ownContainer.ts',

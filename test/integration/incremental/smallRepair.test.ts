@@ -91,10 +91,9 @@ describe('A small repair of a large volume', () => {
   it('overwrites nothing if the damaged data is needed only since the program has stopped', async () => {
     await inData('echo newer > added');
     await atNextStop('echo late > wanted');
-    await withDamaged('wanted', async () => {
-      const [result] = await restore(DATA);
-      assert.equal(result?.result, 'failed', result?.message);
-    });
+    await withDamaged('wanted', () =>
+      assert.rejects(restore(DATA), { message: /could not read all files/ }),
+    );
     assert.equal(await inData('cat added; head -c 9 wanted'), 'newer\nlate\n');
     await atNextStop('true');
     await restore(DATA);

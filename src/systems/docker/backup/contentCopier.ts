@@ -21,7 +21,8 @@ import type { EngineOf } from '../inventory/volumes';
 import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/serverFiles';
 import { mapTogether } from '../../../core/util/together';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
-import { pathsIn, tarOfPaths } from './tarOfPaths';
+import { pathsIn } from '../archive/savedPaths';
+import { tarOfPaths } from './tarOfPaths';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;

@@ -2,24 +2,11 @@ import type { Readable } from 'node:stream';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import { compareWalkOrder } from '../../../archives/tar/joinedTar';
 import { TAR_BLOCK_BYTES, type TarEntry } from '../../../archives/tar/tarHeaders';
-import { pathBytes } from '../../../core/contents/pathName';
 import { pathsDownTo } from '../../../core/operations/replace/marks';
 import { relatedFiles } from '../../../core/operations/replace/relatedFiles';
 
 /** Returns undefined if the path does not exist. */
 type ReadEntry = (path: string) => Promise<Readable | undefined>;
-
-/**
- * Returns the paths that are saved of a volume or folder, or undefined if all of it is.
- *
- * @param files as `SwarmManifest.files`
- * @returns relative paths with one character for each byte. That of a folder ends with a slash, or is empty
- */
-export function pathsIn(id: string, files: readonly string[] = []): string[] | undefined {
-  const own = files.filter((file) => file.startsWith(`${id}/`));
-  const paths = own.map((file) => pathBytes(file.slice(id.length + 1)).toString('latin1'));
-  return paths.length === 0 ? undefined : paths;
-}
 
 /**
  * Builds the tar that the engine would send of a volume with only these paths. A file comes with its SQLite logs, and

@@ -15,7 +15,7 @@ import { serverRules } from '../../../databases/backup/serverTables';
 import { TarFileReporter } from '../../../archives/tar/fileWalker';
 import { decodeRawName } from '../../../archives/tar/tarHeaders';
 import { patternFor } from '../../shared/pathPatterns';
-import { pathsIn } from '../backup/tarOfPaths';
+import { pathsIn } from '../archive/savedPaths';
 import { SwarmChecker } from '../archive/checker';
 import { folderCoverageOf } from '../objects/folders/coverage';
 import { isSingleFile } from '../objects/folders/folder';
