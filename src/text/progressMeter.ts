@@ -5,6 +5,8 @@ const WINDOW_MS = 10_000;
 const SAMPLE_INTERVAL_MS = 200;
 /** A shorter measurement jumps about. */
 const MIN_MEASURED_MS = 500;
+/** The first moments of a phase say little about its end. */
+const MIN_MS_FOR_ESTIMATE = 2000;
 /** A phase that takes less in all gets no estimate. */
 const LONG_PHASE_MS = 5000;
 const MAX_PHASES = 20;
@@ -43,7 +45,8 @@ export class ProgressMeter {
     const perMs = (done - first.done) / (at - first.at);
     const msLeft = (total - done) / perMs;
     const isLong = msLeft > 0 && at - start + msLeft > LONG_PHASE_MS;
-    return { perSecond: perMs * 1000, ...(isLong && { secondsLeft: msLeft / 1000 }) };
+    const hasEstimate = isLong && at - start >= MIN_MS_FOR_ESTIMATE;
+    return { perSecond: perMs * 1000, ...(hasEstimate && { secondsLeft: msLeft / 1000 }) };
   }
 
   #record(phase: string, sample: Sample) {

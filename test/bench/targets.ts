@@ -31,8 +31,8 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'A later incremental backup of a PostgreSQL of 1 GB': 2.2,
   'Restore a PostgreSQL of 1 GB': 1,
   'Longest time between two commits during a backup': 0.3,
-  'Restore a table of 10 MB into a PostgreSQL of 1 GB': 1.6,
-  'Restore that table from an incremental backup': 1,
+  'Restore a table of 10 MB into a PostgreSQL of 1 GB': 1.3,
+  'Restore that table from an incremental backup': 0.85,
   'Longest write to another table meanwhile': 0.5,
   // etcd
   'Back up 200,000 keys of etcd': 1.7,
@@ -49,7 +49,7 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'The first incremental backup of files': 2.2,
   'A later backup of files, less 1 s': 3.9,
   'Restore files into an empty volume': 1.65,
-  'A rollback of files': 11,
+  'A rollback of files': 7.5,
   'An incremental backup: a million files': 15.5,
   // incremental
   'Stored after 1% of the rows were changed at random': 0.06,
@@ -66,6 +66,8 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Back up 100 MB of Nomad: memory': 1.35,
   // relay
   'Start the relay with five nodes': 2.3,
+  // repair
+  'In one file: roll back, less 10 s, 1 GB': 4.3,
   // ssh
   'Back up a small project over ssh': 1.7,
   'Restore a small project over ssh': 2.4,

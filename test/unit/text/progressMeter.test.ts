@@ -18,7 +18,8 @@ describe('The time left of a phase', () => {
     assert.equal(secondsLeftAfter([0, 'Reading', 0], [2, 'Reading', 10]), 18);
   });
 
-  it('is not estimated for a short phase, or one that stands still', () => {
+  it('is not estimated at once, for a short phase, or for one that stands still', () => {
+    assert.equal(secondsLeftAfter([0, 'Reading', 0], [1, 'Reading', 1]), undefined);
     assert.equal(secondsLeftAfter([0, 'Reading', 0], [2, 'Reading', 50]), undefined);
     assert.equal(secondsLeftAfter([0, 'Reading', 10], [9, 'Reading', 10]), undefined);
   });
