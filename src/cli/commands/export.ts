@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { readSource } from '../../runtime/reading/readSource';
 import { selfContainedExport } from '../../runtime/reading/selfContained';
 import { throwIfCancelled } from '../../core/errors';
@@ -47,7 +47,11 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       new BackupArgument('<backup>', 'ID, or a cluster for its newest restorable backup'),
     )
     .argument('<target>', 'folder or file to export to, or - for standard output')
-    .option('--only <path>', 'export only this file, folder or table, as shown by "ls"');
+    .option(
+      '--only <path>',
+      'export only this file, folder or table, as shown by "ls"',
+      singlePath,
+    );
   withDecryptionOptions(withTableOptions(command)).action(
     withCli<Options>(async (cli, [text = '', target = ''], options) => {
       if (options.only !== undefined) {
@@ -83,6 +87,12 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       cli.out.text(`${to}\n`);
     }),
   );
+}
+
+/** Other commands take several paths, and the earlier ones must not be dropped silently. */
+function singlePath(path: string, earlier: string | undefined): string {
+  if (earlier === undefined) return path;
+  throw new InvalidArgumentError('Export one path at a time, or name a folder that has them all.');
 }
 
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */

@@ -167,7 +167,7 @@ export interface ItemisedPlan {
   /** Where that backup is made, as `BackupChoices.on`. */
   safetyOn?: string;
   /** For a safety backup that does not have the format of its cluster type. */
-  safetyName?: { label: string; ending: string };
+  safetyName?: { label: string; ending?: string };
   /** As in `RestorePlan`. */
   needsNoSafetyBackup?: true;
   /** The cluster type's own adapter must plan these databases instead. Its plan gets this line. */

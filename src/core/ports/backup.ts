@@ -29,7 +29,7 @@ export interface BackupRequest extends BackupChoices, EarlierFacts {
   purpose?: 'safety' | 'comparison';
   isScheduled?: boolean;
   /** The newest complete backup, to notice a server that has older data. */
-  newestComplete?: () => Promise<Pick<Manifest, 'snapshot' | 'source'> | undefined>;
+  newestComplete?: () => Promise<Pick<Manifest, 'snapshot' | 'source' | 'inventory'> | undefined>;
   /** A safety backup stores these, and reports them as its `tables`. */
   countedTables?: TablesByServer;
   /** Set for the safety backup of data. Each of its places that is not stored completely is `incomplete`. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { backUp } from '../../../src/core/operations/backup/backup';
 import { HelperContainers } from '../../../src/systems/docker/helperContainers/helperContainers';
 import type { BackupRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import { COUNTED_BYTES, countPasses } from '../../support/countPasses';
@@ -94,5 +95,22 @@ describe('A Docker backup in one file', () => {
       });
       assert.equal(passes, 1);
     }
+  });
+
+  it('is not exported in part if two paths are given', async () => {
+    const paths = [`--only=${file}`, '--only=volume/node1/data/large'];
+    const { code, err } = await cli.run(['export', backup.id, 'two', ...paths]);
+    assert.equal(code, 2);
+    assert.match(err, /one path at a time/);
+  });
+
+  it('is made with an estimate of its size, although its mounted folder is not measured', async () => {
+    const totals = new Set<number | undefined>();
+    const context = site.fixture.context({ progress: ({ total }) => totals.add(total) });
+    await site.withDependencies((deps) => backUp(deps, { mode: 'live' }, context));
+    assert.ok(
+      [...totals].some((total = 0) => total >= COUNTED_BYTES),
+      [...totals].join(),
+    );
   });
 });

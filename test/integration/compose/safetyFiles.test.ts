@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { RestoreChoices } from '../../../src/core/model/model';
+import { findNeededData } from '../../../src/core/operations/prune/neededData';
 import type { BackupRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import { run } from '../../programs/processes';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
@@ -20,26 +21,36 @@ describe('The safety backup of a restore of single files', () => {
   let site: IncrementalSite;
   let cli: CliWorkspace;
   let backup: BackupRef;
+  let mounted: string;
   const inData = (script: string) => site.inVolume('data', script);
+  const inFolder = (script: string) => run('bash', ['-ec', script], { cwd: mounted });
   const files = (...paths: string[]) => only(...paths.map((path) => `${DATA}/${path}`));
   const restore = (source: BackupRef, choices: RestoreChoices) =>
     site.fixture.restore(source, site.cluster, { choices, safetyBackup: true });
 
+  const openFolder = () =>
+    openBackupFolder({ folder: dirname(site.backups), clock: site.fixture.context({}).clock });
+
   async function newestBackup() {
-    const { clock } = site.fixture.context({});
-    const [newest] = await openBackupFolder({ folder: dirname(site.backups), clock }).list('prod');
+    const [newest] = await openFolder().list('prod');
     assert.ok(newest);
     return { ...newest, ref: { ...backup, id: newest.manifest.id } };
   }
 
   before(async () => {
     site = await IncrementalSite.make();
-    site.cluster.fields = {};
+    mounted = join(site.fixture.folder, 'uploads');
+    await mkdir(mounted);
+    site.cluster.fields = { folders: { include: [mounted] } };
     await inData(FILL);
+    await inFolder(FILL);
+    await site.engine.docker('create', `-v${mounted}:/uploads`, 'shell:1', 'true');
     backup = (await site.fixture.backUp(site.cluster)) as BackupRef;
     cli = new CliWorkspace(site.fixture.folder, { KEY: PASSPHRASE });
     const encryption = { passphrase: { env: 'KEY' } };
-    await cli.configure({ prod: { system: 'swarm', host: site.engine.host, encryption } });
+    await cli.configure({
+      prod: { system: 'swarm', host: site.engine.host, encryption, ...site.cluster.fields },
+    });
   });
   beforeEach(() => inData(FILL));
   after(() => site.remove());
@@ -48,6 +59,8 @@ describe('The safety backup of a restore of single files', () => {
     ['a replaced file', 'echo newer > rows; chown 7:8 rows; chmod 600 rows', ['rows']],
     ['files in a created folder', 'rm -r app/pages; echo newer > app/conf', ['app/']],
     ['a folder in the place of a file', 'rm rows; mkdir -p rows/a; echo x > rows/a/b', ['rows']],
+    ['a file in the place of a folder', 'rm -r app; echo newer > app', ['app/']],
+    ['a link in the place of a folder', 'mv app moved; ln -s moved app', ['app/']],
     ['a file in the place of a link', 'rm link; echo newer > link', ['link']],
     ["a database's deleted log", 'echo newer | tee rows rows-wal', ['rows']],
   ];
@@ -63,6 +76,37 @@ describe('The safety backup of a restore of single files', () => {
       assert.equal(await inData(DESCRIBE), before);
     });
   }
+
+  for (const kind of ['volume', 'folder']) {
+    it(`gives the earlier state of a ${kind} with the command that the restore has printed`, async () => {
+      const [inPlace, id] =
+        kind === 'volume' ? [inData, DATA] : [inFolder, `folder/node1${mounted}`];
+      const change = 'rm -r app other; echo newer > app; echo newer > rows';
+      const before = await inPlace(`${change}; ${DESCRIBE}`);
+      const paths = ['rows', 'other', 'app/pages/first'].map((path) => `--only=${id}/${path}`);
+      const restored = await cli.run([
+        'restore',
+        backup.id,
+        ...paths,
+        '--conflict=replace',
+        '--yes',
+      ]);
+      assert.equal(await inPlace('cat other app/pages/first'), 'saved\nsaved\n', restored.err);
+      assert.match((await cli.run(['list', 'prod', '--limit=1'])).out, /Safety backup \(files\)/);
+      const [, printed = ''] =
+        /"cluster-backup (restore \w+ --go-back)/.exec(restored.out + restored.err) ?? [];
+      const { code, err } = await cli.run([...printed.split(' '), '--yes']);
+      assert.equal(code, 0, err);
+      assert.doesNotMatch(err, /\bstays?\. /);
+      assert.equal(await inPlace(DESCRIBE), before);
+    });
+  }
+
+  it('does not keep space from being freed in repositories', async () => {
+    await inData('echo newer > rows');
+    await restore(backup, files('rows'));
+    assert.deepEqual(await findNeededData(openFolder(), 'prod'), new Map());
+  });
 
   it('changes only its own files if their whole volume is selected', async () => {
     await inData('echo newer > rows; rm -r app/pages');

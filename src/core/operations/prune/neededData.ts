@@ -36,8 +36,8 @@ export async function findNeededData(
 /** An import that was never read to its end may be an incremental backup that has lost its manifest. */
 function mayHideData({ incremental, inventory, version, origin, snapshot }: Manifest): boolean {
   if (incremental !== undefined) return false;
-  // Versions 5, 8 and 10 are always in one file. The others after 5 are also those of clusters without volumes.
+  // Versions 5, 8, 10 and 11 are always in one file. The others after 5 are also those of clusters without volumes.
   const hasNoData = inventory && Object.values(inventory.stored).every(({ bytes }) => bytes === 0);
-  if ([5, 8, 10].includes(version) || (version > 5 && hasNoData)) return false;
+  if ([5, 8, 10, 11].includes(version) || (version > 5 && hasNoData)) return false;
   return version >= 3 || (origin.kind === 'adopted' && snapshot === undefined);
 }

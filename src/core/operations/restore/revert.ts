@@ -61,6 +61,11 @@ export function revertOf(
     const stays = created.map(writtenId);
     return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace', only } };
   }
+  // Such a safety backup has only the written files, and knows which of them did not exist.
+  if (plan.safetyScope?.files !== undefined) {
+    const stays = created.filter(({ revertedBy }) => revertedBy !== 'restore').map(writtenId);
+    return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace' } };
+  }
   const canUndo = ({ kind, revertedBy }: PlannedChange) =>
     undo !== undefined &&
     (revertedBy ? revertedBy === 'undo' : (undo.changeKinds ?? undo.kinds).includes(kind));

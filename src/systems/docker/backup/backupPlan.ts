@@ -218,8 +218,6 @@ export async function planBackup(
   const { stacks, notes: stackNotes } = parts.includes('definitions')
     ? buildStackFiles(cluster.definitions, chosen)
     : { stacks: [], notes: [] };
-  let size: number | undefined;
-  if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
   const { dumps, servers, images } = serviceParts;
   const databases = servers.length + stoppedDumps.length > 0;
@@ -236,6 +234,9 @@ export async function planBackup(
     isIncremental = problem === undefined;
   }
   if (isIncremental) assertContentCount(dataCount, 'excludeVolumes');
+  let size: number | undefined;
+  if (raft === undefined && !isIncremental && scope?.files === undefined)
+    void estimateBytes([...read], sizes, request).then((bytes) => (size = bytes));
   // Earlier versions of the format have the dumps after the files that their rows name.
   const orderedDumps =
     databases || (!isIncremental && !request.purpose && dumps.length > 0 && read.size > 0);
@@ -410,12 +411,19 @@ function countByKind(definitions: readonly Definition[]): SwarmManifest['definit
   return counts;
 }
 
-function totalVolumeBytes(volumes: readonly Definition[], sizes: ContentSizes): number | undefined {
-  let sum = 0;
-  for (const { id } of volumes) {
-    const size = sizes.get(id);
-    if (size === undefined || size.isPartial === true) return undefined;
-    sum += size.bytes;
-  }
+/** For the progress. Measuring a mounted folder takes too long, so it counts with its size in the last backup. */
+async function estimateBytes(
+  places: readonly Definition[],
+  measuring: Promise<ContentSizes>,
+  { newestComplete }: Pick<BackupRequest, 'newestComplete'>,
+): Promise<number | undefined> {
+  const sizes = await measuring;
+  const isMeasured = (id: string) => sizes.has(id) && sizes.get(id)?.isPartial !== true;
+  const earlier = places.every(({ id }) => isMeasured(id))
+    ? undefined
+    : await newestComplete?.().catch(() => undefined);
+  const bytesOf = (id: string) =>
+    (isMeasured(id) ? sizes.get(id) : earlier?.inventory?.stored[id])?.bytes ?? 0;
+  const sum = places.reduce((bytes, { id }) => bytes + bytesOf(id), 0);
   return sum === 0 ? undefined : sum;
 }

@@ -154,11 +154,12 @@ export class ChosenEntries implements Selection {
     const paths = deletions.map(({ id }) =>
       pathBytes(id.slice(volume.length + 1)).toString('latin1'),
     );
+    const isGone = (folder: string) =>
+      paths.includes(folder) || (this.saved.files.get(folder)?.type ?? 'directory') !== 'directory';
     const existing: string[] = [];
     for (const path of paths) {
-      // The engine would create a deleted folder again to delete a path in it.
-      const isInDeleted = parentFolders(path).some((folder) => paths.includes(folder));
-      if (!isInDeleted && (await files.exists(path))) existing.push(path);
+      // To delete a path in such a folder, the engine would create it again, or follow the link that has replaced it.
+      if (!parentFolders(path).some(isGone) && (await files.exists(path))) existing.push(path);
     }
     await deleteFiles?.(existing);
   }

@@ -39,16 +39,22 @@ export function withSavedFiles(
 ): RestoreChoices {
   if (files === undefined) return choices;
   const places = definitions.filter(({ id }) => contents.has(id));
+  // Where the restore has written a folder, the backup may have a file.
+  const ofAnyType = (file: string) =>
+    selectorOfId(contents.has(file.slice(0, -1)) ? file : file.replace(/\/$/, ''));
   const filesOf = (selector: ItemSelector) => {
+    const selectedId = `${selector.kind}/${selector.name}`;
+    if (files.includes(selectedId)) return [ofAnyType(selectedId)];
     const selected = places.filter((place) => selectorMatches(selector, place));
     const own = files.filter((file) => selected.some(({ id }) => file.startsWith(`${id}/`)));
-    return selector.name.endsWith('/') || own.length === 0 ? [selector] : own.map(selectorOfId);
+    return selector.name.endsWith('/') || own.length === 0 ? [selector] : own.map(ofAnyType);
   };
-  return { ...choices, only: choices.only?.flatMap(filesOf) ?? files.map(selectorOfId) };
+  return { ...choices, only: choices.only?.flatMap(filesOf) ?? files.map(ofAnyType) };
 }
 
 /**
  * Lists the paths that did not exist, as far as they are selected by their own names. A selected folder deletes nothing.
+ * Nor does a name with a final slash, because a file of that name would not have been read.
  *
  * @returns paths with one character for each byte
  */
@@ -59,7 +65,7 @@ export function lackingPaths(
   return files
     .filter((file) => file.startsWith(`${id}/`))
     .map((file) => file.slice(id.length + 1).replace(/\/$/, ''))
-    .filter((path) => path !== '' && selection.paths.has(path))
+    .filter((path) => path !== '' && selection.paths.get(path) === false)
     .map((path) => pathBytes(path).toString('latin1'))
     .filter((path) => !saved.files.has(path));
 }

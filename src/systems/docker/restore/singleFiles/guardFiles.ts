@@ -1,20 +1,32 @@
 import type { PlannedChange } from '../../../../core/model/plan';
+import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
 import type { LiveFiles } from './liveFiles';
 import { fileId, type SavedFiles } from './savedFiles';
 import { parentOf } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 
+interface GuardedFolder {
+  id: string;
+  target: TargetFolder;
+  saved: SavedFiles;
+  live: LiveFiles;
+  /** The changes for files that a safety backup lacks. */
+  deletions: readonly PlannedChange[];
+}
+
 /** Blocks the changes of single files that would write or delete what a restore of their whole folder would not. */
 export function guardFiles(
   changes: readonly PlannedChange[],
-  {
-    id,
-    target,
-    saved,
-    live,
-  }: { id: string; target: TargetFolder; saved: SavedFiles; live: LiveFiles },
+  { id, target, saved, live, deletions }: GuardedFolder,
 ): PlannedChange[] {
+  const deletedIds = new Set(deletions.filter(isActiveChange).map((change) => change.id));
+  const deletedFiles = [...live.files]
+    .filter(([name, { type }]) => type !== 'directory' && deletedIds.has(fileId(id, name, false)))
+    .map(([name]) => name);
+  const hasOtherFiles = (folder: string) =>
+    (live.inFolders.get(folder)?.files ?? 0) >
+    deletedFiles.filter((name) => name.startsWith(`${folder}/`)).length;
   const reasons = new Map<string, string>();
   for (const [name, state] of saved.files) {
     const file = fileId(id, name, state.type === 'directory');
@@ -24,7 +36,7 @@ export function guardFiles(
       reasons.set(file, 'A restore never writes to this path.');
     } else if (now !== undefined && (target.isExcluded || target.isKept(name, now))) {
       reasons.set(file, 'It is excluded, so it is not replaced. Move it away first.');
-    } else if ((live.inFolders.get(name)?.files ?? 0) > 0) {
+    } else if (hasOtherFiles(name)) {
       // The folder may contain excluded files or other file systems.
       reasons.set(file, 'A folder with files has this name. Move it away first.');
     }

@@ -98,9 +98,9 @@ export async function planFiles(
       try {
         const { files, target, definition, on, store } = await volumes.open(id);
         const live = await files.readCurrent(saved, selection.withRelated, lacking);
-        const guard = (some: PlannedChange[]) =>
-          target ? guardFiles(some, { id, target, saved, live }) : some;
         const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
+        const guard = (some: PlannedChange[]) =>
+          target ? guardFiles(some, { id, target, saved, live, deletions }) : some;
         const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
         const own = planFilesPlace(together, definition, selection, volumes.planning);
@@ -137,7 +137,10 @@ export async function planFiles(
   } finally {
     await volumes.close();
   }
-  const { places, files } = withOwnSafetyFiles(planned, Boolean(swarm.connection.incremental));
+  const { places, files, created } = withOwnSafetyFiles(
+    planned,
+    Boolean(swarm.connection.incremental),
+  );
   const stops = planned.flatMap(({ stopping }) => stopping ?? []);
   const users = usersToHold(stops, volumes.planning, volumes.live);
   const only = places.flatMap(({ savedAs }) => savedAs ?? []).map(selectorOfId);
@@ -146,7 +149,10 @@ export async function planFiles(
   };
   const replaces = changes.some(({ id }) => policiesOf(id)[0] === 'replace');
   return {
-    changes,
+    changes: changes.map((change) =>
+      created.has(change) ? { ...change, revertedBy: 'restore' } : change,
+    ),
+    ...(files && { safetyName: { label: 'files' } }),
     conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
     items: [
       ...stoppedForFilesLines(planned),

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { pathBytes } from '../../../../core/contents/pathName';
+import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import type { Place } from '../../../../core/ports';
 import type { PlannedFiles } from './filesPlace';
@@ -23,25 +24,32 @@ export interface ComparedPlace extends PlannedFiles {
  * and folders.
  *
  * @param isIncremental whether the cluster's backups are
- * @returns the places, and `BackupScope.files` if these are enough
+ * @returns the places, and `BackupScope.files` if these are enough. Going back then deletes the `created` changes
  */
 export function withOwnSafetyFiles(
   planned: readonly ComparedPlace[],
   isIncremental: boolean,
-): { places: Place[]; files: string[] | undefined } {
+): { places: Place[]; files: string[] | undefined; created: Set<PlannedChange> } {
   const saved = planned.filter(({ place }) => place?.savedAs !== undefined);
   const written = saved.flatMap(writtenFiles);
   const bytes = written.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
   const isSmall =
     written.length <= MAX_PATHS && (!isIncremental || bytes <= MAX_BYTES_BESIDE_REPOSITORY);
   if (saved.length === 0 || !isSmall || !saved.every(canBeSavedInPart))
-    return { places: planned.flatMap(({ place }) => place ?? []), files: undefined };
+    return {
+      places: planned.flatMap(({ place }) => place ?? []),
+      files: undefined,
+      created: new Set(),
+    };
   const places = planned.flatMap((compared) => {
     const { place } = compared;
     if (place?.savedAs === undefined) return place ?? [];
     return { ...place, savedFiles: writtenFiles(compared).map(({ id }) => id) };
   });
-  return { places, files: written.map(({ id }) => id) };
+  const created = saved.flatMap(({ changes }) =>
+    changes.filter(({ action }) => action === 'create'),
+  );
+  return { places, files: written.map(({ id }) => id), created: new Set(created) };
 }
 
 /** Returns the IDs that the written files and folders have on the target, and how much each replaces. */
