@@ -14,7 +14,7 @@ import { foldersTable, undecidedRows } from './decideFolders';
 import { printDatabases } from './printDatabases';
 
 /** Says that a cluster was added. A script has seen no summary, so it is also told what is protected. */
-export async function printAdded(cli: Cli, config: ClusterConfig, added: NewCluster) {
+export function printAdded(cli: Cli, config: ClusterConfig, added: NewCluster): void {
   const { out } = cli;
   const { name, file, system, backupFolder } = config;
   out.text(`Added "${name}" to ${file}\n`);

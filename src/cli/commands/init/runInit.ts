@@ -105,7 +105,7 @@ async function askAndAdd(
     askFolders: (question) => folderCaller(cli).askFolders(question),
     async showAdded(config, added) {
       await keepSecretsOnServer(cli, [config]);
-      await printAdded(cli, config, added);
+      printAdded(cli, config, added);
     },
   };
   await addCluster(adding, terminalProtection(cli));
