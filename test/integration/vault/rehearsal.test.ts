@@ -137,7 +137,7 @@ describe('a rehearsal of Vault', function () {
     try {
       const sealed = await site.cli.run(['clusters']);
       assert.match(sealed.out, / sealed /);
-      assert.match(sealed.err, /repair CLUSTER --step unseal/);
+      assert.match(sealed.err, /repair prod --step unseal/);
       await vault.unseal();
       const force = [
         'restore',
