@@ -68,6 +68,9 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Start the relay with five nodes': 2.3,
   // repair
   'In one file: roll back, less 10 s, 1 GB': 4.3,
+  'In one file: roll back, less 10 s, 10 GB': 6.4,
+  'Incremental: roll back, 10 GB': 4.7,
+  'Memory for repairs, 10 GB': 1.15,
   // ssh
   'Back up a small project over ssh': 1.7,
   'Restore a small project over ssh': 2.4,
