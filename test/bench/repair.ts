@@ -12,14 +12,28 @@ const BY_HAND = `gpg --batch --no-autostart --pinentry-mode loopback --passphras
   tar -xO --wildcards 'volumes/*.gz' | gzip -dc | tar -xO ./${FILE}`;
 
 type Repairs = Record<'cat' | 'file' | 'rollback', Measured>;
+/** A row with a ceiling needs a name that can be searched for. */
+type RowNames = Record<'rollback' | 'rollbackInFile' | 'memory', string>;
 
 /** Measures what one file of 4 kB costs, when the backup around it is ten times as large. */
-export const bench = (): Promise<BenchRow[]> => compare(HUNDRED_MB, ONE_GB);
+export const bench = (): Promise<BenchRow[]> =>
+  compare(HUNDRED_MB, ONE_GB, {
+    rollback: 'Incremental: roll back, 1 GB',
+    rollbackInFile: 'In one file: roll back, less 10 s, 1 GB',
+    memory: 'Memory for repairs, 1 GB',
+  });
 
 /** `repair:large` needs 45 GB of disk. */
-export const parts = { large: () => compare(ONE_GB, TEN_GB) };
+export const parts = {
+  large: () =>
+    compare(ONE_GB, TEN_GB, {
+      rollback: 'Incremental: roll back, 10 GB',
+      rollbackInFile: 'In one file: roll back, less 10 s, 10 GB',
+      memory: 'Memory for repairs, 10 GB',
+    }),
+};
 
-async function compare(small: Shape, large: Shape): Promise<BenchRow[]> {
+async function compare(small: Shape, large: Shape, names: RowNames): Promise<BenchRow[]> {
   const before = await withSite(
     async (site) => repair(site, 'prod', await site.backUp()),
     (site) => fill(site, small),
@@ -31,7 +45,7 @@ async function compare(small: Shape, large: Shape): Promise<BenchRow[]> {
     floor: [string, Measured],
     atMost: number,
   ): BenchRow => ({
-    what: `${what}, ${large.title}`,
+    what,
     floor: floor[0],
     floorValue: floor[1].ms,
     ours,
@@ -39,17 +53,29 @@ async function compare(small: Shape, large: Shape): Promise<BenchRow[]> {
     atMost,
   });
   return [
-    row('Incremental: cat', incremental.cat.ms, [small.title, before.cat], 2),
-    row('Incremental: restore one file', incremental.file.ms, [small.title, before.file], 2),
-    row('Incremental: that against cat', incremental.file.ms, ['cat', incremental.cat], 4),
-    row('Incremental: roll back', incremental.rollback.ms, [small.title, before.rollback], 2),
-    row('In one file: cat', inFile.cat.ms, ['gpg and tar', byHand], 1.2),
-    row('In one file: restore one file, less 5 s', inFile.file.ms - 5000, ['cat', inFile.cat], 1.3),
-    row('In one file: roll back, less 10 s', inFile.rollback.ms - 10_000, ['cat', inFile.cat], 2),
-    memory(
-      `Memory for repairs, ${large.title}`,
-      ...[incremental, inFile].flatMap(Object.values<Measured>),
+    row(`Incremental: cat, ${large.title}`, incremental.cat.ms, [small.title, before.cat], 2),
+    row(
+      `Incremental: restore one file, ${large.title}`,
+      incremental.file.ms,
+      [small.title, before.file],
+      2,
     ),
+    row(
+      `Incremental: that against cat, ${large.title}`,
+      incremental.file.ms,
+      ['cat', incremental.cat],
+      4,
+    ),
+    row(names.rollback, incremental.rollback.ms, [small.title, before.rollback], 2),
+    row(`In one file: cat, ${large.title}`, inFile.cat.ms, ['gpg and tar', byHand], 1.2),
+    row(
+      `In one file: restore one file, less 5 s, ${large.title}`,
+      inFile.file.ms - 5000,
+      ['cat', inFile.cat],
+      1.3,
+    ),
+    row(names.rollbackInFile, inFile.rollback.ms - 10_000, ['cat', inFile.cat], 2),
+    memory(names.memory, ...[incremental, inFile].flatMap(Object.values<Measured>)),
   ];
 }
 
