@@ -125,3 +125,12 @@ export function capitalised(text: string): string {
 export function storageText({ bytes, quota }: { bytes: number; quota?: number }): string {
   return `${bytesText(bytes)}${quota === undefined ? '' : ` of ${bytesText(quota)}`} used`;
 }
+
+/** `Backing up (12 MB of 40 MB)`. The details follow the amount. */
+export function phaseText(
+  update: Parameters<typeof amountText>[0] & { phase: string },
+  details: string[] = [],
+): string {
+  const amount = amountText(update);
+  return amount === '' ? update.phase : `${update.phase} (${[amount, ...details].join(', ')})`;
+}

@@ -7,7 +7,7 @@ import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import type { CheckFinding } from './check';
 import { adviceOf } from '../../core/advice';
-import { largeDataNote } from '../../core/verdict/notes';
+import { largeDataNote } from '../../core/verdict/largeDataNote';
 
 /** Checks what incremental backups need, or proposes them if the verdict's backup is large. */
 export async function checkIncremental(

@@ -6,10 +6,9 @@ import { samePath } from '../../core/util/paths';
 import type { ProgressUpdate } from '../../core/ports';
 import { withServer } from '../../runtime/cluster/clusterEntry';
 import type { Machines } from '../machines/machines';
-import { progressText } from '../ui/progressText';
 import type { ClusterStore } from '../store/clusterStore';
 import { contextValue } from '../tree/nodes';
-import { amountText, spanText } from '../../text/figures';
+import { amountText, phaseText, spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
 import { sheetTreeItem } from '../ui/renderSheet';
@@ -162,7 +161,7 @@ export class ActivityTree extends Observable<undefined> {
       facts: [
         [
           'State',
-          running && progress ? progressText(progress) : state,
+          running && progress ? phaseText(progress) : state,
           { row: ending === undefined && stateText },
         ],
         ['Started', started, { as: 'time', row: !running }],

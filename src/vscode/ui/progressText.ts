@@ -1,12 +1,10 @@
 import type { ProgressUpdate } from '../../core/ports';
-import { amountText, bytesText } from '../../text/figures';
+import { bytesText, phaseText } from '../../text/figures';
 import { ProgressMeter, timeLeftText, type Pace } from '../../text/progressMeter';
 
 /** "Backing up (12 MB of 400 MB, 2 minutes left)". VS Code puts a title and a colon before it. */
 export function progressText(update: ProgressUpdate, pace: Pace = {}): string {
-  const amount = amountText(update);
-  if (amount === '') return update.phase;
-  return `${update.phase} (${[amount, ...paceTexts(update, pace)].join(', ')})`;
+  return phaseText(update, paceTexts(update, pace));
 }
 
 /** A notification has room for only one of them. */

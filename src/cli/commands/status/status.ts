@@ -33,7 +33,8 @@ import { shortIdText } from '../../../text/terminal';
 import { setupCommand, startAgentStep } from '../../terminal/laptop';
 import { programCall, userCommand } from '../../terminal/programCall';
 import { adviceOf } from '../../../core/advice';
-import { clusterNotes, largeDataNote, type ClusterNote } from '../../../core/verdict/notes';
+import { largeDataNote } from '../../../core/verdict/largeDataNote';
+import { clusterNotes, type ClusterNote } from '../../../core/verdict/notes';
 import { isOnSameDisk } from '../../../runtime/storage/sameDisk';
 import type { ScheduleReport } from '../../doctor/scheduleReport';
 
