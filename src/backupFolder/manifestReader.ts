@@ -5,8 +5,12 @@ import type { Manifest } from '../core/model/model';
 import { errnoOf, backupFolderError, backupFolderErrors } from '../host/fs/errors';
 import { readTextNoFollow } from '../host/fs/files';
 import { KnownManifests, type CachedManifest } from './knownManifests';
-import { parseManifest, backupFolderProblem } from './manifestFile';
-import type { StoredManifest, BackupFolderProblem } from './manifestFile';
+import {
+  backupFolderProblem,
+  type BackupFolderProblem,
+  parseManifest,
+  type StoredManifest,
+} from './manifestFile';
 import { MANIFEST_SUFFIX } from './names';
 import { BACKGROUND_CALLS } from './scanCalls';
 

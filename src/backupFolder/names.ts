@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { CLUSTER_NAME_PATTERN, labelForFileName } from '../core/model/model';
-import type { Manifest } from '../core/model/model';
+import { CLUSTER_NAME_PATTERN, labelForFileName, type Manifest } from '../core/model/model';
 import { isPartialScope } from '../core/backups/policyBackup';
 import type { BackupName } from '../core/ports';
 import { backupFolderErrors } from '../host/fs/errors';

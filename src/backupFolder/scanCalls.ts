@@ -1,5 +1,12 @@
-import { closeSync, constants, fstatSync, lstatSync, openSync, readSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readSync,
+  type Stats,
+} from 'node:fs';
 import { lstat, statfs } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { mapLimited, readTextNoFollow } from '../host/fs/files';

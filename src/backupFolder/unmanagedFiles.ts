@@ -8,10 +8,8 @@ import type { BackupFile, Manifest } from '../core/model/model';
 import { backupFolderError, backupFolderErrors } from '../host/fs/errors';
 import { restrictPermissions, mapLimited, renameSynced, type StepHook } from '../host/fs/files';
 import { lockedSince } from './clusterLock';
-import { backupFileOf, readManifestOfFile } from './manifestReader';
-import { backupFolderProblem, replaceManifest } from './manifestFile';
-import type { BackupFolderProblem } from './manifestFile';
-import type { ManifestReader } from './manifestReader';
+import { backupFileOf, type ManifestReader, readManifestOfFile } from './manifestReader';
+import { backupFolderProblem, type BackupFolderProblem, replaceManifest } from './manifestFile';
 import { withManifestLock, ownerFileState } from '../host/locks/ownerFile';
 import {
   backupPath,

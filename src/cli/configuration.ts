@@ -3,16 +3,14 @@ import { join } from 'node:path';
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig, ConfigProblem } from '../core/config/parse';
 import { CONFIG_FILE } from '../host/environment/userFolders';
-import { coreErrors } from '../core/errors';
-import type { ClusterBackupError } from '../core/errors';
+import { type ClusterBackupError, coreErrors } from '../core/errors';
 import type { Log } from '../core/ports';
 import { tryParse } from '../core/util/catchErrors';
 import { closestName, didYouMean } from '../text/closestName';
 import { cliErrors } from './cliErrors';
 import type { Output } from './terminal/output';
 import type { Services } from './services';
-import { absolutePath } from './terminal/terminal';
-import type { Terminal } from './terminal/terminal';
+import { absolutePath, type Terminal } from './terminal/terminal';
 import { programCall } from './terminal/programCall';
 import { shellWord } from '../text/escape';
 

@@ -1,7 +1,6 @@
 import { locationText, writableLocations } from '../core/copies/copyAddress';
-import { coreErrors, toErrorInfo } from '../core/errors';
+import { coreErrors, type ErrorInfo, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
-import type { ErrorInfo } from '../core/errors';
 import { sharedProgress } from '../core/operations/copy/copyBackups';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
 import type { CopyTarget } from '../core/config/policy';

@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { readKeyFile } from '../runtime/cluster/resolvedCluster';
-import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
+import { readKeyFile, type ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import type { ClusterConfig } from '../core/config/parse';
 import { fromErrorInfo } from '../core/errors';
 import type { Replacements } from '../core/operations/encrypt/encryptionTypes';

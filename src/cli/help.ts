@@ -1,5 +1,4 @@
-import { Help } from 'commander';
-import type { Command, HelpConfiguration, Option } from 'commander';
+import { type Command, Help, type HelpConfiguration, type Option } from 'commander';
 import { EXIT } from './cliErrors';
 import { COMMAND_GROUPS, OLD_COMMANDS } from './commandGroups';
 import { fullName } from './commandNames';

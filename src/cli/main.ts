@@ -4,8 +4,7 @@ import { EXIT } from './cliErrors';
 import { exitProcess, forceExit, HANDLED_SIGNALS } from './exit';
 import { followUpdate } from './followUpdate';
 import { runCli } from './runCli';
-import { createServices } from './services';
-import type { HangUpHandler } from './services';
+import { createServices, type HangUpHandler } from './services';
 import { flushStream, processTerminal } from './terminal/terminal';
 
 // The launcher sets it. A hook that starts an Electron app must not inherit it.

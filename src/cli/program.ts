@@ -2,10 +2,14 @@ import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { VERSION } from '../core/version';
 import { serverListFile } from '../host/environment/userFolders';
-import type { Cli, GlobalOptions, WithCli } from './cli';
-import { withConfigWarnings } from './cli';
-import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
-import type { CommandGroups, LoadCommand } from './commandGroups';
+import { type Cli, type GlobalOptions, type WithCli, withConfigWarnings } from './cli';
+import {
+  COMMAND_GROUPS,
+  type CommandGroups,
+  type LoadCommand,
+  MANAGE_GROUPS,
+  OLD_COMMANDS,
+} from './commandGroups';
 import { fullName, taskOf } from './commandNames';
 import { HELP } from './help';
 import { addAtOptions, backupArgumentCount } from './options/atOption';

@@ -1,12 +1,9 @@
-import { CommanderError } from 'commander';
-import type { Command } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import { toErrorInfo } from '../core/errors';
-import { createCli } from './cli';
-import type { Cli } from './cli';
+import { type Cli, createCli } from './cli';
 import { exitCodeOf, EXIT } from './cliErrors';
 import { Output } from './terminal/output';
-import { createProgram } from './program';
-import type { ProgramHooks } from './program';
+import { createProgram, type ProgramHooks } from './program';
 import type { Services } from './services';
 import type { Terminal } from './terminal/terminal';
 

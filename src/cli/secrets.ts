@@ -2,11 +2,12 @@ import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
 import {
   newPassphraseProblem,
-  secretVariable,
   readSecret,
+  type SecretLookup,
+  type SecretNeed,
   secretProblem,
+  secretVariable,
 } from '../core/config/secrets';
-import type { SecretLookup, SecretNeed } from '../core/config/secrets';
 import { SETUP_COMMAND } from '../core/schedule/scheduleRunner';
 import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';

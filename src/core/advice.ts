@@ -1,5 +1,11 @@
-import { commandArguments, commandText, fixAction } from './fixAction';
-import type { CommandType, FixAction, FixOrType } from './fixAction';
+import {
+  commandArguments,
+  commandText,
+  type CommandType,
+  fixAction,
+  type FixAction,
+  type FixOrType,
+} from './fixAction';
 
 export interface AdvicePart {
   /** The words for the command line, logs and JSON. */

@@ -1,5 +1,4 @@
-import { coreErrors } from '../core/errors';
-import type { ErrorInfo } from '../core/errors';
+import { coreErrors, type ErrorInfo } from '../core/errors';
 import type { List } from '../core/model/sheet';
 import type { RunContext } from '../core/ports';
 

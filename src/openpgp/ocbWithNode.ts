@@ -1,5 +1,4 @@
-import { createDecipheriv, getCiphers, hkdfSync } from 'node:crypto';
-import type { CipherOCBTypes } from 'node:crypto';
+import { type CipherOCBTypes, createDecipheriv, getCiphers, hkdfSync } from 'node:crypto';
 import { aeadDamagedError, OCB_NONCE_BYTES, TAG_BYTES, type AeadPacket } from './aeadPacket';
 import { ByteSource, MAX_DECRYPT_CHUNK_BYTES } from './byteSource';
 import { Tag } from './packets';

@@ -12,8 +12,15 @@ import { resticErrors } from './errors';
 import { withFiles, withStore } from './files';
 import { removeDeadLocks } from './locks';
 import { newPassword, readPassword, storePassword } from './passwords';
-import { addressIn, listRepositories, newRef, placeOf, readRecord, writeRecord } from './places';
-import type { RepositoryPlace } from './places';
+import {
+  addressIn,
+  listRepositories,
+  newRef,
+  placeOf,
+  readRecord,
+  type RepositoryPlace,
+  writeRecord,
+} from './places';
 import { assertResticInstalled } from './program';
 import { Repository } from './repository';
 import { ResticNodeRepository } from './save/nodeRepository';

@@ -5,10 +5,22 @@ import type { OpenLocation } from '../core/operations/copy/copyTypes';
 import type { RepositoryPasswords } from '../core/operations/encrypt/encryptionTypes';
 import type { RunContext } from '../core/ports';
 import { withFiles } from './files';
-import { readPassword, storePassword, tryPasswordFiles, writePassword } from './passwords';
-import type { CurrentKey, PasswordKeys } from './passwords';
-import { findPlace, listRepositories, placeOf, readRecord, writeRecord } from './places';
-import type { RepositoryRecord } from './places';
+import {
+  type CurrentKey,
+  type PasswordKeys,
+  readPassword,
+  storePassword,
+  tryPasswordFiles,
+  writePassword,
+} from './passwords';
+import {
+  findPlace,
+  listRepositories,
+  placeOf,
+  readRecord,
+  type RepositoryRecord,
+  writeRecord,
+} from './places';
 
 /** Brings the password files of a cluster's repositories to its current passphrase. It needs no restic. */
 export class PassphraseChange implements RepositoryPasswords {

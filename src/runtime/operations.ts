@@ -1,12 +1,14 @@
 import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../core/errors';
 import { planUndecidedFolders, surveyFolders } from '../core/operations/backup/surveyFolders';
 import type { BackupChoices, HostedRef } from '../core/model/model';
-import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
-import type { BackupOptions } from '../core/operations/backup/backup';
+import {
+  backUp,
+  type BackupOptions,
+  downloadHosted,
+  planBackup,
+} from '../core/operations/backup/backup';
 import { hostedAction } from '../core/operations/backupStorage';
-import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
-import { planRestore } from '../core/operations/restore/planRestore';
-import type { PlanOptions } from '../core/operations/restore/planRestore';
+import { type PlanOptions, planRestore } from '../core/operations/restore/planRestore';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import type { CompareWithSource } from '../core/operations/restore/replaced';
 import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
@@ -16,8 +18,7 @@ import type { StoredSource } from '../core/operations/storedSource';
 import { reportDamageBehind } from '../core/operations/verify/recordDamage';
 import { isDamageCode } from '../core/operations/verifySource';
 import { defined } from '../core/util/defined';
-import { isHostedPlan } from '../core/model/plan';
-import type { AnyRestorePlan, RemovePlan } from '../core/model/plan';
+import { type AnyRestorePlan, isHostedPlan, type RemovePlan } from '../core/model/plan';
 import { isHostedMode } from '../core/backups/hostedPolicy';
 import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
@@ -44,9 +45,9 @@ import type { OperationsOptions } from './messages/workerMessages';
 import {
   formatToRestore,
   loadEncryptor,
+  type SourceRef,
   withClusterDependencies,
 } from './cluster/createClusterDependencies';
-import type { SourceRef } from './cluster/createClusterDependencies';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
 import { planWithDifferences } from './calls/planWithDifferences';
@@ -54,8 +55,7 @@ import { createPolicyOperations } from './calls/policyOperations';
 import { createRefillOperations } from './calls/refillOperations';
 import { createRehearsalOperations } from './calls/rehearsalOperations';
 import type { ResolvedCluster } from './cluster/resolvedCluster';
-import { createRuntime } from './calls/runtime';
-import type { ActivityParams } from './calls/runtime';
+import { type ActivityParams, createRuntime } from './calls/runtime';
 import { createUndoOperations } from './calls/undoOperations';
 import { createVerdictOperations } from './calls/verdictOperations';
 import { createSearchOperations } from './calls/searchOperations';
@@ -69,7 +69,11 @@ import { stopAwaitingRestore } from './newMachine/awaitedRestore';
 import { findClustersAt, openClusterAt } from './newMachine/findClusters';
 import { prepareRecoveredCluster } from './newMachine/prepareFolder';
 import { storeConfiguration } from './newMachine/storeConfiguration';
-import { notWorkingError } from '../core/operations/restore/itemisedRestore';
+import {
+  notWorkingError,
+  type RestoreOptions,
+  type RestoreResult,
+} from '../core/operations/restore/itemisedRestore';
 import { continueLine } from './newMachine/continueLine';
 
 export type { ActivityParams } from './calls/runtime';

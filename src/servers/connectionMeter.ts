@@ -2,8 +2,14 @@ import { defined } from '../core/util/defined';
 import { scanJson } from '../core/util/scanJson';
 import type { CallMessage, WorkerReply } from '../runtime/messages/workerMessages';
 import { countText, spanText } from '../text/figures';
-import { BUDGETS, MAX_MESSAGE_VALUES, MAX_UNANSWERED, MAX_UNASKED } from './budget';
-import type { Budget, Cost } from './budget';
+import {
+  type Budget,
+  BUDGETS,
+  type Cost,
+  MAX_MESSAGE_VALUES,
+  MAX_UNANSWERED,
+  MAX_UNASKED,
+} from './budget';
 import { serverErrors } from './errors';
 import { decodeMessage, jsonOfLine } from './messageText';
 

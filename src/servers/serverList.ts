@@ -6,8 +6,13 @@ import { configErrors } from '../core/config/configErrors';
 import { type UserFolders, serverListFile } from '../host/environment/userFolders';
 import { readConfigText } from '../runtime/setup/configFiles';
 import { editConfig } from '../core/config/edit';
-import { encodeText, lineCounter, nodeAt, parseJsonc } from '../core/config/textFile';
-import type { TextProblem } from '../core/config/textFile';
+import {
+  encodeText,
+  lineCounter,
+  nodeAt,
+  parseJsonc,
+  type TextProblem,
+} from '../core/config/textFile';
 import { type ClusterBackupError, isClusterBackupError } from '../core/errors';
 import { tryReadJsonRecord, jsonRecordText, writePrivateFile } from '../host/fs/jsonRecord';
 import { parseServerAddress } from './address';

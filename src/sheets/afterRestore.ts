@@ -1,8 +1,6 @@
-import { advise, nextStep } from '../core/advice';
-import type { Advice, AdvicePart } from '../core/advice';
+import { type Advice, type AdvicePart, advise, nextStep } from '../core/advice';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
-import { isHostedPlan } from '../core/model/plan';
-import type { AnyRestorePlan } from '../core/model/plan';
+import { type AnyRestorePlan, isHostedPlan } from '../core/model/plan';
 import type { Notice } from '../core/model/sheet';
 import { shellWord } from '../text/escape';
 import { attentionText, exceptionText, problemNotice } from './restoreOutcome';

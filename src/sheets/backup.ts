@@ -5,13 +5,26 @@ import type { StoredBackup } from '../core/backups/backup';
 import { safetyBackupName } from '../core/backups/safetyName';
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/operations/copy/copyText';
-import { readLiveText } from '../core/model/model';
+import {
+  type BackupFile,
+  type Differences,
+  type Manifest,
+  readLiveText,
+} from '../core/model/model';
 import { flawsOf, type Flaw } from '../core/protection/flaws';
 import type { Selection } from '../core/protection/selection';
-import type { BackupFile, Differences, Manifest } from '../core/model/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
-import { factsWithValues, applicableEntries } from '../core/model/sheet';
-import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/model/sheet';
+import {
+  applicableEntries,
+  type Column,
+  type Fact,
+  factsWithValues,
+  type List,
+  type Notice,
+  type Section,
+  type Sheet,
+  type Table,
+} from '../core/model/sheet';
 import { formatIntervalText } from '../core/time/interval';
 import { ageText, counted, countText, pluralOf } from '../text/figures';
 import { contentsSummaryText, encryptionText, shortIdText, utcTimeText } from '../text/terminal';

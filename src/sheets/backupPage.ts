@@ -1,5 +1,10 @@
-import { applicableEntries, factsWithValues } from '../core/model/sheet';
-import type { Fact, Section, Sheet } from '../core/model/sheet';
+import {
+  applicableEntries,
+  type Fact,
+  factsWithValues,
+  type Section,
+  type Sheet,
+} from '../core/model/sheet';
 import { FACT } from '../core/model/backupFacts';
 
 const HEADING_FACTS = [FACT.label, FACT.cluster, FACT.clusterType];

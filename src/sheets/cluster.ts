@@ -1,14 +1,20 @@
-import { backupFolderErrorOf, entryTitle } from '../runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
-import { applicableEntries } from '../core/model/sheet';
+import {
+  backupFolderErrorOf,
+  type ClusterEntry,
+  entryTitle,
+} from '../runtime/cluster/clusterEntry';
+import { applicableEntries, type Fact, type List } from '../core/model/sheet';
 import type { SystemDefinition } from '../core/ports';
-import type { Fact, List } from '../core/model/sheet';
 import { failureCause } from '../core/verdict/failureCause';
 import { VERDICT_TITLES } from '../core/verdict/verdictReport';
 import { ageText, capitalised, counted, spanText, storageText } from '../text/figures';
 import { timeText } from '../text/localTime';
-import { nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
-import type { ClusterState } from './clusterState';
+import {
+  type ClusterState,
+  nextBackupText,
+  otherProblemLabels,
+  verdictDisplay,
+} from './clusterState';
 import type { RowSheet } from './row';
 import { backupFolderLabels } from './backupFolder';
 import { isClusterMissing } from './silence';

@@ -1,6 +1,5 @@
 import type { PlannedChange, UndoVersion } from '../core/model/plan';
-import { applicableEntries } from '../core/model/sheet';
-import type { Fact } from '../core/model/sheet';
+import { applicableEntries, type Fact } from '../core/model/sheet';
 import { pageText } from '../text/escape';
 import { bytesText } from '../text/figures';
 

@@ -4,8 +4,7 @@ import type {
   OutdatedFile,
   Replacements,
 } from '../core/operations/encrypt/encryptionTypes';
-import { applicableEntries } from '../core/model/sheet';
-import type { Table } from '../core/model/sheet';
+import { applicableEntries, type Table } from '../core/model/sheet';
 import { counted, listText } from '../text/figures';
 
 const ENCRYPTION_LABELS = {

@@ -4,14 +4,19 @@ import type { ErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedPart, HostedState } from '../core/model/model';
 import { originOf, parseScheduledLabel } from '../core/backups/hostedPolicy';
 import { isRefused } from '../core/backups/platformBackups';
-import { applicableEntries } from '../core/model/sheet';
-import type { Fact, Notice, Sheet, Table, Tone } from '../core/model/sheet';
+import {
+  applicableEntries,
+  type Fact,
+  type Notice,
+  type Sheet,
+  type Table,
+  type Tone,
+} from '../core/model/sheet';
 import { FACT } from '../core/model/backupFacts';
 import { ageText, bytesText, capitalised } from '../text/figures';
 import { timeText } from '../text/localTime';
 import { utcTimeText } from '../text/terminal';
-import { ORIGIN_TEXTS, retentionFacts } from './backup';
-import type { BackupContext } from './backup';
+import { type BackupContext, ORIGIN_TEXTS, retentionFacts } from './backup';
 
 /** A backup, a component or a restore. */
 type WithState = Omit<HostedPart, 'name'>;

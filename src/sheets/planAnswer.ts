@@ -1,10 +1,14 @@
 // What a plan does to the cluster, in the few lines that the terminal and the page show first.
 import type { Replaced } from '../core/operations/restore/replaced';
-import { isHostedPlan, isUndoPlan } from '../core/model/plan';
-import type { AnyPlan, PlannedChange, RestorePlan } from '../core/model/plan';
+import {
+  type AnyPlan,
+  isHostedPlan,
+  isUndoPlan,
+  type PlannedChange,
+  type RestorePlan,
+} from '../core/model/plan';
 import { countActions, isActiveChange } from '../core/model/restoreChoices';
-import { applicableEntries } from '../core/model/sheet';
-import type { Fact } from '../core/model/sheet';
+import { applicableEntries, type Fact } from '../core/model/sheet';
 import { counted, countText, pluralOf } from '../text/figures';
 import { databasesOf, tableFacts } from './databaseChanges';
 import { serverNameOf } from './databases';

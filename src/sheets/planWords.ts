@@ -1,5 +1,4 @@
-import { isUndoPlan } from '../core/model/plan';
-import type { AnyPlan } from '../core/model/plan';
+import { type AnyPlan, isUndoPlan } from '../core/model/plan';
 import type { ShownPlan } from '../runtime/messages/planMessages';
 import { listText } from '../text/figures';
 

@@ -3,8 +3,13 @@ import type { ClusterConfig } from '../core/config/parse';
 import { addressOf, hookName } from '../core/config/hookName';
 import type { Hook } from '../core/config/hooks';
 import type { WrittenPolicy } from '../core/config/editPolicy';
-import { applicableEntries, errorNotice } from '../core/model/sheet';
-import type { Notice, Sheet, Table } from '../core/model/sheet';
+import {
+  applicableEntries,
+  errorNotice,
+  type Notice,
+  type Sheet,
+  type Table,
+} from '../core/model/sheet';
 import { formatIntervalText } from '../core/time/interval';
 import { pageText } from '../text/escape';
 import { counted } from '../text/figures';

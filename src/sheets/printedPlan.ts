@@ -1,8 +1,14 @@
 // A plan for a terminal, which can't fold anything.
 import { isDumpId } from '../core/model/dumpId';
 import type { RestoreChoices } from '../core/model/model';
-import { isHostedPlan, isUndoPlan } from '../core/model/plan';
-import type { AnyPlan, AnyRestorePlan, PlanLine, UndoSide } from '../core/model/plan';
+import {
+  type AnyPlan,
+  type AnyRestorePlan,
+  isHostedPlan,
+  isUndoPlan,
+  type PlanLine,
+  type UndoSide,
+} from '../core/model/plan';
 import { manualLine } from '../core/model/planLines';
 import { chosenWith, isActiveChange } from '../core/model/restoreChoices';
 import type { Fact, Notice, Sheet, SheetForms } from '../core/model/sheet';
@@ -21,8 +27,13 @@ import {
   safetyBackupNotice,
   verdictSentences,
 } from './restore';
-import { changeNotice, changeSections, changeStatusOf, mergedNotices } from './restoreChanges';
-import type { Change } from './restoreChanges';
+import {
+  type Change,
+  changeNotice,
+  changeSections,
+  changeStatusOf,
+  mergedNotices,
+} from './restoreChanges';
 import { undoFacts, undoSections } from './undo';
 
 /** The user has not named the objects of an undo, so a small one lists them. */

@@ -2,8 +2,7 @@
 import type { ChangeResult } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
 import type { AnyPlan } from '../core/model/plan';
-import { applicableEntries } from '../core/model/sheet';
-import type { Notice, Sheet, SheetForms } from '../core/model/sheet';
+import { applicableEntries, type Notice, type Sheet, type SheetForms } from '../core/model/sheet';
 import { counted, truncatedListText } from '../text/figures';
 import { databasesSection } from './databaseChanges';
 import { replacedFacts, writtenId } from './planAnswer';

@@ -1,7 +1,6 @@
 import { labelText } from '../core/backups/safetyName';
 import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune/prune';
-import { applicableEntries } from '../core/model/sheet';
-import type { Table } from '../core/model/sheet';
+import { applicableEntries, type Table } from '../core/model/sheet';
 import { bytesText, counted } from '../text/figures';
 import { formatTable } from '../text/terminal';
 import { keptByText } from './keepReasons';

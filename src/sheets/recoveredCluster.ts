@@ -1,8 +1,6 @@
 import type { PolicyBackup } from '../core/backups/policyBackup';
-import { settingName, settingText } from '../core/config/offSettings';
-import type { OffSetting } from '../core/config/offSettings';
-import { applicableEntries } from '../core/model/sheet';
-import type { Table } from '../core/model/sheet';
+import { type OffSetting, settingName, settingText } from '../core/config/offSettings';
+import { applicableEntries, type Table } from '../core/model/sheet';
 import { MASK } from '../core/util/redact';
 import { capitalised, bytesText, listText } from '../text/figures';
 import { shortIdText } from '../text/terminal';

@@ -1,5 +1,4 @@
-import { errorNotice } from '../core/model/sheet';
-import type { Notice, Question, Sheet } from '../core/model/sheet';
+import { errorNotice, type Notice, type Question, type Sheet } from '../core/model/sheet';
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/ports';
 
 /** The editor's state of a recovery. It contains no secret. */

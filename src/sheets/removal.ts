@@ -1,7 +1,6 @@
 import { isInBackupFolder } from '../core/operations/prune/deleteBackup';
 import type { PlanLine, RemovePlan } from '../core/model/plan';
-import { applicableEntries } from '../core/model/sheet';
-import type { Notice, Sheet } from '../core/model/sheet';
+import { applicableEntries, type Notice, type Sheet } from '../core/model/sheet';
 import { bytesText, truncatedListText } from '../text/figures';
 import { backupSheet } from './backup';
 import { hostedFacts } from './hosted';

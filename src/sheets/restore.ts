@@ -1,18 +1,27 @@
 import { indexTitle } from '../core/model/backupFacts';
 import type { RestoreChoices } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
-import { isHostedPlan, isUndoPlan } from '../core/model/plan';
-import type {
-  AnyPlan,
-  AnyRestorePlan,
-  PlanLine,
-  RestoreComparison,
-  RestorePlan,
+import {
+  type AnyPlan,
+  type AnyRestorePlan,
+  isHostedPlan,
+  isUndoPlan,
+  type PlanLine,
+  type RestoreComparison,
+  type RestorePlan,
 } from '../core/model/plan';
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/model/restoreChoices';
-import { applicableEntries, factsWithValues } from '../core/model/sheet';
-import type { Fact, Notice, Section, Sheet, Table, Tone } from '../core/model/sheet';
+import {
+  applicableEntries,
+  type Fact,
+  factsWithValues,
+  type Notice,
+  type Section,
+  type Sheet,
+  type Table,
+  type Tone,
+} from '../core/model/sheet';
 import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import {
   ageText,

@@ -6,8 +6,7 @@ import {
   SAME_DATABASE,
 } from '../core/model/plan';
 import { isActiveChange, staysMissing } from '../core/model/restoreChoices';
-import { applicableEntries } from '../core/model/sheet';
-import type { Notice, Section } from '../core/model/sheet';
+import { applicableEntries, type Notice, type Section } from '../core/model/sheet';
 import { pageText, shellWord } from '../text/escape';
 import { bytesText, capitalised, counted, pluralOf, truncatedListText } from '../text/figures';
 import { versionGroups } from './conflictVersions';

@@ -9,12 +9,16 @@ import {
   undecidedFoldersOf,
   undecidedWarning,
 } from '../core/mountedFolders/undecided';
-import { missingObjectsText, readLiveText } from '../core/model/model';
-import type { BackupFile, HostedBackup, Verification } from '../core/model/model';
+import {
+  type BackupFile,
+  type HostedBackup,
+  missingObjectsText,
+  readLiveText,
+  type Verification,
+} from '../core/model/model';
 import type { VerifyResult } from '../core/operations/verifySource';
 import type { Capabilities } from '../core/ports';
-import { applicableEntries } from '../core/model/sheet';
-import type { Fact, Notice, Sheet } from '../core/model/sheet';
+import { applicableEntries, type Fact, type Notice, type Sheet } from '../core/model/sheet';
 import { counted } from '../text/figures';
 import { encryptionText, contentsSummaryText } from '../text/terminal';
 import { missingObjectsOf, resumeAdvice } from '../core/backups/halfRestored';

@@ -1,8 +1,7 @@
 import type { ForecastBackup } from '../core/retention/lifetimes';
 import { keepReasonsAt, backupsPresentAt } from '../core/retention/forecast';
 import { formatIntervalText, parseInterval } from '../core/time/interval';
-import { applicableEntries } from '../core/model/sheet';
-import type { Cell, Table } from '../core/model/sheet';
+import { applicableEntries, type Cell, type Table } from '../core/model/sheet';
 import { capitalised, counted, spanText } from '../text/figures';
 import { timeText } from '../text/localTime';
 import type { RetentionPolicy, RetentionSettings } from '../core/ports';

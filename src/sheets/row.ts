@@ -1,5 +1,10 @@
-import { factsWithValues, applicableEntries } from '../core/model/sheet';
-import type { List, Notice, Sheet } from '../core/model/sheet';
+import {
+  applicableEntries,
+  factsWithValues,
+  type List,
+  type Notice,
+  type Sheet,
+} from '../core/model/sheet';
 import { ageText, bytesText } from '../text/figures';
 
 /** A sheet that is also a row of a tree or a pick. */

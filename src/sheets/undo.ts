@@ -1,10 +1,8 @@
 import type { ChangeResult } from '../core/model/model';
-import { changeResultsOf } from '../core/operations/undo/undoResult';
-import type { UndoResult } from '../core/operations/undo/undoResult';
+import { changeResultsOf, type UndoResult } from '../core/operations/undo/undoResult';
 import type { ChangeAction, UndoPlan, UndoSide } from '../core/model/plan';
 import { chosenWith, countActions } from '../core/model/restoreChoices';
-import { applicableEntries } from '../core/model/sheet';
-import type { Fact, Notice, Section } from '../core/model/sheet';
+import { applicableEntries, type Fact, type Notice, type Section } from '../core/model/sheet';
 import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';
 import { shellWord } from '../text/escape';
 import { counted, countText } from '../text/figures';

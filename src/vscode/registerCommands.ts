@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
-import { aliases, backupEditor, commands, paletteAliases } from '../ids';
+import { aliases, backupEditor, type CommandId, commands, paletteAliases } from '../ids';
 import { toErrorInfo } from '../core/errors';
-import type { CommandId } from '../ids';
 import { THIS_MACHINE } from '../runtime/cluster/clusterEntry';
 import { pathOnDisk } from './documents/pathOnDisk';
 import { runCommand, withCurrentEntry } from './commands/runCommand';

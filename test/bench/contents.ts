@@ -10,8 +10,15 @@ import type { Contents } from '../../src/core/ports';
 import { consulFormat } from '../../src/systems/consul/snapshotFormat';
 import { inspect } from '../support/snapshots/inspect';
 import { benchSnapshot, BENCH_KEYS } from '../support/snapshots/benchSnapshot';
-import { runMeasuredTask, benchFolder, measure, memory, sideBySide } from './measure';
-import type { BenchRow, Measured } from './measure';
+import {
+  benchFolder,
+  type BenchRow,
+  measure,
+  type Measured,
+  memory,
+  runMeasuredTask,
+  sideBySide,
+} from './measure';
 
 const READ_BYTES = 256 * 1024;
 

@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { ensureDebianPackage } from '../programs/debian';
 import { startMinio } from '../programs/storage/minio';
 import { openCopies } from '../../src/backupFolder/copies/openCopies';
-import { runMeasuredTask, measure, memory, sideBySide } from './measure';
-import type { BenchRow } from './measure';
+import { type BenchRow, measure, memory, runMeasuredTask, sideBySide } from './measure';
 
 const MEGABYTES = 1024;
 const TURNS = 1;

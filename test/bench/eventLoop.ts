@@ -1,7 +1,6 @@
 import { benchSnapshot, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
-import { benchFolder } from './measure';
+import { benchFolder, type BenchRow } from './measure';
 import { measureInEditor } from './inEditor';
-import type { BenchRow } from './measure';
 
 const MAX_MS = 50;
 const STARTS = 4;

@@ -12,8 +12,7 @@ import { startConsul } from '../programs/consul/server';
 import { repositoryRoot } from '../programs/folders';
 import { BENCH_KEYS } from '../support/snapshots/benchSnapshot';
 import { writeBigSnapshot } from '../support/snapshots/bigSnapshot';
-import { measureCommand } from './measure';
-import type { BenchRow } from './measure';
+import { type BenchRow, measureCommand } from './measure';
 
 const BACKUPS = 100;
 const CHANGES = 100;

@@ -1,6 +1,5 @@
 import { allReaders, runTrials } from '../integration/limits/trials';
-import type { BenchRow, Measured } from './measure';
-import { sideBySide } from './measure';
+import { type BenchRow, type Measured, sideBySide } from './measure';
 
 const SCALE = 10;
 /** Linear growth measures as 10, give or take the noise; quadratic growth as 100. */

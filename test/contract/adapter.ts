@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { isClusterBackupError } from '../../src/core/errors';
 import { Readable } from 'node:stream';
-import { isItemised } from '../../src/core/ports';
-import type {
-  ItemisedAdapter,
-  RunContext,
-  SnapshotReport,
-  SystemDefinition,
-  WholeAdapter,
+import {
+  isItemised,
+  type ItemisedAdapter,
+  type RunContext,
+  type SnapshotReport,
+  type SystemDefinition,
+  type WholeAdapter,
 } from '../../src/core/ports';
 
 /** An adapter whose backups are stored in a backup folder and restored from it. */

@@ -16,8 +16,7 @@ import { nomadSnapshot, storedNomadSnapshot } from '../support/snapshots/nomad';
 import { memoryReader, memoryTempFile } from '../support/snapshots/reading';
 import { kv, node, stateBin } from '../support/snapshots/records';
 import { CREATED, swarmArchive, tarWith } from '../support/snapshots/swarm';
-import { KEY, ucpMembers } from '../support/snapshots/ucp';
-import type { Member } from '../support/snapshots/ucp';
+import { KEY, type Member, ucpMembers } from '../support/snapshots/ucp';
 import { upsunExport } from '../support/snapshots/upsun';
 import { coreContext } from '../unit/core/mocks';
 

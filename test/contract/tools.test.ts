@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { tools } from '../../src/ids';
-import type { ToolName } from '../../src/ids';
+import { type ToolName, tools } from '../../src/ids';
 import { TOOLS } from '../../src/vscode/assistant/tools';
 import { repositoryRoot } from '../programs/folders';
 

@@ -3,8 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DatabaseMachine } from '../integration/databases/support/databaseMachine';
 import { sqlIn } from '../integration/databases/support/postgres';
-import { objectsOn, startShopDatabase } from '../integration/databases/support/shop';
-import { WITHOUT_DOCKERD } from '../integration/databases/support/shop';
+import {
+  objectsOn,
+  startShopDatabase,
+  WITHOUT_DOCKERD,
+} from '../integration/databases/support/shop';
 import { waitFor } from '../programs/wait';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../programs/consul/server';
-import type { RunningConsul } from '../programs/consul/server';
+import { type RunningConsul, startConsul } from '../programs/consul/server';
 import { waitFor } from '../programs/wait';
 import { startFaultProxy } from '../support/faultProxy';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { startConsul } from '../programs/consul/server';
-import type { RunningConsul } from '../programs/consul/server';
+import { type RunningConsul, startConsul } from '../programs/consul/server';
 import { temporaryFolder } from '../programs/folders';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 import { daysAgo, inThePast } from '../support/history/pastCluster';

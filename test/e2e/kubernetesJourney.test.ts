@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startKubernetes } from '../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../programs/kubernetes/cluster';
+import { type RunningKubernetes, startKubernetes } from '../programs/kubernetes/cluster';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 import { kubernetesArchive, objectOf } from '../support/kubernetes/archives';
 import { SECRET_VALUE, shopObjects } from '../support/kubernetes/shopObjects';

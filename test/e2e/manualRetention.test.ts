@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../programs/consul/server';
-import type { RunningConsul } from '../programs/consul/server';
+import { type RunningConsul, startConsul } from '../programs/consul/server';
 import { keepManualBackups } from '../support/editor/retentionPage';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CliWorkspace } from '../integration/cli/support/cliWorkspace';
-import { startConsul } from '../programs/consul/server';
-import type { RunningConsul } from '../programs/consul/server';
+import { type RunningConsul, startConsul } from '../programs/consul/server';
 import { temporaryFolder } from '../programs/folders';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 

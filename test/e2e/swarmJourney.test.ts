@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { applyEdits, modify } from 'jsonc-parser';
-import { startEngine } from '../programs/docker/engine';
-import type { RunningEngine } from '../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../programs/docker/engine';
 import { startShop } from '../support/swarm/shopWindow';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 

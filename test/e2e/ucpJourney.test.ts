@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../programs/docker/engine';
-import type { RunningEngine } from '../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../programs/docker/engine';
 import { installUcp } from '../mocks/ucp/image';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 

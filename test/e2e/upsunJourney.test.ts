@@ -3,8 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { timeText } from '../../src/text/localTime';
 import { platformTimestamp } from '../mocks/upsun/factories';
-import { startUpsunWindow } from '../support/editor/upsunWindow';
-import type { UpsunWindow } from '../support/editor/upsunWindow';
+import { startUpsunWindow, type UpsunWindow } from '../support/editor/upsunWindow';
 import type { Workbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';

@@ -5,8 +5,7 @@ import { format } from 'node:util';
 import { globSync } from 'glob';
 import Mocha from 'mocha';
 import { stopSharedServers } from '../programs/sharing';
-import { collectCounts, recordFailure, emptyCounts } from '../support/reporter';
-import type { TestCounts } from '../support/reporter';
+import { collectCounts, emptyCounts, recordFailure, type TestCounts } from '../support/reporter';
 import { takeBreaches } from '../support/editor/textRules';
 
 /** Runs the suite's test files in the extension host, and writes the output and the counts to files. */

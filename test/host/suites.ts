@@ -1,5 +1,4 @@
-import { recordFailure, emptyCounts, writeCounts } from '../support/reporter';
-import type { TestCounts } from '../support/reporter';
+import { emptyCounts, recordFailure, type TestCounts, writeCounts } from '../support/reporter';
 
 /** The ways the editor is opened; each has a folder of tests. `bench` runs only when it is named. */
 const suites = ['trusted', 'untrusted', 'bench'] as const;

@@ -1,5 +1,4 @@
-import { isCi } from '../support/reporter';
-import type { TestCounts } from '../support/reporter';
+import { isCi, type TestCounts } from '../support/reporter';
 import type { Job } from './jobs';
 
 /** What one run of a job has shown. */

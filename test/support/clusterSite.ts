@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { resolveCluster } from '../../src/runtime/cluster/resolvedCluster';
-import type { ResolvedCluster } from '../../src/runtime/cluster/resolvedCluster';
-import { withClusterDependencies } from '../../src/runtime/cluster/createClusterDependencies';
-import type { BackupRef } from '../../src/runtime/cluster/createClusterDependencies';
-import { createOperations } from '../../src/runtime/operations';
-import type { Operations } from '../../src/runtime/operations';
+import { resolveCluster, type ResolvedCluster } from '../../src/runtime/cluster/resolvedCluster';
+import {
+  type BackupRef,
+  withClusterDependencies,
+} from '../../src/runtime/cluster/createClusterDependencies';
+import { createOperations, type Operations } from '../../src/runtime/operations';
 import { parseConfig } from '../../src/core/config/parse';
 import type { BackupFile } from '../../src/core/model/model';
 import type { BackupOptions } from '../../src/core/operations/backup/backup';

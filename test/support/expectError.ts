@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { isClusterBackupError } from '../../src/core/errors';
-import type { ClusterBackupError } from '../../src/core/errors';
+import { type ClusterBackupError, isClusterBackupError } from '../../src/core/errors';
 
 /** Asserts that the promise rejects with this error code and with complete sentences, and returns the error. */
 export async function expectError(

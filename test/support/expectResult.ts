@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../src/core/model/model';
-import { isHostedPlan } from '../../src/core/model/plan';
-import type { AnyRestorePlan, HostedRestorePlan, RestorePlan } from '../../src/core/model/plan';
+import {
+  type AnyRestorePlan,
+  type HostedRestorePlan,
+  isHostedPlan,
+  type RestorePlan,
+} from '../../src/core/model/plan';
 
 /** Asserts that the backup is in the backup folder, and returns it. */
 export async function expectStored(made: Promise<MadeBackup>): Promise<BackupFile> {

@@ -1,8 +1,6 @@
 import { once } from 'node:events';
-import { createServer, request as sendRequest } from 'node:http';
-import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { createServer, type IncomingMessage, request as sendRequest } from 'node:http';
+import { type AddressInfo, connect, type Socket } from 'node:net';
 
 export interface TestProxy {
   /** `127.0.0.1:PORT`. */

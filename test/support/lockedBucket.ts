@@ -2,10 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { delimiter, dirname, join } from 'node:path';
 import { temporaryFolder } from '../programs/folders';
 import { plainEnvironment, run } from '../programs/processes';
-import { ensureMc } from '../programs/storage/minio';
-import type { RunningMinio } from '../programs/storage/minio';
-import { ADMIN_KEYS } from '../programs/storage/s3Server';
-import type { S3Keys } from '../programs/storage/s3Server';
+import { ensureMc, type RunningMinio } from '../programs/storage/minio';
+import { ADMIN_KEYS, type S3Keys } from '../programs/storage/s3Server';
 import { printedSection } from './printedCommands';
 
 export interface LockedBucket {

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { createClusterEntry } from '../../src/runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
+import { type ClusterEntry, createClusterEntry } from '../../src/runtime/cluster/clusterEntry';
 import { resolveCluster } from '../../src/runtime/cluster/resolvedCluster';
 import { dependsOnPlatform, judgedCluster } from '../../src/runtime/cluster/verdictSources';
 import type { OperationsClient } from '../../src/servers/workers/operationsClient';

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { copyChecksSchema } from '../../core/schedule/copyVerificationDue';
-import type { CopyChecks } from '../../core/schedule/copyVerificationDue';
+import { type CopyChecks, copyChecksSchema } from '../../core/schedule/copyVerificationDue';
 import { readJsonRecord, jsonRecordText } from '../../host/fs/jsonRecord';
 import { LAST_SCHEDULED_FILE, assertValidClusterName } from '../names';
 import { saveRecord } from '../replaceFile';

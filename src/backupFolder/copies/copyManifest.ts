@@ -5,8 +5,7 @@ import { fromErrorInfo, isCancellation } from '../../core/errors';
 import type { Manifest } from '../../core/model/model';
 import type { CopiedFile, CopyStore } from '../../core/ports';
 import { backupFolderError, backupFolderErrors } from '../../host/fs/errors';
-import { parseManifest } from '../manifestFile';
-import type { StoredManifest } from '../manifestFile';
+import { parseManifest, type StoredManifest } from '../manifestFile';
 import { backupFileOf } from '../manifestReader';
 import { MANIFEST_SUFFIX } from '../names';
 

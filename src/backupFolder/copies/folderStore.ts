@@ -17,8 +17,7 @@ import {
 } from '../../host/fs/files';
 import { STALE_MS } from '../../host/locks/heartbeat';
 import { lockCluster } from '../clusterLock';
-import { BackupFolderIdentity } from '../backupFolderIdentity';
-import type { KnownBackupFolders } from '../backupFolderIdentity';
+import { BackupFolderIdentity, type KnownBackupFolders } from '../backupFolderIdentity';
 import { IDENTITY_FILE, PARTIAL_SUFFIX, TEMP_SUFFIX } from '../names';
 import { open, rename, rm } from '../../host/fs/retryingFs';
 import { newOwner } from '../../host/locks/processOwner';

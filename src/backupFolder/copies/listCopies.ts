@@ -9,8 +9,13 @@ import { mapLimited } from '../../host/fs/files';
 import { groupBy } from '../../core/util/groups';
 import { MANIFEST_SUFFIX } from '../names';
 import { MAX_MANIFEST_BYTES, readCopyManifest } from './copyManifest';
-import { currentOf, isStoredVersion, originalOf, resolveVersions } from './copyVersions';
-import type { StoredVersion } from './copyVersions';
+import {
+  currentOf,
+  isStoredVersion,
+  originalOf,
+  resolveVersions,
+  type StoredVersion,
+} from './copyVersions';
 import { CopiedRepositories } from './data/copiedRepositories';
 
 const PARALLEL_MANIFEST_READS = 8;

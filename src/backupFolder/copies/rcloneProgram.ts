@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcessByStdio } from 'node:child_process';
+import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
-import { coreErrors, throwIfCancelled } from '../../core/errors';
-import type { ClusterBackupError } from '../../core/errors';
+import { type ClusterBackupError, coreErrors, throwIfCancelled } from '../../core/errors';
 import { copyErrors } from './errors';
 import { listTooLongError } from './fileList';
 

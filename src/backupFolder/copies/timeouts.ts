@@ -1,5 +1,4 @@
-import { addAbortSignal, pipeline, Transform } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { addAbortSignal, pipeline, type Readable, Transform } from 'node:stream';
 import { verifyErrors } from '../../core/operations/verifySource';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import type { CopiedFile, CopyStore, ProgressUpdate, BackupFolderLock } from '../../core/ports';

@@ -1,8 +1,8 @@
 import {
+  type AgentConfiguration,
   createAgentConfiguration,
   findMissingSecrets,
 } from '../../runtime/setup/agentConfiguration';
-import type { AgentConfiguration } from '../../runtime/setup/agentConfiguration';
 import { withLastKnownClusters } from '../../runtime/setup/lastKnownClusters';
 import { createAgentWork } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';

@@ -7,8 +7,11 @@ import { homeFolder } from '../../core/util/home';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { VERSION } from '../../core/version';
 import { compareVersions } from '../../runtime/program/build';
-import { findReleases, tryRelease } from '../../runtime/program/installedReleases';
-import type { RunnableRelease } from '../../runtime/program/installedReleases';
+import {
+  findReleases,
+  type RunnableRelease,
+  tryRelease,
+} from '../../runtime/program/installedReleases';
 import type { AgentProcess } from './agentProcess';
 
 /** A problem counts only if it lasts this long, because an update takes a moment. */

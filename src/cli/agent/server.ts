@@ -1,11 +1,9 @@
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { ReportedState, Readiness } from './readiness';
 import type { Clock, Log } from '../../core/ports';
-import { listenAddressText, isHostAllowed } from './listenAddress';
-import type { ListenAddress } from './listenAddress';
+import { isHostAllowed, type ListenAddress, listenAddressText } from './listenAddress';
 import type { AgentState } from '../../core/agent/ports';
 import type { VerdictReport } from '../../core/verdict/verdictReport';
 import { locationText } from '../../core/copies/copyAddress';

@@ -1,8 +1,10 @@
 import { dirname } from 'node:path';
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { DEFAULT_LISTEN_ADDRESS, parseListenAddress } from '../agent/listenAddress';
-import type { ListenAddress } from '../agent/listenAddress';
+import { type Command, Option } from 'commander';
+import {
+  DEFAULT_LISTEN_ADDRESS,
+  type ListenAddress,
+  parseListenAddress,
+} from '../agent/listenAddress';
 import type { StartOptions } from '../agent/localSchedules';
 import { programFile } from '../agent/programFile';
 import type { AgentChoices } from '../agent/runNewestAgent';

@@ -13,8 +13,12 @@ import {
 } from '../lookup/savedTable';
 import { withPathHelp } from '../lookup/missingPath';
 import type { WithCli } from '../cli';
-import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../lookup/source';
-import type { DecryptionOptions } from '../lookup/source';
+import {
+  type DecryptionOptions,
+  SOURCE_HELP,
+  sourceDocument,
+  withDecryptionOptions,
+} from '../lookup/source';
 import { writeResult } from '../terminal/writeResult';
 import { BackupArgument } from '../options/atOption';
 import { programCall } from '../terminal/programCall';

@@ -1,8 +1,7 @@
 import type { Advice } from '../../core/advice';
 import { coreErrors } from '../../core/errors';
 import { NO_SAFETY_BACKUP_CODE } from '../../core/model/planLines';
-import { isUndoPlan } from '../../core/model/plan';
-import type { AnyPlan, ChangeAction } from '../../core/model/plan';
+import { type AnyPlan, type ChangeAction, isUndoPlan } from '../../core/model/plan';
 import { chosenWith } from '../../core/model/restoreChoices';
 import { restoreConfirmation } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';

@@ -22,11 +22,11 @@ import {
 } from '../lookup/savedTable';
 import {
   backupSource,
+  type DecryptionOptions,
   resolveSourceDecryption,
   sourceDocument,
   withDecryptionOptions,
 } from '../lookup/source';
-import type { DecryptionOptions } from '../lookup/source';
 import { absolutePath } from '../terminal/terminal';
 import { writeResult } from '../terminal/writeResult';
 import { recordActivity } from '../../core/operations/activity';

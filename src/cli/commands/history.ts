@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { isStored } from '../../core/backups/backup';
 import { locationsOf } from '../../core/copies/copyAddress';
-import { versionBefore } from '../../core/history/objectHistory';
-import type { ObjectVersion } from '../../core/history/objectHistory';
+import { type ObjectVersion, versionBefore } from '../../core/history/objectHistory';
 import { hasCode } from '../../core/errors';
 import type { Table } from '../../core/model/sheet';
 import { bytesText } from '../../text/figures';
@@ -10,8 +9,12 @@ import { listBackupsOf } from '../lookup/clusterBackups';
 import { withSimilarPath } from '../lookup/missingPath';
 import { requireCluster } from '../configuration';
 import type { WithCli } from '../cli';
-import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../lookup/source';
-import type { DecryptionOptions } from '../lookup/source';
+import {
+  backupSource,
+  type DecryptionOptions,
+  resolveIndexDecryption,
+  withDecryptionOptions,
+} from '../lookup/source';
 import { shortIdText, utcTimeText } from '../../text/terminal';
 import { backupTimeText, noteHowToGetBack, printNotSearched } from '../terminal/searchOutput';
 import { changePatch } from '../terminal/unifiedDiff';

@@ -1,27 +1,37 @@
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';
-import { labelProblem } from '../../core/model/model';
-import type { BackupFile, HostedBackup, HostedState } from '../../core/model/model';
+import {
+  type BackupFile,
+  type HostedBackup,
+  type HostedState,
+  labelProblem,
+} from '../../core/model/model';
 import { earlierDownload } from '../../core/backups/platformBackups';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { collectPairs, collectValues } from '../options/restoreChoices';
 import type { Cli, WithCli } from '../cli';
 import { assertCanConfirm } from '../terminal/prompt';
 import {
-  resolveHostedCluster,
   findHostedBackup,
   findHostedInCluster,
+  type FoundHosted,
+  type GroupOptions,
+  resolveHostedCluster,
 } from '../lookup/hostedBackups';
-import type { FoundHosted, GroupOptions } from '../lookup/hostedBackups';
 import { hostedProblems, hostedSheet, hostedTable } from '../../sheets/hosted';
 import { readSecretVariable } from '../secrets';
 import { listStoredBackups } from '../lookup/allBackups';
 import { askPassphrase, type DecryptionOptions } from '../lookup/source';
 import { printNewBackup } from './backup/printNewBackup';
 import { confirmAndDeleteBackup } from './manage/delete';
-import { findOnNamedPlatform, GROUP_HELP, stateOption, withPlatformOptions } from './onPlatform';
-import type { PlatformOptions } from './onPlatform';
+import {
+  findOnNamedPlatform,
+  GROUP_HELP,
+  type PlatformOptions,
+  stateOption,
+  withPlatformOptions,
+} from './onPlatform';
 import { restoreHostedBackup, type RestoreOptions } from './restore/runRestore';
 import { loadKeptText } from '../lookup/policyFacts';
 import { BackupArgument } from '../options/atOption';

@@ -21,11 +21,15 @@ import {
 } from '../lookup/allBackups';
 import { listedBackups } from '../lookup/folderBackups';
 import type { ClusterBackups, ListedBackup } from '../lookup/lookupTypes';
-import { listAllHostedBackups } from '../lookup/hostedBackups';
-import type { HostedList } from '../lookup/hostedBackups';
+import { type HostedList, listAllHostedBackups } from '../lookup/hostedBackups';
 import { loadPolicyFacts } from '../lookup/policyFacts';
-import { isAddress, isSelected, selectionOf } from '../options/listOptions';
-import type { Filter, ListOptions as Options } from '../options/listOptions';
+import {
+  type Filter,
+  isAddress,
+  isSelected,
+  type ListOptions as Options,
+  selectionOf,
+} from '../options/listOptions';
 import { backupDocument, unreadableDocument } from '../lookup/backupOutput';
 import { parseLocationOption, parsePositiveInteger } from '../options/optionValues';
 import { GROUP_HELP, stateOption } from './onPlatform';

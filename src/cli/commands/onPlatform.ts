@@ -1,10 +1,8 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { HOSTED_STATES } from '../../sheets/hosted';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { findHostedInCluster } from '../lookup/hostedBackups';
-import type { FoundHosted, GroupOptions } from '../lookup/hostedBackups';
+import { findHostedInCluster, type FoundHosted, type GroupOptions } from '../lookup/hostedBackups';
 
 export interface PlatformOptions extends GroupOptions {
   cluster?: string;

@@ -5,8 +5,7 @@ import type { PolicyLocation } from '../../runtime/calls/policyOperations';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { isStoppedByGuard, pruneStoppedError } from '../../core/operations/prune/prune';
-import { forecastCopies } from '../../core/policy/copyForecast';
-import type { CopyForecast } from '../../core/policy/copyForecast';
+import { type CopyForecast, forecastCopies } from '../../core/policy/copyForecast';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { FolderRetention } from '../../core/config/policy';
 import { policyProblems } from '../../core/config/retentionPolicy';
@@ -18,11 +17,18 @@ import { selectClustersWithPolicy } from '../lookup/clustersWithPolicy';
 import { confirmByTyping, assertCanConfirm } from '../terminal/prompt';
 import { resolveDecryptionSecrets } from '../secrets';
 import { utcTimeText } from '../../text/terminal';
-import { applyPolicyOptions, hasPolicyOptions, withPolicyOptions } from '../options/policyOptions';
-import type { PolicyOptions } from '../options/policyOptions';
+import {
+  applyPolicyOptions,
+  hasPolicyOptions,
+  type PolicyOptions,
+  withPolicyOptions,
+} from '../options/policyOptions';
 import { secretsToFreeSpace } from '../../runtime/storage/unusedData';
-import { deletableStorages, prunedStorages } from '../../core/policy/prunedStorages';
-import type { PrunedStorage } from '../../core/policy/prunedStorages';
+import {
+  deletableStorages,
+  type PrunedStorage,
+  prunedStorages,
+} from '../../core/policy/prunedStorages';
 import { resolvePruneTarget } from '../pruneAfterBackup';
 
 interface Options extends PolicyOptions {

@@ -1,6 +1,5 @@
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { filesInFolder, isStored } from '../../core/backups/backup';
-import type { BackupList } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
@@ -9,7 +8,7 @@ import { checkBackups, checkDamagedBackups, checkVerdict } from './checkBackups'
 import { checkCopies } from './checkCopies';
 import { checkCopyVerification } from './checkCopyVerification';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
-import { scheduleBackupsOf } from '../../core/backups/backupList';
+import { type BackupList, scheduleBackupsOf } from '../../core/backups/backupList';
 import { dependsOnPlatform } from '../../runtime/cluster/verdictSources';
 import type { Cli } from '../cli';
 import { findIgnoredBackups } from '../../runtime/storage/ignoredBackups';

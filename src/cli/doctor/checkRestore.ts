@@ -1,10 +1,8 @@
-import { backupsOf, isUsableFile } from '../../core/backups/backup';
-import type { StoredBackup } from '../../core/backups/backup';
+import { backupsOf, isUsableFile, type StoredBackup } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model/model';
 import type { BackupFolder } from '../../core/ports';
 import { ageText } from '../../text/figures';

@@ -1,7 +1,6 @@
 import { changeConfigFile } from '../../runtime/setup/configFiles';
 import type { ClusterConfig } from '../../core/config/parse';
-import { folderRows } from '../../core/mountedFolders/folderRows';
-import type { FolderRow } from '../../core/mountedFolders/folderRows';
+import { type FolderRow, folderRows } from '../../core/mountedFolders/folderRows';
 import type { FolderChoice, MountedFolders, SurveyedFolder } from '../../core/ports';
 import type { Table } from '../../core/model/sheet';
 import { decideFolders, type FolderCaller } from '../../flows/folders/decideFolders';

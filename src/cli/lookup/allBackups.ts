@@ -3,13 +3,11 @@ import { mapLimited } from '../../host/fs/files';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList, UnknownPart } from '../../core/backups/backupList';
 import { locationText, locationsOf } from '../../core/copies/copyAddress';
-import { unlessCancelled } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, unlessCancelled } from '../../core/errors';
 import { clusterOfFolder } from '../../core/util/paths';
 import type { Cli } from '../cli';
 import { configuredBackupFolders } from '../configuration';
-import { listBackupsOf } from './clusterBackups';
-import type { ListOptions } from './clusterBackups';
+import { listBackupsOf, type ListOptions } from './clusterBackups';
 import type { ClusterBackups } from './lookupTypes';
 
 const PARALLEL_CLUSTERS = 8;

@@ -1,6 +1,5 @@
 import { defined } from '../../core/util/defined';
-import { backupOfFile } from '../../core/backups/backup';
-import type { StoredBackup } from '../../core/backups/backup';
+import { backupOfFile, type StoredBackup } from '../../core/backups/backup';
 import { toPolicyBackup } from '../../core/backups/policyBackup';
 import type { BackupFile, Manifest } from '../../core/model/model';
 import type { BackupFolderProblem } from '../../core/ports';

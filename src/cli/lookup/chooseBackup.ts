@@ -1,7 +1,6 @@
 import { locationsOf } from '../../core/copies/copyAddress';
 import { judgedCluster } from '../../runtime/cluster/verdictSources';
-import { isStored, newerFirst } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored, newerFirst } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { isProtection, hasIntactFile } from '../../core/backups/restorable';
@@ -12,12 +11,13 @@ import { secondsBefore } from '../../core/backups/order';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import {
+  type BackupAtTime,
   chooseBackupAtTime,
   createdText,
   skippedText,
+  type SkipReason,
   skipReasonOf,
 } from '../../core/history/backupAtTime';
-import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
 import type { TimeProblem } from '../../core/time/zonedTime';
 import {
   fallsBackToPlatform,

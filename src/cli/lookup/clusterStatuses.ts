@@ -1,10 +1,8 @@
-import pLimit from 'p-limit';
-import type { LimitFunction } from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterConfig } from '../../core/config/parse';
-import { hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';

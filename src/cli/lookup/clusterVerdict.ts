@@ -3,11 +3,9 @@ import type { BackupList, LocationsToList } from '../../core/backups/backupList'
 import { fallsBackToPlatform } from '../../core/backups/hostedPolicy';
 import { newestRestorable } from '../../core/backups/restorable';
 import { withUnopened } from '../../core/backups/observations';
-import { verdictOf } from '../../core/verdict/verdict';
-import type { Verdict } from '../../core/verdict/verdict';
+import { type Verdict, verdictOf } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
-import { fromErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, fromErrorInfo } from '../../core/errors';
 import type { Cli } from '../cli';
 import { resolveDecryptionSecrets } from '../secrets';
 import { listBackupsOf } from './clusterBackups';

@@ -1,6 +1,5 @@
 import { basename } from 'node:path';
-import { backupsOf, filesInFolder } from '../../core/backups/backup';
-import type { StoredBackup } from '../../core/backups/backup';
+import { backupsOf, filesInFolder, type StoredBackup } from '../../core/backups/backup';
 import { isRemote, locationText, locationsOf } from '../../core/copies/copyAddress';
 import { coreErrors, fromErrorInfo, unlessCancelled } from '../../core/errors';
 import type { BackupFile } from '../../core/model/model';
@@ -20,8 +19,7 @@ import {
 } from './allBackups';
 import { awaitsRestore } from '../awaitsRestore';
 import type { ClusterBackups, FoundBackup, ListedBackup } from './lookupTypes';
-import { findHostedBackup, hostedHint } from './hostedBackups';
-import type { FoundHosted } from './hostedBackups';
+import { findHostedBackup, type FoundHosted, hostedHint } from './hostedBackups';
 import { programCall } from '../terminal/programCall';
 
 /** The minimum length of a partial ID. */

@@ -1,6 +1,6 @@
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { ClusterConfig } from '../../core/config/parse';
-import { coreErrors, toErrorInfo } from '../../core/errors';
+import { coreErrors, type ErrorInfo, toErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../../core/model/model';
 import type { HostedBackups, SystemDefinition } from '../../core/ports';
 import { untilCancelled } from '../../core/util/untilCancelled';
@@ -9,7 +9,6 @@ import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
 import { applicableEntries } from '../../core/model/sheet';
-import type { ErrorInfo } from '../../core/errors';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { programCall } from '../terminal/programCall';
 

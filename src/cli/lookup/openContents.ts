@@ -1,8 +1,12 @@
 import type { Operations } from '../../runtime/operations';
 import type { ContentsQuery, DecryptionSecrets } from '../../core/ports';
 import type { Cli } from '../cli';
-import { resolveSource, resolveSourceDecryption } from './source';
-import type { ResolvedSource, DecryptionOptions } from './source';
+import {
+  type DecryptionOptions,
+  type ResolvedSource,
+  resolveSource,
+  resolveSourceDecryption,
+} from './source';
 
 /** The number of entries that are requested at once. */
 const PAGE_SIZE = 10_000;

@@ -1,5 +1,4 @@
-import { Argument, Option } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 
 /** An argument that takes a backup. It comes before a command's other arguments. */
 export class BackupArgument extends Argument {}

@@ -1,6 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { STDIN } from '../../runtime/storage/stdinSource';
 import { decodeText } from '../../core/config/textFile';
 import { defined } from '../../core/util/defined';

@@ -3,8 +3,7 @@ import { expandHome } from '../../core/util/home';
 import { pathProblem } from '../../core/config/folderProblem';
 import { parseCopyAddress, withoutLogin } from '../../core/copies/copyAddress';
 import { cliErrors } from '../cliErrors';
-import type { Terminal } from '../terminal/terminal';
-import { absolutePath } from '../terminal/terminal';
+import { absolutePath, type Terminal } from '../terminal/terminal';
 
 /**
  * Validates a typed location for copies, and makes a folder absolute.

@@ -1,7 +1,6 @@
 // Options name objects by the paths that `ls` prints. A final slash is optional, and `KIND:NAME` means `KIND/NAME`.
 import { InvalidArgumentError } from 'commander';
-import { parseSelector } from '../../core/model/model';
-import type { ItemSelector, RestoreChoices } from '../../core/model/model';
+import { type ItemSelector, parseSelector, type RestoreChoices } from '../../core/model/model';
 import type { PlannedChange } from '../../core/model/plan';
 import { selectorMatches, selectorPath } from '../../core/model/restoreChoices';
 import { defined } from '../../core/util/defined';

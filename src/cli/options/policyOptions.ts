@@ -1,10 +1,8 @@
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { defined } from '../../core/util/defined';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { coreErrors } from '../../core/errors';
-import { intervalProblem } from '../../core/time/interval';
-import type { StorageKind } from '../../core/time/interval';
+import { intervalProblem, type StorageKind } from '../../core/time/interval';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';

@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { defined } from '../../core/util/defined';
 import type { ItemSelector, RestoreChoices } from '../../core/model/model';
 import { isDamageCode } from '../../core/operations/verifySource';
@@ -9,8 +8,7 @@ import type { AnswerFlag } from '../../core/ports';
 import { secretName } from '../../core/model/restoreChoices';
 import { answerFlags } from '../../systems/answerFlags';
 import { cliErrors } from '../cliErrors';
-import { conflictOption } from './conflictOption';
-import type { Conflicts } from './conflictOption';
+import { conflictOption, type Conflicts } from './conflictOption';
 import { collectPaths, idOfPath, isResolvedByType, pathOf, selectsAny } from './paths';
 
 type Pair = [name: string, value: string];

@@ -3,8 +3,12 @@ import { writtenId } from '../../sheets/planAnswer';
 import { planNotices } from '../../sheets/planLines';
 import { capitalised, counted, truncatedListText } from '../../text/figures';
 import type { Cli } from '../cli';
-import { acceptableChanges, openConflicts } from './blockedPlan';
-import type { DecidablePlan, Decisions } from './blockedPlan';
+import {
+  acceptableChanges,
+  type DecidablePlan,
+  type Decisions,
+  openConflicts,
+} from './blockedPlan';
 import { askForFolders } from './folderQuestions';
 import { askPlanQuestions } from './planQuestions';
 import { askYesOrNo, discardTypedInput } from './prompt';

@@ -1,5 +1,12 @@
-import { factsWithValues, applicableEntries } from '../../core/model/sheet';
-import type { Fact, List, Notice, Section, Sheet } from '../../core/model/sheet';
+import {
+  applicableEntries,
+  type Fact,
+  factsWithValues,
+  type List,
+  type Notice,
+  type Section,
+  type Sheet,
+} from '../../core/model/sheet';
 import { resultLine } from '../../sheets/row';
 import { printable } from '../../text/escape';
 import { ageText, bytesText } from '../../text/figures';

@@ -1,8 +1,7 @@
 import { adviceOf } from '../../core/advice';
 import { applicableEntries } from '../../core/model/sheet';
 import { expandHome } from '../../core/util/home';
-import { cancel } from '../../flows/dialog';
-import type { InputQuestion, Question, SetupDialog } from '../../flows/dialog';
+import { cancel, type InputQuestion, type Question, type SetupDialog } from '../../flows/dialog';
 import type { Cli } from '../cli';
 import { promptLine } from './prompt';
 import { askChoice, askChoices, askText, askYesOrNo, show } from './questions';

@@ -1,6 +1,5 @@
 import { createTwoFilesPatch } from 'diff';
-import { changeTexts } from '../../core/contents/changeTexts';
-import type { ShownVersion } from '../../core/contents/changeTexts';
+import { changeTexts, type ShownVersion } from '../../core/contents/changeTexts';
 
 export function unifiedDiff(
   before: { name: string; text: string },

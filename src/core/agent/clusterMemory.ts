@@ -1,6 +1,5 @@
-import { toErrorInfo } from '../errors';
+import { type ErrorInfo, toErrorInfo } from '../errors';
 import type { EventKind } from '../config/hooks';
-import type { ErrorInfo } from '../errors';
 import type { Verdict } from '../verdict/verdict';
 import type { Log } from '../ports';
 

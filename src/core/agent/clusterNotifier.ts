@@ -1,9 +1,7 @@
 import { defined } from '../util/defined';
 import type { BackupList } from '../backups/backupList';
-import { isMissingFromFolder } from '../verdict/verdict';
-import type { Verdict, VerdictReason } from '../verdict/verdict';
-import { isCalledFor } from '../config/hooks';
-import type { EventKind, Hook } from '../config/hooks';
+import { isMissingFromFolder, type Verdict, type VerdictReason } from '../verdict/verdict';
+import { type EventKind, type Hook, isCalledFor } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';

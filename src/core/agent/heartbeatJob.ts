@@ -1,5 +1,4 @@
-import { isVerified } from '../backups/policyBackup';
-import type { PolicyBackup } from '../backups/policyBackup';
+import { isVerified, type PolicyBackup } from '../backups/policyBackup';
 import { writableLocations } from '../copies/copyAddress';
 import { reasonsOf } from '../protection/protection';
 import type { ProtectionCode } from '../protection/reasons';

@@ -1,7 +1,6 @@
 import type { ErrorCategory } from '../errors';
 import type { PolicyBackup } from '../backups/policyBackup';
-import { backupDueOf, newestScheduled } from '../schedule/backupDue';
-import type { BackupDue } from '../schedule/backupDue';
+import { type BackupDue, backupDueOf, newestScheduled } from '../schedule/backupDue';
 import { BackupAttempts } from './backOff';
 import type { ClusterMemory } from './clusterMemory';
 import type { AgentCluster } from './ports';

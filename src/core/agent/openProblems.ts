@@ -1,5 +1,4 @@
-import { isCalledFor } from '../config/hooks';
-import type { EventKind, Hook } from '../config/hooks';
+import { type EventKind, type Hook, isCalledFor } from '../config/hooks';
 import type { Clock } from '../ports';
 import type { Announcement, ClusterMemory, OpenProblem } from './clusterMemory';
 import type { AgentEvent } from './ports';

@@ -1,5 +1,4 @@
-import pLimit from 'p-limit';
-import type { LimitFunction } from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import type { AgentClock } from './ports';
 
 /**

@@ -1,6 +1,5 @@
 import type { PolicyConfig } from '../config/policy';
-import { toErrorInfo } from '../errors';
-import type { ErrorInfo } from '../errors';
+import { type ErrorInfo, toErrorInfo } from '../errors';
 import { withLinkedSignal } from '../util/linkedSignal';
 import { hasRetentionLimits } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';

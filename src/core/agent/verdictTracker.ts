@@ -1,11 +1,8 @@
-import { dependsOnCopies } from '../backups/backupList';
-import type { BackupList } from '../backups/backupList';
+import { type BackupList, dependsOnCopies } from '../backups/backupList';
 import type { CopyReport } from '../operations/copy/copyTypes';
 import { withGoneCopies } from '../verdict/goneCopies';
-import { verdictOf } from '../verdict/verdict';
-import type { Verdict } from '../verdict/verdict';
-import { verdictReport, verdictText } from '../verdict/verdictReport';
-import type { VerdictReport } from '../verdict/verdictReport';
+import { type Verdict, verdictOf } from '../verdict/verdict';
+import { verdictReport, type VerdictReport, verdictText } from '../verdict/verdictReport';
 import type { Failure } from './clusterNotifier';
 import { failureOf } from './runs';
 import type { PolicyBackup } from '../backups/policyBackup';

@@ -1,6 +1,5 @@
 import type { BackupFile, HostedBackup, Manifest } from '../model/model';
-import { toPolicyBackup, isUsable, isVerified } from './policyBackup';
-import type { PolicyBackup } from './policyBackup';
+import { isUsable, isVerified, type PolicyBackup, toPolicyBackup } from './policyBackup';
 import { olderFirst } from './order';
 import { isDataDamage } from '../incremental/dataDamage';
 import { applicableEntries } from '../model/sheet';

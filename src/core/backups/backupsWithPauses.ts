@@ -1,7 +1,6 @@
 import { withPauses } from '../contents/withPauses';
 import type { BackupFile } from '../model/model';
-import { States, importsLast, newerFirst, toBackup } from './backup';
-import type { StoredBackup } from './backup';
+import { importsLast, newerFirst, States, type StoredBackup, toBackup } from './backup';
 
 const FILES_PER_TURN = 250;
 

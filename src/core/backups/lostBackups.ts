@@ -1,6 +1,5 @@
 import type { VanishedBackup } from '../ports';
-import { filesInFolder } from './backup';
-import type { StoredBackup } from './backup';
+import { filesInFolder, type StoredBackup } from './backup';
 import type { BackupList } from './backupList';
 
 /** Returns what a user can acknowledge: the vanished backups, and the files of which only the manifest is left. */

@@ -2,8 +2,7 @@ import type { BackupFile, HostedBackup, HostedListing } from '../model/model';
 import type { RecordedBackup } from '../ports/backupFolder';
 import { defined } from '../util/defined';
 import { hostedPolicyBackup, originOf } from './hostedPolicy';
-import { isUsableFile } from './backup';
-import type { PlatformBackup, StoredBackup } from './backup';
+import { isUsableFile, type PlatformBackup, type StoredBackup } from './backup';
 
 /** Adds what the backup folder has recorded about a backup. */
 export function withRecord(backup: HostedBackup, record: readonly RecordedBackup[]): HostedBackup {

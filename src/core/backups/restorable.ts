@@ -1,7 +1,6 @@
 import type { PolicyConfig } from '../config/policy';
-import type { PolicyBackup } from './policyBackup';
 import { newerFirst } from './backup';
-import { isDatedBy, isVerified } from './policyBackup';
+import { isDatedBy, isVerified, type PolicyBackup } from './policyBackup';
 
 /** What the user wants a cluster's backups to contain. */
 export interface Requirement {

@@ -1,8 +1,7 @@
 import { utcTimeText } from '../../text/terminal';
 import type { BackupFile } from '../model/model';
 import { groupBy } from '../util/groups';
-import { backupsOf } from './backup';
-import type { StoredBackup } from './backup';
+import { backupsOf, type StoredBackup } from './backup';
 import { backupName } from './policyBackup';
 import { hasIntactFile, isProtection } from './restorable';
 import { machinesOf, machineText, namedLinesOf, namesMachine } from './lines';

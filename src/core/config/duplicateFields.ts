@@ -1,5 +1,4 @@
-import { getNodeValue } from 'jsonc-parser';
-import type { Node } from 'jsonc-parser';
+import { getNodeValue, type Node } from 'jsonc-parser';
 import type { DuplicateField, TextProblem } from './textFile';
 
 export interface DuplicateFieldProblem extends TextProblem {

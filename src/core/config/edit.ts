@@ -1,12 +1,13 @@
 import {
   applyEdits,
+  type Edit,
   findNodeAtLocation,
   format,
   getNodeValue,
+  type JSONPath,
   modify,
   parseTree,
 } from 'jsonc-parser';
-import type { Edit, JSONPath } from 'jsonc-parser';
 import type { ListEdit } from '../ports';
 import { configErrors } from './configErrors';
 import type { Hook } from './hooks';

@@ -1,12 +1,9 @@
-import { findNodeAtLocation, getNodeValue, parseTree } from 'jsonc-parser';
-import type { JSONPath } from 'jsonc-parser';
+import { findNodeAtLocation, getNodeValue, type JSONPath, parseTree } from 'jsonc-parser';
 import { defined } from '../util/defined';
 import { BACKUP_FOLDER_FIELDS } from './backupFolderField';
 import { configErrors } from './configErrors';
-import { editConfig, EDITED_FIELDS } from './edit';
-import type { EditedField } from './edit';
-import { policySchema } from './policy';
-import type { PolicyConfig } from './policy';
+import { editConfig, EDITED_FIELDS, type EditedField } from './edit';
+import { type PolicyConfig, policySchema } from './policy';
 
 /** The editable fields that a cluster sets itself. The file's defaults apply to the others. */
 export type EditedPolicy = Pick<PolicyConfig, EditedField>;

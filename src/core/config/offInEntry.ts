@@ -1,9 +1,7 @@
-import { findNodeAtOffset, getNodePath } from 'jsonc-parser';
-import type { Node } from 'jsonc-parser';
+import { findNodeAtOffset, getNodePath, type Node } from 'jsonc-parser';
 import * as z from 'zod';
 import { tryParse } from '../util/catchErrors';
-import { OFF_MARK } from './offSettings';
-import type { OffSetting } from './offSettings';
+import { OFF_MARK, type OffSetting } from './offSettings';
 import { nodeAt } from './textFile';
 
 const objectSchema = z.record(z.string(), z.unknown());

@@ -1,5 +1,4 @@
-import { getNodeValue } from 'jsonc-parser';
-import type { JSONPath, Node } from 'jsonc-parser';
+import { getNodeValue, type JSONPath, type Node } from 'jsonc-parser';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type * as z from 'zod';
 import { defined } from '../util/defined';
@@ -7,21 +6,23 @@ import { parseCopyAddress } from '../copies/copyAddress';
 import { lockWarnings } from '../model/copyLock';
 import { expandHome } from '../util/home';
 import { CLUSTER_NAME_PATTERN } from '../model/model';
-import type { CopyTarget, PolicyConfig } from './policy';
 import { canonicalPath, pathKey } from '../util/paths';
 import type { SystemDefinition } from '../ports';
-import { writtenBackupFolder } from './backupFolderField';
-import type { BackupFolderSettings } from './backupFolderField';
+import { type BackupFolderSettings, writtenBackupFolder } from './backupFolderField';
 import { duplicateFieldProblems } from './duplicateFields';
 import { offSettingsIn } from './offInEntry';
 import type { OffSetting } from './offSettings';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
 import { closestName } from '../../text/closestName';
-import { schemaProblems } from './schemaProblems';
-import { policyWarnings, policyErrors } from './policy';
-import { clusterSchema, configFileSchema, defaultsSchema } from './schema';
-import type { copiesSchema, EncryptionConfig } from './schema';
-import type { SchemaProblem } from './schemaProblems';
+import { type SchemaProblem, schemaProblems } from './schemaProblems';
+import { type CopyTarget, type PolicyConfig, policyErrors, policyWarnings } from './policy';
+import {
+  clusterSchema,
+  configFileSchema,
+  type copiesSchema,
+  defaultsSchema,
+  type EncryptionConfig,
+} from './schema';
 
 /** A mistake in a configuration file, with its position. */
 export interface ConfigProblem {

@@ -8,10 +8,10 @@ import {
   addressOrSecretSchema,
   afterHookSchema,
   beforeHookSchema,
+  type Hook,
   isSuccessPing,
   notificationHookSchema,
 } from './hooks';
-import type { Hook } from './hooks';
 import { interval } from './intervalField';
 
 const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];

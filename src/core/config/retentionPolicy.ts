@@ -1,6 +1,5 @@
 import { defined } from '../util/defined';
-import { intervalProblem } from '../time/interval';
-import type { StorageKind } from '../time/interval';
+import { intervalProblem, type StorageKind } from '../time/interval';
 import type { RetentionPolicy } from '../ports';
 
 /** The schedules and limits of a cluster's policy. */

@@ -3,8 +3,13 @@ import { defined } from '../util/defined';
 import type { ClusterConfig } from './parse';
 import { addressOf, hookName } from './hookName';
 import type { Hook } from './hooks';
-import type { SecretNeed } from './secrets';
-import { HOOK_LISTS, ENCRYPTION_BINDING, WEBHOOK_BINDING, secretReferenceSchema } from './secrets';
+import {
+  ENCRYPTION_BINDING,
+  HOOK_LISTS,
+  type SecretNeed,
+  secretReferenceSchema,
+  WEBHOOK_BINDING,
+} from './secrets';
 
 const WEBHOOK_TITLES = { json: 'webhook', slack: 'Slack webhook', ntfy: 'ntfy topic' };
 

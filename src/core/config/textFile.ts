@@ -1,5 +1,11 @@
-import { createScanner, parseTree, printParseErrorCode } from 'jsonc-parser';
-import type { JSONPath, Node, ParseError } from 'jsonc-parser';
+import {
+  createScanner,
+  type JSONPath,
+  type Node,
+  type ParseError,
+  parseTree,
+  printParseErrorCode,
+} from 'jsonc-parser';
 
 /** The encoding of a text file, which is kept when the file is written back. */
 export type TextEncoding = 'utf8' | 'utf8bom' | 'utf16le' | 'utf16be';

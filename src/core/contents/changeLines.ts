@@ -1,7 +1,6 @@
 import { structuredPatch } from 'diff';
 import { printable } from '../../text/escape';
-import { changeTexts, textOf } from './changeTexts';
-import type { ShownVersion } from './changeTexts';
+import { changeTexts, type ShownVersion, textOf } from './changeTexts';
 import { formatValue } from './formatValue';
 
 /** A line of a value or of a difference. A `gap` stands for unchanged lines. */

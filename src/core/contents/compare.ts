@@ -1,7 +1,6 @@
 import { throwIfCancelled } from '../errors';
 import type { ContentsQuery, ContentsObject, CoverageRule, DatabaseChange } from '../ports';
-import { isSameVersion, lacksValue } from './fingerprint';
-import type { Fingerprints } from './fingerprint';
+import { type Fingerprints, isSameVersion, lacksValue } from './fingerprint';
 import { comparePaths } from './pathIndex';
 import { pathBytes } from './pathName';
 import { findShare, sharesIn, type SharePaths } from './sharePaths';

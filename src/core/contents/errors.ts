@@ -1,5 +1,4 @@
-import { coreErrors, errorTable } from '../errors';
-import type { ClusterBackupError } from '../errors';
+import { type ClusterBackupError, coreErrors, errorTable } from '../errors';
 import type { Unreadable } from '../ports';
 import type { Notice } from '../model/sheet';
 

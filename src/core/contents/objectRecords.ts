@@ -13,17 +13,14 @@ import type {
   WalkSummary,
 } from '../ports';
 import type { DataRecord } from './data/dataObject';
-import { RepositoryFiles } from './data/repositoryFiles';
-import type { OpenDataReader } from './data/repositoryFiles';
+import { type OpenDataReader, RepositoryFiles } from './data/repositoryFiles';
 import { noRepositoriesError } from './errors';
 import { withGzipPieces } from './gzipRanges';
 import { indexedContents } from './indexedContents';
 import { PathIndex } from './pathIndex';
 import { RAW_FOLDER, RAW_KIND, rawObject } from './rawRecords';
-import { addExtent, fileObject, rangesOf } from './storedFile';
-import type { Extent, FileRecord } from './storedFile';
-import { describeValue, valueObject } from './storedValue';
-import type { ValueRecord } from './storedValue';
+import { addExtent, type Extent, fileObject, type FileRecord, rangesOf } from './storedFile';
+import { describeValue, valueObject, type ValueRecord } from './storedValue';
 
 /*
  * The temporary file has one record after the other:

@@ -1,5 +1,4 @@
-import { parseCopyAddress } from './copyAddress';
-import type { CopyAddress } from './copyAddress';
+import { type CopyAddress, parseCopyAddress } from './copyAddress';
 
 export interface AccessKeys {
   accessKeyId: string;

@@ -1,14 +1,11 @@
 import { counted, spanText, truncatedListText } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
-import { isStored, isUsableFile } from '../backups/backup';
-import type { Backup } from '../backups/backup';
+import { type Backup, isStored, isUsableFile } from '../backups/backup';
 import { covers } from '../backups/covers';
 import { secondsBefore } from '../backups/order';
-import { lacksParts } from '../backups/restorable';
-import type { Requirement } from '../backups/restorable';
+import { lacksParts, type Requirement } from '../backups/restorable';
 import type { SystemDefinition } from '../ports';
-import { zonedTimeText } from '../time/zonedTime';
-import type { TimeProblem } from '../time/zonedTime';
+import { type TimeProblem, zonedTimeText } from '../time/zonedTime';
 
 /**
  * Why a backup does not show what is asked for. `undated`: the time of its state is not known. `unavailable`: the

@@ -2,8 +2,7 @@ import type { IndexedBackup, Span } from '../index/table';
 import type { ContentsObject } from '../ports';
 import type { ShownVersion } from '../contents/changeTexts';
 import { isCovered } from '../contents/compare';
-import { isSameVersion, lacksValue } from '../contents/fingerprint';
-import type { Fingerprints } from '../contents/fingerprint';
+import { type Fingerprints, isSameVersion, lacksValue } from '../contents/fingerprint';
 import type { DatedBackup } from '../backups/datedBackup';
 
 /** The state of one object in one backup. */

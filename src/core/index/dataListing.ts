@@ -2,8 +2,7 @@ import { isInRepository } from '../contents/data/lookUp';
 import { PathIndex } from '../contents/pathIndex';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { Contents, ContentsData, DataObject, RunContext } from '../ports';
-import { ListingBuilder, listingOf } from './listing';
-import type { Listing } from './listing';
+import { type Listing, ListingBuilder, listingOf } from './listing';
 import type { IndexTable } from './table';
 
 /** The table that a listing is made for, and the time of its backup. */

@@ -2,10 +2,8 @@ import { CheckedWalk } from '../contents/checkedWalk';
 import type { OpenDataReader } from '../contents/data/repositoryFiles';
 import { ObjectRecords } from '../contents/objectRecords';
 import type { EncryptedTempFile, RunContext, SnapshotChecker, SnapshotFormat } from '../ports';
-import { listingWithData } from './dataListing';
-import type { ListingTarget } from './dataListing';
-import { ListingBuilder } from './listing';
-import type { Listing } from './listing';
+import { type ListingTarget, listingWithData } from './dataListing';
+import { type Listing, ListingBuilder } from './listing';
 
 interface ListerOptions {
   /** The maximum number of objects to list. */

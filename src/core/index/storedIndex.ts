@@ -1,12 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { backupsOf } from '../backups/backup';
-import type { StoredBackup } from '../backups/backup';
+import { backupsOf, type StoredBackup } from '../backups/backup';
 import { covers } from '../backups/covers';
 import { toErrorInfo } from '../errors';
 import type { BackupFile } from '../model/model';
 import type { Log, ClusterDependencies } from '../ports';
-import { readBackupSecret, UNPROTECTED } from './backupSecret';
-import type { BackupSecret } from './backupSecret';
+import { type BackupSecret, readBackupSecret, UNPROTECTED } from './backupSecret';
 import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from './encryptedIndex';
 import type { Listing } from './listing';
 import { IndexTable } from './table';

@@ -1,6 +1,10 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { changeOf, compareContents } from '../contents/compare';
-import type { ComparedObject, ComparedTree } from '../contents/compare';
+import {
+  changeOf,
+  compareContents,
+  type ComparedObject,
+  type ComparedTree,
+} from '../contents/compare';
 import type { Fingerprints } from '../contents/fingerprint';
 import { indexedContents } from '../contents/indexedContents';
 import { listWithShares } from '../contents/listWithShares';
@@ -10,10 +14,16 @@ import type { NodeNaming } from '../model/nodeRenames';
 import { withPauses } from '../contents/withPauses';
 import type { Differences } from '../model/model';
 import type { Contents, ContentsQuery, CoverageRule } from '../ports';
-import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
-import type { Listing } from './listing';
-import { ABSENT, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
-import type { Run, State } from './rows';
+import {
+  compareBytes,
+  DIGEST_BYTES,
+  FACTS,
+  inPathOrder,
+  type Listing,
+  pathEnd,
+  pathStart,
+} from './listing';
+import { ABSENT, NO_OBJECT, RowReader, RowWriter, type Run, runOf, type State } from './rows';
 import type { DatedBackup } from '../backups/datedBackup';
 
 /** A backup in the index. */

@@ -3,8 +3,7 @@ import type { BackupFile } from '../model/model';
 import type { Log, SnapshotChecker, ClusterDependencies } from '../ports';
 import { Lister } from './lister';
 import { MAX_OBJECTS_ON_THE_WAY } from './listing';
-import { StoredIndex } from './storedIndex';
-import type { IndexDependencies } from './storedIndex';
+import { type IndexDependencies, StoredIndex } from './storedIndex';
 import { readIndexHeader } from './encryptedIndex';
 
 /**

@@ -1,8 +1,7 @@
 import { ulid } from 'ulid';
 import { defined } from '../util/defined';
 import { redact } from '../util/redact';
-import { toErrorInfo, fromErrorInfo, isCancellation } from '../errors';
-import type { ErrorInfo } from '../errors';
+import { type ErrorInfo, fromErrorInfo, isCancellation, toErrorInfo } from '../errors';
 import type { AskKey, Log, ProgressUpdate, RunContext } from '../ports';
 
 export type ActivityKind =

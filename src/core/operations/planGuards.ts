@@ -1,11 +1,10 @@
 import { truncatedListText } from '../../text/figures';
 import type { Advice } from '../advice';
-import { isUndoPlan } from '../model/plan';
+import { type AnyPlan, isUndoPlan, type PlanLine } from '../model/plan';
 import { manualLine } from '../model/planLines';
 import { isActiveChange } from '../model/restoreChoices';
 import { defined } from '../util/defined';
 import { coreErrors, rewordError } from '../errors';
-import type { AnyPlan, PlanLine } from '../model/plan';
 
 /**
  * Refuses to continue if there is a warning or blocker that the user has not confirmed in the plan.

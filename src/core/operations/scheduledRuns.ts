@@ -9,20 +9,17 @@ import {
   scheduledLabel,
 } from '../backups/hostedPolicy';
 import { backupsOf, factsOfBackup } from '../backups/backup';
-import { toPolicyBackup } from '../backups/policyBackup';
-import type { PolicyBackup } from '../backups/policyBackup';
+import { type PolicyBackup, toPolicyBackup } from '../backups/policyBackup';
 import type { RunContext, BackupFolder, ClusterDependencies } from '../ports';
 import type { LastScheduled } from '../ports/backupFolder';
 import { destructiveLines } from '../model/restoreChoices';
-import { nextToVerify } from '../schedule/verificationDue';
-import type { VerifySchedule } from '../schedule/verificationDue';
+import { nextToVerify, type VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
 import { SCHEDULED_BACKUP } from './afterScheduled';
 import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
-import type { BackupStorage } from './backupStorage';
 import { makeRoomOnPlatform } from './scheduledOnPlatform';
-import { listMainGroup, backupStorageOf } from './backupStorage';
+import { type BackupStorage, backupStorageOf, listMainGroup } from './backupStorage';
 import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
 import type { CheckResult } from './verify/verifyBackup';

@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream';
-import { isCancellation, throwIfCancelled } from '../errors';
-import type { ErrorInfo } from '../errors';
+import { type ErrorInfo, isCancellation, throwIfCancelled } from '../errors';
 import type { BackupFile, Manifest } from '../model/model';
 import type { BackupFolder, DataReader, DecryptionSecrets, Encryptor, RunContext } from '../ports';
 import { BackgroundSha256 } from '../util/backgroundSha256';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
+  type ErrorInfo,
   errorTable,
   fromErrorInfo,
   hasCode,
@@ -8,7 +9,6 @@ import {
   throwIfCancelled,
   toErrorInfo,
 } from '../errors';
-import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model/model';
 import type {
   DecryptionSecrets,
@@ -19,9 +19,8 @@ import type {
 } from '../ports';
 import { defined } from '../util/defined';
 import { VERSION } from '../version';
-import { openPlain } from './storedSource';
+import { openPlain, type PlainSource, type StoredSource } from './storedSource';
 import { isOtherFileCode, isUnsupportedFileCode } from '../backups/otherFiles';
-import type { PlainSource, StoredSource } from './storedSource';
 
 /** A file has changed since it was written, or could never be restored. */
 export const verifyErrors = errorTable('verify', {

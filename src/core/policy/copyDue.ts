@@ -3,8 +3,7 @@ import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import type { CopyTarget } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
-import type { PolicyBackup } from '../backups/policyBackup';
-import { isDatedBy, isUsable } from '../backups/policyBackup';
+import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup';
 
 /** How long a copy may take before it is overdue. A large backup takes hours on a slow connection. */
 const COPY_GRACE_MS = 6 * 3_600_000;

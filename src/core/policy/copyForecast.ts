@@ -5,8 +5,7 @@ import {
   storageDuringPeriod,
 } from '../retention/forecastBackupFolder';
 import type { ScheduleSettings } from '../schedule/scheduledTimes';
-import type { PolicyBackup } from '../backups/policyBackup';
-import { isUsable } from '../backups/policyBackup';
+import { isUsable, type PolicyBackup } from '../backups/policyBackup';
 
 /** The current and future copies at a location, according to the backup folder's records. */
 export interface CopyForecast {

@@ -1,7 +1,6 @@
 import { policyErrors } from '../config/policy';
 import { configErrors } from '../config/configErrors';
-import { editPolicy, parsePolicy, readPolicy } from '../config/editPolicy';
-import type { EditedPolicy } from '../config/editPolicy';
+import { type EditedPolicy, editPolicy, parsePolicy, readPolicy } from '../config/editPolicy';
 import type { PlanLine } from '../model/plan';
 import type { SystemDefinition } from '../ports';
 import { policyProblems, retentionPolicyOf } from '../config/retentionPolicy';

@@ -1,8 +1,11 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention, PolicyConfig } from '../config/policy';
 import type { BackupModeInfo, SystemDefinition } from '../ports';
-import { decideRetention } from '../retention/decide';
-import type { RetentionDecision, RetentionDecisions } from '../retention/decide';
+import {
+  decideRetention,
+  type RetentionDecision,
+  type RetentionDecisions,
+} from '../retention/decide';
 import { limitsManualBackups } from '../retention/manualRule';
 import { defined } from '../util/defined';
 import type { Observations } from '../backups/observations';

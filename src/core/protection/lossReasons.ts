@@ -9,8 +9,14 @@ import { tablesCanBeLoaded } from '../model/tablePaths';
 import { groupBy } from '../util/groups';
 import { placeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
-import { acknowledgeCause, backUpAgain, acknowledgeAdvice } from './reasons';
-import type { AdvisedCluster, ProtectionReason, Words } from './reasons';
+import {
+  acknowledgeAdvice,
+  acknowledgeCause,
+  type AdvisedCluster,
+  backUpAgain,
+  type ProtectionReason,
+  type Words,
+} from './reasons';
 
 const LOSS_WORDS = {
   unmounted: {

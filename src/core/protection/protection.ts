@@ -11,8 +11,13 @@ import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
 import { groupBy } from '../util/groups';
 import { lossesOf, newestInventoried } from './lastGood';
-import { dumpsPendingReason, emptyReason, lackReason, UNDUMPED } from './reasons';
-import type { ProtectionReason } from './reasons';
+import {
+  dumpsPendingReason,
+  emptyReason,
+  lackReason,
+  type ProtectionReason,
+  UNDUMPED,
+} from './reasons';
 import { lacksOf, unprovedLacks, type RehearsedBackup } from './dumpProof';
 import { lossReason, type KeptLoss } from './lossReasons';
 import { hasPattern, widerFields, type Selection } from './selection';

@@ -1,7 +1,14 @@
 import { shellWord } from '../../text/escape';
 import { truncatedListText } from '../../text/figures';
-import { advise, commandPart, fixedBy, perCaller, terminalCommand } from '../advice';
-import type { Advice, Fixable } from '../advice';
+import {
+  type Advice,
+  advise,
+  commandPart,
+  type Fixable,
+  fixedBy,
+  perCaller,
+  terminalCommand,
+} from '../advice';
 import { PERMISSION_FIELDS, PERMISSIONS } from '../config/permissions';
 import type { Inventory, Lack, LackCause, Loss } from '../model/inventory';
 import { isDumpId } from '../model/dumpId';

@@ -2,8 +2,13 @@ import { markdownCode, shellWord } from '../../text/escape';
 import type { EncryptionConfig } from '../config/schema';
 import { locationText, parseCopyAddress } from '../copies/copyAddress';
 import type { ManualStep } from '../ports';
-import { block, folderCommands, rcloneCommands, versionCommands } from './fetchCommands';
-import type { WantedBackup } from './fetchCommands';
+import {
+  block,
+  folderCommands,
+  rcloneCommands,
+  versionCommands,
+  type WantedBackup,
+} from './fetchCommands';
 import { rcloneConnection, type AccessByLocation } from './locationAccess';
 import type { LocationFiles } from './locationFiles';
 

@@ -1,6 +1,5 @@
 import { markdownCode, shellWord } from '../../text/escape';
-import { locationText } from '../copies/copyAddress';
-import type { CopyAddress } from '../copies/copyAddress';
+import { type CopyAddress, locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
 import { defined } from '../util/defined';
 import type { ManualNeed } from '../ports';

@@ -1,7 +1,5 @@
-import { backupsOf, filesInFolder, isUsableFile } from '../backups/backup';
-import type { StoredBackup } from '../backups/backup';
-import { newestRestorable } from '../backups/restorable';
-import type { Requirement } from '../backups/restorable';
+import { backupsOf, filesInFolder, isUsableFile, type StoredBackup } from '../backups/backup';
+import { newestRestorable, type Requirement } from '../backups/restorable';
 import { copyName } from '../copies/copyNames';
 import type { BackupFile } from '../model/model';
 

@@ -1,6 +1,5 @@
 import { markdownBlock, markdownCode, markdownSentence } from '../../text/escape';
-import { backupsOf, filesInFolder, isStored, isUsableFile } from '../backups/backup';
-import type { Backup } from '../backups/backup';
+import { type Backup, backupsOf, filesInFolder, isStored, isUsableFile } from '../backups/backup';
 import type { BackupList } from '../backups/backupList';
 import { restoresOnPlatform } from '../backups/hostedPolicy';
 import { newestRestorable } from '../backups/restorable';

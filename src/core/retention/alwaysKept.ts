@@ -1,8 +1,12 @@
-import { newestRestorable } from '../backups/restorable';
-import type { Requirement } from '../backups/restorable';
-import type { PolicyBackup } from '../backups/policyBackup';
+import { newestRestorable, type Requirement } from '../backups/restorable';
 import { lastRestored } from './guards';
-import { isCompleteBackup, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+import {
+  isCompleteBackup,
+  isDatedBy,
+  isUsable,
+  isVerified,
+  type PolicyBackup,
+} from '../backups/policyBackup';
 import { lastGoodOfPlaces } from '../protection/lastGood';
 import { truncatedListText } from '../../text/figures';
 

@@ -1,14 +1,11 @@
 import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from '../backups/policyBackup';
 import type { DateFormatter } from '../time/dateText';
 import { alwaysKeptBackups, LAST_OF_PLACE } from './alwaysKept';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import { applySchedule, dropReasonOf, validSchedules } from './scheduleRule';
-import type { SplitReason } from './scheduleRule';
-import { isDatedBy, isUsable } from '../backups/policyBackup';
-import { limitsManualBackups, manualTerms } from './manualRule';
-import type { ManualEnd } from './manualRule';
+import { applySchedule, dropReasonOf, type SplitReason, validSchedules } from './scheduleRule';
+import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup';
+import { limitsManualBackups, type ManualEnd, manualTerms } from './manualRule';
 
 /** A backup, and what the rules say about it. It is deleted if it ends up without a reason to keep it. */
 export interface Candidate extends PolicyBackup {

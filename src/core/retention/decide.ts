@@ -1,14 +1,10 @@
 import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from '../backups/policyBackup';
 import { createDateFormatter } from '../time/dateText';
-import { pruneStopOf } from './guards';
-import { applyPolicy, isKept } from './applyPolicy';
-import type { Candidate } from './applyPolicy';
+import { pruneStopOf, type RetentionStop } from './guards';
+import { applyPolicy, type Candidate, isKept } from './applyPolicy';
 import { olderFirst } from '../backups/order';
-import type { RetentionStop } from './guards';
-import { isDatedBy } from '../backups/policyBackup';
-import { exemptionOf, limitsManualBackups } from './manualRule';
-import type { ManualEnd } from './manualRule';
+import { isDatedBy, type PolicyBackup } from '../backups/policyBackup';
+import { exemptionOf, limitsManualBackups, type ManualEnd } from './manualRule';
 
 /** Whether one backup is kept, and why. */
 export interface RetentionDecision extends ManualEnd {

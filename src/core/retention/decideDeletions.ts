@@ -2,8 +2,12 @@ import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
 import type { RunTimes } from '../ports/backupFolder';
 import { createDateFormatter } from '../time/dateText';
-import { decideRetention, keptByGuard } from './decide';
-import type { RetentionDecision, RetentionDecisions } from './decide';
+import {
+  decideRetention,
+  keptByGuard,
+  type RetentionDecision,
+  type RetentionDecisions,
+} from './decide';
 import type { RetentionStop } from './guards';
 import { limitsManualBackups } from './manualRule';
 import { CONFIRMATION_MS } from './trustedTime';

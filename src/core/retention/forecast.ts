@@ -1,5 +1,4 @@
-import { computeLifetimes } from './lifetimes';
-import type { ForecastEntry, ForecastBackup } from './lifetimes';
+import { computeLifetimes, type ForecastBackup, type ForecastEntry } from './lifetimes';
 import { addInterval, compareIntervals } from '../time/interval';
 import { validSchedules } from './scheduleRule';
 import type { RetainedBackup, RetentionPolicy, ExistingBackup } from '../ports';

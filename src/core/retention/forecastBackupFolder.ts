@@ -1,15 +1,12 @@
-import type { PolicyBackup } from '../backups/policyBackup';
-import type { ScheduleSettings } from '../schedule/scheduledTimes';
-import { scheduledTimesFor } from '../schedule/scheduledTimes';
+import { scheduledTimesFor, type ScheduleSettings } from '../schedule/scheduledTimes';
 import { backupDueOf } from '../schedule/backupDue';
-import { computeLifetimes } from './lifetimes';
-import type { ForecastPeriod, ForecastBackup } from './lifetimes';
+import { computeLifetimes, type ForecastBackup, type ForecastPeriod } from './lifetimes';
 
 import type { FolderRetention } from '../config/policy';
 import { olderFirst } from '../backups/order';
 import { retentionPolicyOf } from '../config/retentionPolicy';
 import { baseOf, storageOf } from './storage';
-import { isUsable } from '../backups/policyBackup';
+import { isUsable, type PolicyBackup } from '../backups/policyBackup';
 import { lastGoodOfPlaces } from '../protection/lastGood';
 import { exemptionOf } from './manualRule';
 

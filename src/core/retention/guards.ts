@@ -1,7 +1,6 @@
-import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
 import type { DateFormatter } from '../time/dateText';
-import { isUsable } from '../backups/policyBackup';
+import { isUsable, type PolicyBackup } from '../backups/policyBackup';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
 const DEFAULT_SMALLER_BY_PERCENT = 50;

@@ -1,17 +1,14 @@
-import { hasAllData, isProtection } from '../backups/restorable';
-import type { Requirement } from '../backups/restorable';
+import { hasAllData, isProtection, type Requirement } from '../backups/restorable';
 import { defined } from '../util/defined';
-import type { PolicyBackup } from '../backups/policyBackup';
 import { lastRestored } from './guards';
 import type { StorageKind } from '../time/interval';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
 import { applySchedule, dropReasonOf, validSchedules } from './scheduleRule';
-import { isCompleteBackup } from '../backups/policyBackup';
+import { isCompleteBackup, type PolicyBackup } from '../backups/policyBackup';
 import type { RetentionPolicy } from '../ports';
 import { LAST_OF_PLACE } from './alwaysKept';
-import { limitsManualBackups, manualTerms } from './manualRule';
-import type { ManualRetention } from './manualRule';
+import { limitsManualBackups, type ManualRetention, manualTerms } from './manualRule';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
 interface KeepReason {

@@ -1,6 +1,5 @@
 import { olderFirst } from '../backups/order';
-import { isCompleteBackup } from '../backups/policyBackup';
-import type { PolicyBackup } from '../backups/policyBackup';
+import { isCompleteBackup, type PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
 import { durationText } from '../time/dateText';
 import { addInterval, parseInterval } from '../time/interval';

@@ -1,6 +1,5 @@
 import type { PolicyBackup } from '../backups/policyBackup';
-import { bucketOf, parseInterval } from '../time/interval';
-import type { Interval, StorageKind } from '../time/interval';
+import { bucketOf, type Interval, parseInterval, type StorageKind } from '../time/interval';
 import { durationText } from '../time/dateText';
 import type { RetentionPolicy, RetentionSchedule } from '../ports';
 

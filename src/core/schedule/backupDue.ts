@@ -1,6 +1,5 @@
 import type { PolicyBackup } from '../backups/policyBackup';
-import { scheduledTimesFor } from './scheduledTimes';
-import type { ScheduledTimes, ScheduleSettings } from './scheduledTimes';
+import { type ScheduledTimes, scheduledTimesFor, type ScheduleSettings } from './scheduledTimes';
 import type { LastScheduled } from '../ports/backupFolder';
 
 /**

@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { bytesOfSize } from '../config/policy';
-import type { CopyTarget, PolicyConfig } from '../config/policy';
+import { bytesOfSize, type CopyTarget, type PolicyConfig } from '../config/policy';
 import { addInterval, parseInterval } from '../time/interval';
 import { DEFAULT_MB_PER_SECOND, DUE_FRACTION } from './verificationDue';
 

@@ -1,7 +1,6 @@
 import type { PolicyConfig } from '../config/policy';
 import type { PolicyBackup } from '../backups/policyBackup';
-import { addInterval, parseInterval } from '../time/interval';
-import type { Interval } from '../time/interval';
+import { addInterval, type Interval, parseInterval } from '../time/interval';
 import type { Verification } from '../model/model';
 
 export const DUE_FRACTION = 3 / 4;

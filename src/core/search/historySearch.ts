@@ -1,18 +1,19 @@
 import { isInRepository } from '../contents/data/lookUp';
 import { versionsOf } from '../history/objectHistory';
-import { throwIfCancelled, toErrorInfo } from '../errors';
-import type { ErrorInfo } from '../errors';
+import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../errors';
 import type { IndexedBackup, Span } from '../index/table';
 import type { Contents, ContentsObject, FileVisitor, Progress } from '../ports';
 import { searchDataFile, skipReasonOf, StreamedFilesSearch } from './fileSearch';
 import { searchGuarded } from './guardedSearch';
-import { Timeline } from './periods';
-import type { SearchedBackup } from './periods';
+import { type SearchedBackup, Timeline } from './periods';
 import { RawHistory } from './rawHistory';
-import { searchValue } from './search';
-import type { SearchOutcome, SearchQuery } from './search';
-import { unreadParts } from './searchResults';
-import type { FoundMatches, HistoryMatch, NotSearched } from './searchResults';
+import { type SearchOutcome, type SearchQuery, searchValue } from './search';
+import {
+  type FoundMatches,
+  type HistoryMatch,
+  type NotSearched,
+  unreadParts,
+} from './searchResults';
 import type { DatedBackup } from '../backups/datedBackup';
 
 interface IndexedObject {

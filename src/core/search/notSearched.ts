@@ -1,9 +1,7 @@
 import type { BackupList } from '../backups/backupList';
 import { coreErrors, toErrorInfo } from '../errors';
-import type { PolicyBackup } from '../backups/policyBackup';
-import { unreadPart } from './searchResults';
-import type { NotSearched } from './searchResults';
-import { isReadable } from '../backups/policyBackup';
+import { type NotSearched, unreadPart } from './searchResults';
+import { isReadable, type PolicyBackup } from '../backups/policyBackup';
 
 /** Returns what search and history leave out of a cluster's backups, before any of them is read. */
 export function notSearchedIn({

@@ -2,8 +2,7 @@ import { RAW_KIND } from '../contents/rawRecords';
 import type { IndexedBackup, Span } from '../index/table';
 import type { Contents } from '../ports';
 import type { Timeline } from './periods';
-import { searchRaw } from './search';
-import type { SearchQuery } from './search';
+import { type SearchQuery, searchRaw } from './search';
 import type { HistoryMatch } from './searchResults';
 
 /** Searches the raw records of a cluster's backups. They are not in the index, so each backup has to be read. */

@@ -1,5 +1,4 @@
-import { startOfBucket, UNIT_NAMES } from './interval';
-import type { Interval } from './interval';
+import { type Interval, startOfBucket, UNIT_NAMES } from './interval';
 import { toWallTime } from './timeZone';
 
 const MONTHS = [

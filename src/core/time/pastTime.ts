@@ -1,9 +1,7 @@
 import { fromWallTime, isTimeZone, toWallTime, zoneOffset } from './timeZone';
 import { defined } from '../util/defined';
-import { hasAmbiguousDate, readTimeWords } from './timeWords';
-import type { TimeWords } from './timeWords';
-import { zonedTimeText } from './zonedTime';
-import type { TimeProblem } from './zonedTime';
+import { hasAmbiguousDate, readTimeWords, type TimeWords } from './timeWords';
+import { type TimeProblem, zonedTimeText } from './zonedTime';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;

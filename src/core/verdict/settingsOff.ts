@@ -1,6 +1,5 @@
 import { listText } from '../../text/figures';
-import { OFF_MARK, settingName } from '../config/offSettings';
-import type { OffSetting } from '../config/offSettings';
+import { OFF_MARK, type OffSetting, settingName } from '../config/offSettings';
 
 /** They decide neither what is backed up nor where it is copied. */
 const WITHOUT_EFFECT = /^(drill|policy\.(notices|rehearse)|encryption\..*|(incremental\.)?image)$/;

@@ -1,7 +1,6 @@
 import { utcTimeText } from '../../text/terminal';
 import { advise, commandPart, fixedBy } from '../advice';
-import type { PolicyBackup } from '../backups/policyBackup';
-import { isDatedBy, isVerified } from '../backups/policyBackup';
+import { isDatedBy, isVerified, type PolicyBackup } from '../backups/policyBackup';
 import type { PolicyConfig } from '../config/policy';
 import { DEFAULT_MB_PER_SECOND, verifyScheduleOf } from '../schedule/verificationDue';
 import { addInterval, parseInterval } from '../time/interval';

@@ -4,12 +4,10 @@ import { utcTimeText } from '../../text/terminal';
 import type { OffSetting } from '../config/offSettings';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
-import { protectionOf, reasonsOf } from '../protection/protection';
-import type { Protection } from '../protection/protection';
+import { type Protection, protectionOf, reasonsOf } from '../protection/protection';
 import { backUpAgain, LASTING, type ProtectionCode } from '../protection/reasons';
 import type { Selection } from '../protection/selection';
 import { overdueCopies } from '../policy/copyDue';
-import type { PolicyBackup } from '../backups/policyBackup';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../model/sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
@@ -33,7 +31,14 @@ import { lostDataReason, unreadDataReason } from './unreadData';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
-import { backupName, isDatedBy, isUsable, isVerified, refillHelps } from '../backups/policyBackup';
+import {
+  backupName,
+  isDatedBy,
+  isUsable,
+  isVerified,
+  type PolicyBackup,
+  refillHelps,
+} from '../backups/policyBackup';
 import type { StartedDatabase } from '../model/manifest';
 import { failureCause } from './failureCause';
 import type { ErrorInfo } from '../errors';

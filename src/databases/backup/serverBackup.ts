@@ -1,5 +1,5 @@
 import { logRecord } from '../load/loadScript';
-import { LOG_ENDINGS, LOG_TYPES } from '../record';
+import { type DumpContents, LOG_ENDINGS, LOG_TYPES, type StoredDatabase } from '../record';
 import { throwIfCancelled } from '../../core/errors';
 import type { DatabaseState } from '../../core/model/inventory';
 import type { RunContext } from '../../core/ports';
@@ -8,7 +8,6 @@ import type { DatabaseType } from '../databaseType';
 import { scannedDump } from '../dumpContents';
 import type { FoundServer } from './findServers';
 import { PostgresBackup } from './postgresBackup';
-import type { DumpContents, StoredDatabase } from '../record';
 import { callCommand, commandOutput } from '../serverCommands';
 import { databaseTypeOf } from '../engines/types';
 

@@ -1,7 +1,6 @@
 import { coreErrors } from '../../core/errors';
 import { TABLES_FORMAT } from '../../core/model/dumpId';
-import { isItemised } from '../../core/ports';
-import type { ItemisedAdapter, LiveRestore } from '../../core/ports';
+import { isItemised, type ItemisedAdapter, type LiveRestore } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { truncatedListText } from '../../text/figures';
 import { isLenient } from '../load/loadLine';

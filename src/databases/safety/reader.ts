@@ -12,8 +12,14 @@ import { TarReader } from '../../archives/tar/tarReader';
 import type { GzipPiece } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
 import { HEAD_MEMBER } from './formatInfo';
-import { CHECKSUM_MEMBER, headSchema, MAX_HEAD_BYTES, membersOf } from './layout';
-import type { Member, TablesHead } from './layout';
+import {
+  CHECKSUM_MEMBER,
+  headSchema,
+  MAX_HEAD_BYTES,
+  type Member,
+  membersOf,
+  type TablesHead,
+} from './layout';
 
 type MemberListener = (bytes: Buffer, member: Member, position: GzipPiece) => void;
 

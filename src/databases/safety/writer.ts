@@ -6,8 +6,14 @@ import { TAR_BLOCK_BYTES } from '../../archives/tar/tarHeaders';
 import type { BackupSource } from '../../core/ports';
 import { tablesFormat } from './format';
 import { HEAD_MEMBER } from './formatInfo';
-import { CHECKSUM_MEMBER, membersOf, NO_COVERAGE, savedServers } from './layout';
-import type { SavedExtract, TablesHead } from './layout';
+import {
+  CHECKSUM_MEMBER,
+  membersOf,
+  NO_COVERAGE,
+  type SavedExtract,
+  savedServers,
+  type TablesHead,
+} from './layout';
 
 export interface ExtractToSave extends SavedExtract {
   read(piece: string): AsyncIterable<Buffer>;

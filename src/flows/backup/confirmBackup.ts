@@ -1,5 +1,9 @@
-import { canChooseServer, firstOpenQuestion } from '../../core/backups/backupQuestions';
-import { needsBackupPlan, type OpenQuestion } from '../../core/backups/backupQuestions';
+import {
+  canChooseServer,
+  firstOpenQuestion,
+  needsBackupPlan,
+  type OpenQuestion,
+} from '../../core/backups/backupQuestions';
 import type { BackupChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
 import { destructiveLines } from '../../core/model/restoreChoices';

@@ -10,8 +10,15 @@ import type { Choice } from '../dialog';
 import type { AddingCaller, ClusterChoice, NewCluster } from './addingCaller';
 import { type Connected, connectCluster, firstFile } from './connectCluster';
 import { completeData, dataRows } from './dataRows';
-import { connectionRow, encryptionRow, fileRow, nameRow, offersEncryption } from './entryRows';
-import { proposeData, withPassphrase } from './entryRows';
+import {
+  connectionRow,
+  encryptionRow,
+  fileRow,
+  nameRow,
+  offersEncryption,
+  proposeData,
+  withPassphrase,
+} from './entryRows';
 import { relayedNodesText, statusOf } from './lookAtData';
 import { backUpAndStart, protectCluster, type Protection, whileAdded } from './protectCluster';
 import { completeLocation, protectionRows, withSharedSettings } from './protectionRows';

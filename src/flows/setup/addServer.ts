@@ -6,9 +6,9 @@ import {
   earlierEntryOf,
   readServers,
   removeServer,
+  type Server,
   serverAt,
 } from '../../servers/serverList';
-import type { Server } from '../../servers/serverList';
 import { sshHosts } from '../../servers/sshHosts';
 import { type InstallingCaller, installOnServer } from './installOnServer';
 

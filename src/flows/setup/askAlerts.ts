@@ -9,13 +9,16 @@ import type { Hook } from '../../core/config/hooks';
 import type { ClusterConfig } from '../../core/config/parse';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
 import { hookNeeds } from '../../core/config/secretNeeds';
-import { secretName, WEBHOOK_BINDING } from '../../core/config/secrets';
-import type { SecretNeed, SecretReference } from '../../core/config/secrets';
+import {
+  secretName,
+  type SecretNeed,
+  type SecretReference,
+  WEBHOOK_BINDING,
+} from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { truncatedListText } from '../../text/figures';
 import type { Choice } from '../dialog';
-import { RECIPIENT_TYPES } from './askRecipient';
-import type { RecipientType } from './askRecipient';
+import { RECIPIENT_TYPES, type RecipientType } from './askRecipient';
 import type { SetupCaller } from './caller';
 import { Wizard } from './wizard';
 import { giveToSchedules, isUsedBySchedules } from './recipientSecrets';

@@ -1,7 +1,10 @@
-import { mailAddressSchema, mailServerSchema, webAddressSchema } from '../../core/config/hooks';
-import type { Hook } from '../../core/config/hooks';
-import { secretProblem } from '../../core/config/secrets';
-import type { SecretReference } from '../../core/config/secrets';
+import {
+  type Hook,
+  mailAddressSchema,
+  mailServerSchema,
+  webAddressSchema,
+} from '../../core/config/hooks';
+import { secretProblem, type SecretReference } from '../../core/config/secrets';
 import type { Choice, InputQuestion } from '../dialog';
 
 export interface RecipientQuestions {

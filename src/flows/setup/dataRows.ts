@@ -12,8 +12,15 @@ import { counted, listText, truncatedListText } from '../../text/figures';
 import type { Choice } from '../dialog';
 import { choiceOf, folderQuestion } from '../folders/decideFolders';
 import type { AddingCaller, NewCluster } from './addingCaller';
-import { claimCount, isLarge, lookAtContents, lookAtData } from './lookAtData';
-import { relayedNodesText, statusOf, withEntry } from './lookAtData';
+import {
+  claimCount,
+  isLarge,
+  lookAtContents,
+  lookAtData,
+  relayedNodesText,
+  statusOf,
+  withEntry,
+} from './lookAtData';
 import { offerRestic } from './offerRestic';
 import { type NewEntry, readProposed } from './proposal';
 import { ROW_STEP, type SummaryRow } from './summary';

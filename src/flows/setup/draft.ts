@@ -1,5 +1,4 @@
-import { secretName, secretReferenceSchema } from '../../core/config/secrets';
-import type { SecretLookup } from '../../core/config/secrets';
+import { type SecretLookup, secretName, secretReferenceSchema } from '../../core/config/secrets';
 import { DRAFT_NAME } from '../../core/model/clusterTitle';
 import type { SystemDefinition } from '../../core/ports';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';

@@ -1,8 +1,13 @@
 // All that a set-up would write. Nothing is written before the user accepts the summary.
 import { configErrors } from '../../core/config/configErrors';
 import { newClusterFields, withWeeklyRehearsal } from '../../core/config/databases';
-import { addCluster, addCopyLocation, addRecipient } from '../../core/config/edit';
-import { editConfig, editList } from '../../core/config/edit';
+import {
+  addCluster,
+  addCopyLocation,
+  addRecipient,
+  editConfig,
+  editList,
+} from '../../core/config/edit';
 import { readPolicy } from '../../core/config/editPolicy';
 import type { ClusterConfig } from '../../core/config/parse';
 import { passphraseSecretName } from '../../core/config/secrets';

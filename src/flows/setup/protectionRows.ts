@@ -5,8 +5,12 @@ import { hookName } from '../../core/config/hookName';
 import type { ClusterConfig } from '../../core/config/parse';
 import { timeOfDayProblem } from '../../core/config/policy';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
-import { isRemote, locationsOf, locationText } from '../../core/copies/copyAddress';
-import { writableLocations } from '../../core/copies/copyAddress';
+import {
+  isRemote,
+  locationsOf,
+  locationText,
+  writableLocations,
+} from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/model/sheet';
 import { mayBecomeNightly, NIGHTLY } from '../../runtime/setup/nightlySchedule';
 import { scheduleText } from '../../sheets/scheduleRecord';

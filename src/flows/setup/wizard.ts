@@ -1,6 +1,5 @@
 import { defined } from '../../core/util/defined';
-import { GoBack } from '../dialog';
-import type { SetupDialog, WizardStep } from '../dialog';
+import { GoBack, type SetupDialog, type WizardStep } from '../dialog';
 
 export type StepDialog = Pick<SetupDialog, 'pick' | 'pickMany' | 'input' | 'wait' | 'afterFailure'>;
 

@@ -1,4 +1,4 @@
-import { advise, commandPart, perCaller } from '../../core/advice';
+import { type Advice, advise, commandPart, perCaller } from '../../core/advice';
 import {
   errorTable,
   isClusterBackupError,
@@ -6,7 +6,6 @@ import {
   type ClusterBackupError,
 } from '../../core/errors';
 import { FileLimitError } from './smallFile';
-import type { Advice } from '../../core/advice';
 
 export function notMountedAdvice(cluster: string): Advice {
   const create = commandPart('backUp', cluster, '--new-backup-folder');

@@ -1,6 +1,5 @@
 import { constants, type Stats } from 'node:fs';
-import { access, chmod, mkdir, readdir, stat, statfs } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { access, chmod, type FileHandle, mkdir, readdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { open, rename, rm } from './retryingFs';
 import { errnoOf, backupFolderError } from './errors';

@@ -8,12 +8,12 @@ import { bytesText } from '../../text/figures';
 import { open, unlink } from '../fs/retryingFs';
 import { FileLimitError, withFileTimeout } from '../fs/smallFile';
 import {
-  formatActivityLine,
+  type ActivityLine,
   activityLogErrors,
+  formatActivityLine,
   parseActivityLines,
   toActivity,
 } from './activityLines';
-import type { ActivityLine } from './activityLines';
 import { STALE_MS } from '../locks/heartbeat';
 import { startActivityWriter } from './activityWriter';
 

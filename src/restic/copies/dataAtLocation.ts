@@ -2,8 +2,12 @@ import { join } from 'node:path';
 import { openCopyChecks } from '../../backupFolder/copies/copyChecksFile';
 import type { CopiedRepositories } from '../../backupFolder/copies/data/copiedRepositories';
 import type { CopiedRepository } from '../../backupFolder/copies/data/copiedRepository';
-import { LISTS_FOLDER, checksumOf, isListFrom } from '../../backupFolder/copies/data/fileLists';
-import { repositoriesOf } from '../../backupFolder/copies/data/fileLists';
+import {
+  checksumOf,
+  isListFrom,
+  LISTS_FOLDER,
+  repositoriesOf,
+} from '../../backupFolder/copies/data/fileLists';
 import { listCopiedRepositories, listCopyFiles } from '../../backupFolder/copies/listCopies';
 import { locationText } from '../../core/copies/copyAddress';
 import { weakerLock, type CopyLock } from '../../core/model/copyLock';

@@ -1,8 +1,12 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { isRepositoryFile, kindOf, namedFile } from '../../backupFolder/copies/data/fileLists';
-import type { DataFile } from '../../backupFolder/copies/data/fileLists';
+import {
+  type DataFile,
+  isRepositoryFile,
+  kindOf,
+  namedFile,
+} from '../../backupFolder/copies/data/fileLists';
 import { backupFolderError } from '../../host/fs/errors';
 import { makeFolder, openNewFile, renameSynced } from '../../host/fs/files';
 import { rm } from '../../host/fs/retryingFs';

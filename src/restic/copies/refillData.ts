@@ -1,7 +1,9 @@
 import { dirname } from 'node:path/posix';
 import type { CopiedRepositories } from '../../backupFolder/copies/data/copiedRepositories';
-import { NOT_THE_FILE } from '../../backupFolder/copies/data/copiedRepository';
-import type { CopiedRepository } from '../../backupFolder/copies/data/copiedRepository';
+import {
+  type CopiedRepository,
+  NOT_THE_FILE,
+} from '../../backupFolder/copies/data/copiedRepository';
 import { isList, kindOf, ofKind, type DataFile } from '../../backupFolder/copies/data/fileLists';
 import { listCopiedRepositories } from '../../backupFolder/copies/listCopies';
 import { locationText, nameInAddress } from '../../core/copies/copyAddress';

@@ -1,7 +1,12 @@
-import { isComplete } from '../../backupFolder/copies/data/copiedRepository';
-import type { CopiedRepository } from '../../backupFolder/copies/data/copiedRepository';
-import { LISTS_FOLDER, formatList, kindOf } from '../../backupFolder/copies/data/fileLists';
-import { ofKind, snapshotsOf, type DataFile } from '../../backupFolder/copies/data/fileLists';
+import { type CopiedRepository, isComplete } from '../../backupFolder/copies/data/copiedRepository';
+import {
+  type DataFile,
+  formatList,
+  kindOf,
+  LISTS_FOLDER,
+  ofKind,
+  snapshotsOf,
+} from '../../backupFolder/copies/data/fileLists';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Manifest } from '../../core/model/model';

@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import type { SaveRequest } from '../../core/ports';
-import { DATA_ROOT } from '../../core/ports';
+import { DATA_ROOT, type SaveRequest } from '../../core/ports';
 import { parseJson } from '../../core/util/parseJson';
 import { reasonOf } from '../output';
 import { FLUSHING } from '../helper/helperScripts';

@@ -2,17 +2,17 @@ import { isRemote } from '../../core/copies/copyAddress';
 import { hasCode, rewordError } from '../../core/errors';
 import type { DataContent, RepositoryRef } from '../../core/model/incrementalData';
 import { isExact } from '../../core/incremental/parent';
-import { DATA_ROOT } from '../../core/ports';
-import type {
-  ComparedPlace,
-  DataPath,
-  DataEntry,
-  HelperShell,
-  NodeRepository,
-  RunContext,
-  SavedSnapshot,
-  SaveRequest,
-  SaveStop,
+import {
+  type ComparedPlace,
+  DATA_ROOT,
+  type DataEntry,
+  type DataPath,
+  type HelperShell,
+  type NodeRepository,
+  type RunContext,
+  type SavedSnapshot,
+  type SaveRequest,
+  type SaveStop,
 } from '../../core/ports';
 import { together } from '../../core/util/together';
 import { untilCancelled } from '../../core/util/untilCancelled';

@@ -12,8 +12,16 @@ import { findAffected } from './affectedSnapshots';
 import { duringPhase } from './commands';
 import { chooseFiles, readFiles, type Portion } from './readFiles';
 import { lastFindings, readTimes, type Findings } from './records';
-import { configChecksum, idsIn, isDamagedFile, listLasting } from '../storedFiles';
-import { listingChecksum, namesOf, withStamps, type StampedFile } from '../storedFiles';
+import {
+  configChecksum,
+  idsIn,
+  isDamagedFile,
+  listingChecksum,
+  listLasting,
+  namesOf,
+  type StampedFile,
+  withStamps,
+} from '../storedFiles';
 
 const MAX_ATTEMPTS = 3;
 const MAX_ERRORS_LENGTH = 1 << 20;

@@ -18,8 +18,15 @@ import { resticErrors } from '../errors';
 import { withFiles } from '../files';
 import { removeDeadLocks } from '../locks';
 import { Marks } from '../marks';
-import { listRepositories, placeOf, readRecord, RECORD_FILE, writeRecord } from '../places';
-import type { RepositoryPlace, RepositoryRecord } from '../places';
+import {
+  listRepositories,
+  placeOf,
+  readRecord,
+  RECORD_FILE,
+  type RepositoryPlace,
+  type RepositoryRecord,
+  writeRecord,
+} from '../places';
 import { openRepository, type ReadingOptions } from '../read/dataReader';
 import type { Repository } from '../repository';
 import { duringPhase } from './commands';

@@ -1,7 +1,6 @@
 import { dirname, join } from 'node:path';
 import { createHash } from 'node:crypto';
-import { importFile } from '../../core/operations/import/importFile';
-import type { ImportOptions } from '../../core/operations/import/importFile';
+import { importFile, type ImportOptions } from '../../core/operations/import/importFile';
 import { filesToImport } from '../../core/operations/import/renamedFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { runWithLock } from '../../core/operations/optionalWrite';
@@ -14,11 +13,11 @@ import { rm, open, rename } from '../../host/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
 import { loadSystem } from '../../systems/catalog';
 import {
+  type BackupRef,
+  formatOfSource,
   loadEncryptor,
   openFileSource,
-  formatOfSource,
 } from '../cluster/createClusterDependencies';
-import type { BackupRef } from '../cluster/createClusterDependencies';
 import { convertVendorFile } from '../reading/vendorFiles';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';

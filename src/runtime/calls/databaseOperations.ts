@@ -4,8 +4,11 @@ import type { DatabaseUser, DecryptionSecrets, PrintedTable, RunContext } from '
 import { loadSystem } from '../../systems/catalog';
 import type { SourceRef } from '../cluster/createClusterDependencies';
 import { readSource } from '../reading/readSource';
-import { databaseSourceOf, verifiedReport } from '../rehearsal/databaseSource';
-import type { RehearsedCluster } from '../rehearsal/databaseSource';
+import {
+  databaseSourceOf,
+  type RehearsedCluster,
+  verifiedReport,
+} from '../rehearsal/databaseSource';
 import type { Runtime } from './runtime';
 import { sendBytes, type WriteBytes } from './sendBytes';
 

@@ -1,6 +1,5 @@
 import { advise, commandPart } from '../../core/advice';
-import { shownVersionOf } from '../../core/contents/changeTexts';
-import type { ShownVersion } from '../../core/contents/changeTexts';
+import { type ShownVersion, shownVersionOf } from '../../core/contents/changeTexts';
 import { isCovered } from '../../core/contents/compare';
 import { findObject } from '../../core/contents/data/lookUp';
 import { contentsErrors } from '../../core/contents/errors';
@@ -12,10 +11,8 @@ import { readLiveContents } from '../../core/operations/liveContents';
 import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupScope } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
-import { backupRefIn, openClusterIndex } from '../indexing/clusterIndex';
-import type { IndexLocation } from '../indexing/clusterIndex';
-import { openBackupContents, withTempFiles } from './openContents';
-import type { OpenContents } from './openContents';
+import { backupRefIn, type IndexLocation, openClusterIndex } from '../indexing/clusterIndex';
+import { openBackupContents, type OpenContents, withTempFiles } from './openContents';
 import type { Runtime } from './runtime';
 
 type ObjectLocation = IndexLocation & { path: string };

@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { defined } from '../../core/util/defined';
-import { coreErrors, isClusterBackupError, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { coreErrors, type ErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import { isOtherFileCode, isUnsupportedFileCode } from '../../core/backups/otherFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import {
@@ -22,8 +21,7 @@ import type {
   TextForm,
 } from '../../core/ports';
 import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
-import { loadEncryptor } from '../cluster/createClusterDependencies';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
 import { readSource } from '../reading/readSource';
 import { readToEnd } from '../reading/readToEnd';
 import { isDataDamage } from '../../core/incremental/dataDamage';

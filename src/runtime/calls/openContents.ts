@@ -8,8 +8,7 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import { formatOfSource } from '../cluster/createClusterDependencies';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import { formatOfSource, type SourceRef } from '../cluster/createClusterDependencies';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { openDataOrCopy } from '../indexing/openDataOf';
 import type { OperationsOptions } from '../messages/workerMessages';

@@ -1,7 +1,6 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { throwIfCancelled } from '../../core/errors';
-import { planRestore } from '../../core/operations/restore/planRestore';
-import type { PlanOptions } from '../../core/operations/restore/planRestore';
+import { type PlanOptions, planRestore } from '../../core/operations/restore/planRestore';
 import { ifStillVerified } from '../../core/operations/restore/proofs';
 import { summarize } from '../../core/operations/restore/replaced';
 import {
@@ -11,8 +10,7 @@ import {
 import type { StoredSource } from '../../core/operations/storedSource';
 import { isDamageCode } from '../../core/operations/verifySource';
 import type { RestorePlan } from '../../core/model/plan';
-import { isItemised } from '../../core/ports';
-import type { RunContext, ClusterDependencies } from '../../core/ports';
+import { type ClusterDependencies, isItemised, type RunContext } from '../../core/ports';
 import type { ClusterIndex } from '../indexing/clusterIndex';
 import { isVerified } from '../../core/backups/policyBackup';
 import { SourceComparison } from './sourceComparison';

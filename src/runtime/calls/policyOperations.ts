@@ -3,28 +3,30 @@ import type { FolderRetention } from '../../core/config/policy';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model/model';
-import { backupStorageOf } from '../../core/operations/backupStorage';
-import type { BackupStorage } from '../../core/operations/backupStorage';
+import { type BackupStorage, backupStorageOf } from '../../core/operations/backupStorage';
 import {
   beginPrune,
   isStoppedByGuard,
   planPrune,
   prune,
+  type PrunePlan,
+  type PruneResult,
   pruneStoppedError,
+  type RecordPrune,
 } from '../../core/operations/prune/prune';
-import type { PrunePlan, PruneResult, RecordPrune } from '../../core/operations/prune/prune';
 import {
   deletedWhileVerified,
   listPolicyBackups,
+  type RecordRun,
   scheduledBackup,
+  type ScheduledRun,
   scheduledVerification,
   unlessDeleted,
+  type VerificationRun,
 } from '../../core/operations/scheduledRuns';
-import type { VerificationRun, ScheduledRun, RecordRun } from '../../core/operations/scheduledRuns';
 import { folderSource } from '../../core/operations/storedSource';
 import { throttleSource } from '../../core/operations/streams';
-import { verifyUnattended } from '../../core/operations/verify/verifyBackup';
-import type { CheckResult } from '../../core/operations/verify/verifyBackup';
+import { type CheckResult, verifyUnattended } from '../../core/operations/verify/verifyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { RetentionStop } from '../../core/retention/guards';
 import { formatIntervalText } from '../../core/time/interval';

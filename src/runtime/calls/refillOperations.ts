@@ -5,22 +5,27 @@ import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { isStored } from '../../core/backups/backup';
 import type { UnknownPart } from '../../core/backups/backupList';
 import { locationText } from '../../core/copies/copyAddress';
-import { coreErrors, fromErrorInfo, messageOf, throwIfCancelled } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
-import { refill } from '../../core/operations/refill/refill';
-import type { RefillDependencies } from '../../core/operations/refill/refill';
 import {
+  coreErrors,
+  type ErrorInfo,
+  fromErrorInfo,
+  messageOf,
+  throwIfCancelled,
+} from '../../core/errors';
+import { refill, type RefillDependencies } from '../../core/operations/refill/refill';
+import {
+  type Copy,
   intactCopiesOf,
   planRefill,
+  type RefillData,
+  type RefillPlan,
   withLackingData,
 } from '../../core/operations/refill/refillPlan';
-import type { Copy, RefillData, RefillPlan } from '../../core/operations/refill/refillPlan';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { applicableEntries } from '../../core/model/sheet';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
-import { backupsOfCluster } from '../cluster/clusterBackups';
-import type { ListedCluster } from '../cluster/clusterBackups';
+import { backupsOfCluster, type ListedCluster } from '../cluster/clusterBackups';
 import { isProtection } from '../../core/backups/restorable';
 import { rivalsText, severalLinesText } from '../../core/backups/rivals';
 import { listLocation } from '../storage/listLocation';

@@ -1,7 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
-import { recordActivity } from '../../core/operations/activity';
-import type { Activity } from '../../core/operations/activity';
+import { type Activity, recordActivity } from '../../core/operations/activity';
 import type {
   RunContext,
   SnapshotFormat,
@@ -10,8 +9,7 @@ import type {
 } from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { withClusterDependencies } from '../cluster/createClusterDependencies';
-import { secretValues } from '../cluster/resolvedCluster';
-import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { type ResolvedCluster, secretValues } from '../cluster/resolvedCluster';
 import { openActivityFolder } from '../../host/state/activityFolder';
 import { threadedFormat } from './threadedFormat';
 

@@ -1,11 +1,13 @@
 import { covers } from '../../core/backups/covers';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { PolicyConfig } from '../../core/config/policy';
-import { HistorySearch } from '../../core/search/historySearch';
-import type { HistoryQuery, SearchableBackups } from '../../core/search/historySearch';
+import {
+  type HistoryQuery,
+  HistorySearch,
+  type SearchableBackups,
+} from '../../core/search/historySearch';
 import { notSearchedIn } from '../../core/search/notSearched';
-import { unreadPart } from '../../core/search/searchResults';
-import type { FoundMatches, NotSearched } from '../../core/search/searchResults';
+import { type FoundMatches, type NotSearched, unreadPart } from '../../core/search/searchResults';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Listing } from '../../core/index/listing';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';

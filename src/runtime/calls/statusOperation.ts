@@ -4,8 +4,7 @@ import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext } from '../../core/ports';
 import { recordKeyId, recordStatus } from '../cluster/observations';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import { withAdapter } from '../cluster/withAdapter';
-import type { AdapterEnvironment } from '../cluster/withAdapter';
+import { type AdapterEnvironment, withAdapter } from '../cluster/withAdapter';
 
 interface StatusParams {
   cluster: ResolvedCluster;

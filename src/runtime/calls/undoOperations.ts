@@ -1,7 +1,12 @@
 import { readLiveContents } from '../../core/operations/liveContents';
 import { throwIfCancelled } from '../../core/errors';
-import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
-import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
+import {
+  type OpenedBackup,
+  planUndo,
+  undoerOf,
+  type UndoOptions,
+  type UndoSources,
+} from '../../core/operations/undo/planUndo';
 import { undo } from '../../core/operations/undo/undo';
 import type { UndoResult } from '../../core/operations/undo/undoResult';
 import type { UndoPlan } from '../../core/model/plan';
@@ -10,8 +15,7 @@ import { withSafetyEncryption } from '../../core/operations/restore/safetyEncryp
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { SourceRef } from '../cluster/createClusterDependencies';
 import { type CopyHandOver, copyIfCallerIsGone } from './copyHandOver';
-import { openBackupContents, withTempFiles } from './openContents';
-import type { OpenContents } from './openContents';
+import { openBackupContents, type OpenContents, withTempFiles } from './openContents';
 import type { ActivityParams, Runtime } from './runtime';
 
 export interface UndoBackup {

@@ -1,5 +1,4 @@
-import { factsOf } from '../../core/backups/backupList';
-import type { BackupList, LocationsToList } from '../../core/backups/backupList';
+import { type BackupList, factsOf, type LocationsToList } from '../../core/backups/backupList';
 import { fromErrorInfo } from '../../core/errors';
 import { listHosted } from '../../core/operations/backupStorage';
 import type { PolicyBackup } from '../../core/backups/policyBackup';

@@ -7,13 +7,11 @@ import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { writeIfPossible } from '../../core/operations/optionalWrite';
 import {
+  type CopyVerification,
+  type CopyVerificationReport,
   inspectCopyVerification,
   statusOfChecks,
   verifyCopies,
-} from '../../core/operations/verify/verifyCopies';
-import type {
-  CopyVerification,
-  CopyVerificationReport,
 } from '../../core/operations/verify/verifyCopies';
 import type { CopyStore, RunContext } from '../../core/ports';
 import { backupFolderOptions } from '../storage/backupFolderOptions';

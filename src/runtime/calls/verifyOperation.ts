@@ -1,14 +1,15 @@
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { verifyBackup } from '../../core/operations/verify/verifyBackup';
-import { verifySource } from '../../core/operations/verifySource';
-import type { VerifyResult } from '../../core/operations/verifySource';
+import { type VerifyResult, verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import {
+  formatOfSource,
+  loadEncryptor,
+  type SourceRef,
+} from '../cluster/createClusterDependencies';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';
-import { findBackupFiles } from '../reading/backupFiles';
-import type { BackupFiles, BackupSource } from '../reading/backupFiles';
+import { type BackupFiles, type BackupSource, findBackupFiles } from '../reading/backupFiles';
 import { recordCopyResult, recordInSourceFolder } from '../reading/copyResults';
 import { otherFileText, readFiles, readSource } from '../reading/readSource';
 import type { ActivityParams, Runtime } from './runtime';

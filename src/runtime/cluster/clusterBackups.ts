@@ -5,12 +5,12 @@ import { isStored, type StoredBackup } from '../../core/backups/backup';
 import { newestRestorable, type Requirement } from '../../core/backups/restorable';
 import { newestInventoried } from '../../core/protection/lastGood';
 import { locationsOf } from '../../core/copies/copyAddress';
-import { listClusterBackups } from '../../core/backups/backupList';
-import type {
-  BackupList,
-  BackupSources,
-  LocationsToList,
-  UnknownPart,
+import {
+  type BackupList,
+  type BackupSources,
+  listClusterBackups,
+  type LocationsToList,
+  type UnknownPart,
 } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { RunContext } from '../../core/ports';

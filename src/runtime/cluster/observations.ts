@@ -1,12 +1,10 @@
 import { join } from 'node:path';
 import { readOtherCluster, readTakeover } from '../../backupFolder/clusterRecords';
 import { locationsOf } from '../../core/copies/copyAddress';
-import { readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
-import type { LastStatus } from '../../backupFolder/lastStatus';
+import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
-import { filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf, throwIfCancelled } from '../../core/errors';

@@ -5,11 +5,18 @@ import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import { VERSION } from '../../core/version';
 import { CURL_PROXY_RULES } from '../../host/network/proxy';
 import { basicAuthHeader } from '../../systems/shared/http/basicAuth';
-import { HttpClient, HttpStatusError } from '../../systems/shared/http/client';
-import type { HttpRequest, HttpUpload } from '../../systems/shared/http/client';
+import {
+  HttpClient,
+  type HttpRequest,
+  HttpStatusError,
+  type HttpUpload,
+} from '../../systems/shared/http/client';
 import { namingProxy } from '../../systems/shared/http/httpErrors';
-import { httpSettings } from '../../systems/shared/http/settings';
-import type { Environment, HttpSettings } from '../../systems/shared/http/settings';
+import {
+  type Environment,
+  httpSettings,
+  type HttpSettings,
+} from '../../systems/shared/http/settings';
 import { parseRetryAfter } from '../../systems/shared/http/retryPolicy';
 import { webhookContent } from './webhookFormats';
 import { reasonIn, reportsFailure } from './webhookReply';

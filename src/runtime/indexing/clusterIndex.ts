@@ -1,9 +1,7 @@
 import { join } from 'node:path';
 import type { StoredBackup } from '../../core/backups/backup';
-import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
-import { listingWithData } from '../../core/index/dataListing';
-import type { ListingTarget } from '../../core/index/dataListing';
+import { type ErrorInfo, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { type ListingTarget, listingWithData } from '../../core/index/dataListing';
 import { Lister, NeedsDataError } from '../../core/index/lister';
 import type { Listing } from '../../core/index/listing';
 import { StoredIndex } from '../../core/index/storedIndex';
@@ -13,8 +11,12 @@ import type { Contents, DecryptionSecrets, Progress, RunContext } from '../../co
 import type { NodeRename } from '../../core/model/inventory';
 import { renamesIn } from '../../core/model/nodeRenames';
 import { counted } from '../../text/figures';
-import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
-import type { BackupRef, SourceRef } from '../cluster/createClusterDependencies';
+import {
+  type BackupRef,
+  formatOfSource,
+  loadEncryptor,
+  type SourceRef,
+} from '../cluster/createClusterDependencies';
 import { userFolders } from '../../host/environment/userFolders';
 import { openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { readSource } from '../reading/readSource';

@@ -1,17 +1,19 @@
 import { readLiveListing } from '../../core/operations/liveContents';
-import { listingWithData } from '../../core/index/dataListing';
-import type { ListingTarget } from '../../core/index/dataListing';
+import { type ListingTarget, listingWithData } from '../../core/index/dataListing';
 import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import type { BackupScope } from '../../core/model/model';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import { withClusterDependencies } from '../cluster/createClusterDependencies';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import { type SourceRef, withClusterDependencies } from '../cluster/createClusterDependencies';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { findBackupFiles } from '../reading/backupFiles';
-import { openClusterIndex, readListing } from './clusterIndex';
-import type { ClusterIndex, ListingOptions } from './clusterIndex';
+import {
+  type ClusterIndex,
+  type ListingOptions,
+  openClusterIndex,
+  readListing,
+} from './clusterIndex';
 
 export interface StoredSide {
   source: SourceRef;

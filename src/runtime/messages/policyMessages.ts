@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { policySchema } from '../../core/config/policy';
-import type { CopyTarget } from '../../core/config/policy';
+import { type CopyTarget, policySchema } from '../../core/config/policy';
 import type { EditedPolicy, SetIn } from '../../core/config/editPolicy';
 import type { PlanLine } from '../../core/model/plan';
 import type { Sheet } from '../../core/model/sheet';

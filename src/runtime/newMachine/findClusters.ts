@@ -20,8 +20,7 @@ import {
   throwIfCancelled,
   unlessCancelled,
 } from '../../core/errors';
-import { CLUSTER_NAME_PATTERN } from '../../core/model/model';
-import type { Manifest } from '../../core/model/model';
+import { CLUSTER_NAME_PATTERN, type Manifest } from '../../core/model/model';
 import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
 import { readRenamesAt } from '../../core/operations/copy/copyRenames';
 import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';

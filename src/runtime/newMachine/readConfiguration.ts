@@ -3,11 +3,11 @@ import { isStoredVersion } from '../../backupFolder/copies/copyVersions';
 import { configErrors } from '../../core/config/configErrors';
 import {
   CONFIGURATION_FILE,
-  MAX_CONFIGURATION_BYTES,
   configurationFileOf,
+  MAX_CONFIGURATION_BYTES,
+  type StoredConfiguration,
   storedConfigurationSchema,
 } from '../../core/config/storedEntry';
-import type { StoredConfiguration } from '../../core/config/storedEntry';
 import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import type { CopyStore, DecryptionSecrets, RunContext } from '../../core/ports';
 import { readLimited } from '../../core/util/chunks';

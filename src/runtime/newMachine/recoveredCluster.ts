@@ -1,10 +1,8 @@
 import { dirname, join } from 'node:path';
 import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { configErrors } from '../../core/config/configErrors';
-import { parseConfig } from '../../core/config/parse';
-import type { ClusterConfig } from '../../core/config/parse';
-import { addRecoveredCluster, sortEntry } from '../../core/config/recoveredEntry';
-import type { SortedEntry } from '../../core/config/recoveredEntry';
+import { type ClusterConfig, parseConfig } from '../../core/config/parse';
+import { addRecoveredCluster, type SortedEntry, sortEntry } from '../../core/config/recoveredEntry';
 import type { EncryptionConfig } from '../../core/config/schema';
 import { isRemote } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';

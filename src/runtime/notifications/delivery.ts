@@ -4,15 +4,12 @@ import type { AgentEvent } from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
 import { hasCode } from '../../core/errors';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
-import { retry } from '../../core/util/retry';
-import type { RetryPolicy } from '../../core/util/retry';
+import { retry, type RetryPolicy } from '../../core/util/retry';
 import { counted } from '../../text/figures';
-import { runHook } from '../hooks/runHook';
-import type { RunHookOptions } from '../hooks/runHook';
+import { runHook, type RunHookOptions } from '../hooks/runHook';
 import { retryHintsOf } from '../hooks/webhook';
 import type { Message, Outbox } from './outbox';
-import { alternativesTo, recipientFor, recipientsOf } from './recipients';
-import type { Recipient } from './recipients';
+import { alternativesTo, type Recipient, recipientFor, recipientsOf } from './recipients';
 
 export interface DeliveryOptions extends RunHookOptions {
   /** Cancels the sending. The messages are kept. */

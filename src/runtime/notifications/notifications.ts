@@ -6,13 +6,17 @@ import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { withTimeLimit } from '../../core/util/timeLimit';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { counted } from '../../text/figures';
-import { deliver } from './delivery';
-import type { Delivery, DeliveryOptions } from './delivery';
+import { deliver, type Delivery, type DeliveryOptions } from './delivery';
 import { Outbox } from './outbox';
-import { distinct, hashOf, recipientFor, recipientsOf, recipientsOfEvent } from './recipients';
-import type { Recipient } from './recipients';
-import { UndeliveredRecorder } from './undeliveredRecorder';
-import type { RecorderOptions } from './undeliveredRecorder';
+import {
+  distinct,
+  hashOf,
+  type Recipient,
+  recipientFor,
+  recipientsOf,
+  recipientsOfEvent,
+} from './recipients';
+import { type RecorderOptions, UndeliveredRecorder } from './undeliveredRecorder';
 
 export type NotificationOptions = DeliveryOptions & RecorderOptions;
 

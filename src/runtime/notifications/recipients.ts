@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { addresseeOf } from '../../core/agent/addressee';
 import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
 import { isCalledFor } from '../../core/config/hooks';
-import { hooksOf, resolveAddress } from '../hooks/runHook';
-import type { ClusterHook, RunHookOptions } from '../hooks/runHook';
+import { type ClusterHook, hooksOf, resolveAddress, type RunHookOptions } from '../hooks/runHook';
 import type { Message } from './outbox';
 
 /** A hook in `notices`. */

@@ -10,12 +10,9 @@ import { defined } from '../../core/util/defined';
 import { counted, truncatedListText } from '../../text/figures';
 import { runHook } from '../hooks/runHook';
 import { createAgentConfiguration } from '../setup/agentConfiguration';
-import { sendEvent } from './delivery';
-import type { Delivery } from './delivery';
-import { Notifications } from './notifications';
-import type { NotificationOptions } from './notifications';
-import { distinct, recipientsOf } from './recipients';
-import type { Recipient } from './recipients';
+import { type Delivery, sendEvent } from './delivery';
+import { type NotificationOptions, Notifications } from './notifications';
+import { distinct, type Recipient, recipientsOf } from './recipients';
 
 /** The result of a test for one recipient, in the `--json` output. Fields may be added, never changed. */
 export interface RecipientReport {

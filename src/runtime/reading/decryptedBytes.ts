@@ -1,8 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { isRemote } from '../../core/copies/copyAddress';
 import { hasCode, throwIfCancelled } from '../../core/errors';
-import { openPlain } from '../../core/operations/storedSource';
-import type { StoredSource } from '../../core/operations/storedSource';
+import { openPlain, type StoredSource } from '../../core/operations/storedSource';
 import type {
   DecryptionSecrets,
   ReadPlainRanges,
@@ -10,9 +9,8 @@ import type {
   SeekableBytes,
   EncryptedTempFile,
 } from '../../core/ports';
-import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
 import { SeekableBackupFile, shorterBackupError } from './seekableFile';
-import type { SourceRef } from '../cluster/createClusterDependencies';
 import { MAX_FILE_BYTES } from '../../host/state/encryptedTempFile';
 import { STDIN } from '../storage/stdinSource';
 

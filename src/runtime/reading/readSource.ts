@@ -4,17 +4,19 @@ import { adviceOf, advise } from '../../core/advice';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
-import { coreErrors, hasCode, rewordError, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { coreErrors, type ErrorInfo, hasCode, rewordError, toErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
-import { openFileSource } from '../cluster/createClusterDependencies';
+import { openFileSource, type SourceRef } from '../cluster/createClusterDependencies';
 import { convertVendorFile } from './vendorFiles';
-import type { SourceRef } from '../cluster/createClusterDependencies';
 import { STDIN } from '../storage/stdinSource';
-import { findBackupFiles } from './backupFiles';
-import type { BackupFiles, BackupSource, ReadingContext } from './backupFiles';
+import {
+  type BackupFiles,
+  type BackupSource,
+  findBackupFiles,
+  type ReadingContext,
+} from './backupFiles';
 import { recordLocalDamage } from './copyResults';
 import type { DecryptionSecrets } from '../../core/ports';
 import { dataDamageBehind } from './dataVerifier';

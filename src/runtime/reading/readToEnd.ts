@@ -1,5 +1,4 @@
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Verification } from '../../core/model/model';
 import type { PlainSource, StoredSource } from '../../core/operations/storedSource';
 import {

@@ -12,8 +12,7 @@ import {
   isClusterBackupError,
   throwIfCancelled,
 } from '../../core/errors';
-import { openPlain } from '../../core/operations/storedSource';
-import type { StoredSource } from '../../core/operations/storedSource';
+import { openPlain, type StoredSource } from '../../core/operations/storedSource';
 import type {
   ClusterDependencies,
   ConnectedCluster,
@@ -29,9 +28,9 @@ import type {
 import {
   formatOfSource,
   loadEncryptor,
+  type SourceRef,
   withClusterDependencies,
 } from '../cluster/createClusterDependencies';
-import type { SourceRef } from '../cluster/createClusterDependencies';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { readToEnd } from '../reading/readToEnd';

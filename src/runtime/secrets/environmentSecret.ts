@@ -1,6 +1,10 @@
 import { configErrors } from '../../core/config/configErrors';
-import { parsePreviousValues, previousValuesVariable, readSecret } from '../../core/config/secrets';
-import type { SecretText } from '../../core/config/secrets';
+import {
+  parsePreviousValues,
+  previousValuesVariable,
+  readSecret,
+  type SecretText,
+} from '../../core/config/secrets';
 import { FileLimitError, readSmallFile, unreadableReasonText } from '../../host/fs/smallFile';
 import type { Environment } from '../../core/util/environment';
 

@@ -4,13 +4,15 @@ import * as z from 'zod';
 import { writtenBackupFolder } from '../../core/config/backupFolderField';
 import type { AgentCluster } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
-import { resolveConfigPath } from '../../core/config/parse';
-import type { ClusterConfig, ConfigProblem, ParsedConfig } from '../../core/config/parse';
-import { policyErrors, policySchema } from '../../core/config/policy';
-import type { PolicyConfig } from '../../core/config/policy';
-import { referencedVariables } from '../../core/config/secrets';
+import {
+  type ClusterConfig,
+  type ConfigProblem,
+  type ParsedConfig,
+  resolveConfigPath,
+} from '../../core/config/parse';
+import { type PolicyConfig, policyErrors, policySchema } from '../../core/config/policy';
+import { referencedVariables, type SecretLookup, type SecretNeed } from '../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
-import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import { toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { Log, SystemDefinition } from '../../core/ports';

@@ -2,9 +2,13 @@ import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { writeFileAtomic } from '../../host/fs/retryingFs';
 import { configErrors } from '../../core/config/configErrors';
-import { MAX_CONFIG_BYTES, decodeText, encodeText } from '../../core/config/textFile';
+import {
+  type DecodedText,
+  decodeText,
+  encodeText,
+  MAX_CONFIG_BYTES,
+} from '../../core/config/textFile';
 import type { ParsedConfig } from '../../core/config/parse';
-import type { DecodedText } from '../../core/config/textFile';
 import { FileLimitError, readSmallFile, unreadableReasonText } from '../../host/fs/smallFile';
 import { parseWithTypes } from './parseWithTypes';
 

@@ -5,12 +5,15 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { RcloneProgram } from '../../backupFolder/copies/rcloneProgram';
-import { parseCopyAddress, withoutLogin } from '../../core/copies/copyAddress';
-import type { CopyAddress } from '../../core/copies/copyAddress';
+import { type CopyAddress, parseCopyAddress, withoutLogin } from '../../core/copies/copyAddress';
 import { toErrorInfo } from '../../core/errors';
-import { referencedRemotes, remoteNameIn } from '../../core/recovery/locationAccess';
-import type { AccessByLocation, LocationAccess } from '../../core/recovery/locationAccess';
-import type { RcloneRemote } from '../../core/recovery/locationAccess';
+import {
+  type AccessByLocation,
+  type LocationAccess,
+  type RcloneRemote,
+  referencedRemotes,
+  remoteNameIn,
+} from '../../core/recovery/locationAccess';
 import { defined } from '../../core/util/defined';
 import { proxyVariables } from '../../host/network/proxy';
 import type { Environment } from '../../core/util/environment';

@@ -16,8 +16,7 @@ import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
 import type { PolicyLocation } from '../calls/policyOperations';
 import { backupSourceOf } from '../cluster/clusterEntry';
-import { resolveCluster } from '../cluster/resolvedCluster';
-import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { resolveCluster, type ResolvedCluster } from '../cluster/resolvedCluster';
 import {
   policyStorageOf,
   schedulesExports,

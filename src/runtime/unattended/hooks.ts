@@ -4,10 +4,8 @@ import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { delayedAbortSignal } from '../../core/util/timeLimit';
 import { thisMachine } from '../../host/environment/thisMachine';
 import { claimHeartbeat } from '../hooks/heartbeatOwner';
-import { Notifications } from '../notifications/notifications';
-import type { NotificationOptions } from '../notifications/notifications';
-import { hooksOf, resolveAddress, runHook } from '../hooks/runHook';
-import type { ClusterHook } from '../hooks/runHook';
+import { type NotificationOptions, Notifications } from '../notifications/notifications';
+import { type ClusterHook, hooksOf, resolveAddress, runHook } from '../hooks/runHook';
 
 export interface HooksOptions extends NotificationOptions {
   /** How long a notification may still take after `signal` has stopped the agent. Default: 5 seconds. */

@@ -1,8 +1,7 @@
 import type { ClusterEntry } from '../cluster/clusterEntry';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { BackupSources } from '../../core/backups/backupList';
-import { fromErrorInfo, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, fromErrorInfo, toErrorInfo } from '../../core/errors';
 
 type Cluster = Pick<ClusterEntry['config'], 'name' | 'backupFolder' | 'policy'>;
 type Copies = Awaited<ReturnType<BackupSources['listLocation']>>;

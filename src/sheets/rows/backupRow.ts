@@ -1,17 +1,24 @@
-import { isStored } from '../../core/backups/backup';
-import type { Backup, PlatformBackup, StoredBackup } from '../../core/backups/backup';
+import {
+  type Backup,
+  isStored,
+  type PlatformBackup,
+  type StoredBackup,
+} from '../../core/backups/backup';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
 import type { Manifest } from '../../core/model/model';
 import { flawsOf } from '../../core/protection/flaws';
-import { applicableEntries, factsWithValues } from '../../core/model/sheet';
-import type { Fact } from '../../core/model/sheet';
-import { backupSheet, isFullyVerified, shortChangesText, stateTexts } from '../backup';
-import type { BackupContext } from '../backup';
+import { applicableEntries, type Fact, factsWithValues } from '../../core/model/sheet';
+import {
+  type BackupContext,
+  backupSheet,
+  isFullyVerified,
+  shortChangesText,
+  stateTexts,
+} from '../backup';
 import { hostedSheet } from '../hosted';
 import { spanText } from '../../text/figures';
-import { rowFacts, rowTitle } from '../row';
-import type { RowSheet } from '../row';
+import { rowFacts, type RowSheet, rowTitle } from '../row';
 import { backupTimeText } from './backupTime';
 import { incrementalSizeText } from './sizeFacts';
 import { isVerified } from '../../core/backups/policyBackup';

@@ -2,16 +2,16 @@ import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition, ManualRestore, ManualStep } from '../../core/ports';
 import {
+  addressField,
   nonEmptyText,
   seconds,
   timeoutsField,
   TLS_PATH_FIELDS,
   tlsFields,
+  type TlsVariables,
   unencryptedWarnings,
   UNVERIFIED_TLS_WARNING,
-  addressField,
 } from '../shared/http/fields';
-import type { TlsVariables } from '../shared/http/fields';
 import { addressQuestion, tlsQuestion, tokenChoices } from '../shared/http/questions';
 import { addressProblem, addressText, DEFAULT_ADDRESS, parseAddress } from './api/address';
 import { consulFormatInfo } from './snapshot/format';

@@ -1,8 +1,6 @@
 import type { FoundCluster } from '../../core/ports';
-import { parseGoBool } from '../shared/http/settings';
-import type { Environment } from '../shared/http/settings';
-import { findServer } from '../shared/raft/find';
-import type { ServerProbe } from '../shared/raft/find';
+import { type Environment, parseGoBool } from '../shared/http/settings';
+import { findServer, type ServerProbe } from '../shared/raft/find';
 import { addressText, parseAddress } from './api/address';
 import { TLS_VARIABLES } from './definition';
 

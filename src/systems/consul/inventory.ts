@@ -3,8 +3,7 @@ import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model/model';
 import { mapLimited } from '../../host/fs/files';
 import { consulErrors } from './errors';
-import { unlessDenied } from './api/client';
-import type { ConsulClient, ListCount } from './api/client';
+import { type ConsulClient, type ListCount, unlessDenied } from './api/client';
 import { servicesSchema, tokenSelfSchema } from './api/apiSchemas';
 
 /** Policies that can read everything: global-management, and since 1.16 builtin/global-read-only. */

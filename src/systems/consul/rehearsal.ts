@@ -2,8 +2,7 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
@@ -14,10 +13,10 @@ import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolate
 import { compareVersions } from '../shared/raft/versions';
 import {
   licenceVariable,
-  waitOrExplainFailure,
+  type RehearsalProgram,
   startRehearsalProgram,
+  waitOrExplainFailure,
 } from '../shared/rehearsalProgram';
-import type { RehearsalProgram } from '../shared/rehearsalProgram';
 import { consulErrors } from './errors';
 import { startConsulContainer } from './rehearsalContainer';
 import { isEnterpriseVersion } from './snapshot/recordTypes';

@@ -13,10 +13,10 @@ import { resolveEngineTarget } from '../docker/engine/target';
 import {
   lastOutputLine,
   licenceVariable,
-  waitOrExplainFailure,
+  type RehearsalProgram,
   RUN_UNTIL_STDIN_CLOSES,
+  waitOrExplainFailure,
 } from '../shared/rehearsalProgram';
-import type { RehearsalProgram } from '../shared/rehearsalProgram';
 import { compareVersions, compareReleases } from '../shared/raft/versions';
 import { consulErrors } from './errors';
 import readLicence from './readLicence.sh';

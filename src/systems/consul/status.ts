@@ -7,17 +7,16 @@ import { addressText } from './api/address';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
 import { isEnterpriseVersion } from './snapshot/recordTypes';
-import { unlessDenied } from './api/client';
-import type { ConsulClient } from './api/client';
+import { type ConsulClient, unlessDenied } from './api/client';
 import {
   agentSelfSchema,
+  type AutopilotHealth,
   autopilotHealthSchema,
   datacentersSchema,
   leaderSchema,
   peersSchema,
   raftConfigurationSchema,
 } from './api/apiSchemas';
-import type { AutopilotHealth } from './api/apiSchemas';
 
 /**
  * Without a leader, Consul delays requests that need one (here, to resolve the token) for seven seconds before it

@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { hasCode } from '../../core/errors';
 import { parseJson } from '../../core/util/parseJson';
-import { unlessDenied } from './api/client';
-import type { ConsulClient } from './api/client';
+import { type ConsulClient, unlessDenied } from './api/client';
 import { consulErrors } from './errors';
 
 /** A snapshot contains all tokens, so Consul requires this permission even to read one. */

@@ -4,8 +4,7 @@ import type { ClusterStatus, Inventory } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
 import type { DcosApi, DcosRelease } from './api/dcosApi';
 import type { DcosConnections } from './api/connections';
-import { countGroups, readMarathonInfo } from './marathon/readStatus';
-import type { MarathonInfo } from './marathon/readStatus';
+import { countGroups, type MarathonInfo, readMarathonInfo } from './marathon/readStatus';
 
 /** A missing permission for Marathon is not a failure. A failed login is one. */
 const DENIED_CODE = 'dcos.denied';

@@ -4,8 +4,7 @@ import type { ClusterStatus, ServerStatus } from '../../core/model/model';
 import { applicableEntries } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
 import { listText } from '../../text/figures';
-import { listMembers } from './api/cluster';
-import type { EtcdCluster, Member } from './api/cluster';
+import { type EtcdCluster, listMembers, type Member } from './api/cluster';
 import { livenessByMetrics, probeLiveness } from './api/liveness';
 import { readPage } from './api/pages';
 

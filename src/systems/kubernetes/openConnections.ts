@@ -2,13 +2,12 @@ import type { AdapterFolders, ConnectedCluster } from '../../core/ports';
 import type { Environment } from '../shared/http/settings';
 import { journalFolder } from '../shared/journal';
 import { tempFileOpener } from './archive/tempFileOpener';
-import { openClient } from './connection/client';
+import { type KubernetesClient, openClient } from './connection/client';
 import { connectionDefinition } from './connection/fields';
 import { HelperPool } from './data/helper/helperPool';
 import { NamespaceRecords } from './data/site/records';
 import { SpareFiles } from './data/site/spareFiles';
 import { SpareParts } from './data/site/spareParts';
-import type { KubernetesClient } from './connection/client';
 import type { KubernetesConnections } from './connections';
 import type { Settings } from './settings';
 

@@ -1,7 +1,6 @@
 import type { PodRole, ServiceNeeds } from '../../core/ports';
 import { namedNamespaces, selectionOf } from './archive/selection';
-import { DATA_ANNOTATION, settingsSchema } from './settings';
-import type { Settings } from './settings';
+import { DATA_ANNOTATION, type Settings, settingsSchema } from './settings';
 
 const LIST_ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['list'] };
 const READ_CLUSTER = [

@@ -5,8 +5,7 @@ import { startBackup, testSnapshotAccess } from './backup';
 import { readInventory } from './inventory';
 import { planObjects, restoreObjects } from './objects/restoreObjects';
 import { checkRestored } from './restore/check';
-import { planWholeRestore } from './restore/plan';
-import type { BeforeRestore } from './restore/plan';
+import { type BeforeRestore, planWholeRestore } from './restore/plan';
 import { sendRestore } from './restore/send';
 import { readStatus } from './status';
 

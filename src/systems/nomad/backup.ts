@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
-import { pipeline, Transform } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { pipeline, type Readable, Transform } from 'node:stream';
 import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext, SnapshotReport } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import type { HttpReply } from '../shared/http/client';
-import { ifDenied, SNAPSHOT_PATH } from './api/client';
-import type { NomadClient } from './api/client';
+import { ifDenied, type NomadClient, SNAPSHOT_PATH } from './api/client';
 import { hasAllPermissions, readToken } from './api/token';
 import { nomadErrors } from './errors';
 import { nomadFactsOf } from './snapshot/facts';

@@ -2,8 +2,7 @@ import * as z from 'zod';
 import type { Inventory } from '../../core/model/model';
 import { ifNotFound } from '../shared/http/jsonApi';
 import type { NomadClient } from './api/client';
-import { hasAllPermissions, readToken } from './api/token';
-import type { TokenInUse } from './api/token';
+import { hasAllPermissions, readToken, type TokenInUse } from './api/token';
 import { readStatus } from './status';
 
 /** The lists of the API, by the record type that they show. */

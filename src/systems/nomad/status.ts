@@ -4,8 +4,7 @@ import type { ClusterStatus } from '../../core/model/model';
 import { defined } from '../../core/util/defined';
 import { truncatedListText } from '../../text/figures';
 import { compareReleases } from '../shared/raft/versions';
-import { ifDenied } from './api/client';
-import type { NomadClient } from './api/client';
+import { ifDenied, type NomadClient } from './api/client';
 import { connectionWarnings } from './api/fields';
 import { nomadErrors } from './errors';
 

@@ -1,5 +1,10 @@
-import type { ErrorOccurrence } from '../../core/errors';
-import { isCancellation, rewordError, hasCode, coreErrors } from '../../core/errors';
+import {
+  coreErrors,
+  type ErrorOccurrence,
+  hasCode,
+  isCancellation,
+  rewordError,
+} from '../../core/errors';
 import type { ProgressUpdate, RunContext } from '../../core/ports';
 import { sleepUnlessCancelled } from '../../core/util/retry';
 import { capitalised, counted } from '../../text/figures';

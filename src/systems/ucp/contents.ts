@@ -2,8 +2,7 @@ import { defined } from '../../core/util/defined';
 import type { ContentsGroup, ContentsItem } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
 import type { UcpConnections } from './api/connections';
-import { backupCandidates, findManagerProblem, readManagers } from './managers';
-import type { UcpManager } from './managers';
+import { backupCandidates, findManagerProblem, readManagers, type UcpManager } from './managers';
 
 /** Reads the managers for the tree view. The user can choose one for the backup. */
 export async function readUcpContents(

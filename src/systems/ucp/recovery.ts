@@ -7,8 +7,7 @@ import type { UcpConnections } from './api/connections';
 import { checkManagersHealth, reachManagers, type ReachedManagers } from './health/managerHealth';
 import { mergeInstallations, readInstallation } from './installed';
 import { listUcpImages, repositoryFor, parseVersion } from './images';
-import { addUcpSteps } from './recoverySteps';
-import type { UcpState } from './recoverySteps';
+import { addUcpSteps, type UcpState } from './recoverySteps';
 import { uninstallUcp } from './restore/uninstall';
 
 /** Inspects UCP on every reachable engine. Changes nothing. */

@@ -1,6 +1,5 @@
 import { coreErrors } from '../../core/errors';
-import { productTitle } from './archive/layout';
-import type { UcpRule } from './archive/layout';
+import { productTitle, type UcpRule } from './archive/layout';
 import { ucpErrors } from './errors';
 import { vendorRepository } from './images';
 import { counted } from '../../text/figures';

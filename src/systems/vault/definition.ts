@@ -4,8 +4,7 @@ import { addressList } from './api/address';
 import { vaultCapabilities } from './capabilities';
 import { connectionSchemaOf, connectionWarnings, vaultConnectionSchema } from './fields';
 import { manualRestoreSteps } from './manualSteps';
-import { OPENBAO, SETTINGS, variablesOf, VAULT } from './products';
-import type { VaultProduct } from './products';
+import { OPENBAO, SETTINGS, variablesOf, VAULT, type VaultProduct } from './products';
 import { setupQuestions } from './setup';
 import { vaultFormatInfo } from './snapshot/formatInfo';
 

@@ -1,19 +1,18 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import {
+  addressField,
   nonEmptyText,
   seconds,
   timeoutsField,
   tlsFields,
+  type TlsVariables,
   unencryptedWarnings,
   UNVERIFIED_TLS_WARNING,
-  addressField,
 } from '../shared/http/fields';
-import type { TlsVariables } from '../shared/http/fields';
 import { addressProblem, endpointOf } from '../shared/http/address';
 import { DEFAULT_ADDRESS } from './api/address';
-import { TLS_SETTINGS, VAULT } from './products';
-import type { VaultProduct } from './products';
+import { TLS_SETTINGS, VAULT, type VaultProduct } from './products';
 
 const address = addressField(addressProblem);
 

@@ -2,8 +2,7 @@ import type { RunContext } from '../../core/ports';
 import type { VaultCluster } from './api/cluster';
 import { startBackup } from './backup';
 import { VaultChecker } from './snapshot/checker';
-import { vaultFactsOf } from './snapshot/facts';
-import type { VaultFacts } from './snapshot/facts';
+import { type VaultFacts, vaultFactsOf } from './snapshot/facts';
 
 /** See `Capabilities.keyId`. Only a snapshot shows a rekey with the same numbers. */
 export async function readKeyId(

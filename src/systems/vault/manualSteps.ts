@@ -5,8 +5,7 @@ import { SEALED_SUMS } from '../shared/raft/product';
 import { secretPrompt, tlsFileNeeds, tlsFlags } from '../shared/raft/toolCommands';
 import { addressList, DEFAULT_ADDRESS } from './api/address';
 import { vaultConnectionSchema } from './fields';
-import { settingsFrom } from './products';
-import type { VaultProduct } from './products';
+import { settingsFrom, type VaultProduct } from './products';
 
 /** Returns the steps that restore a snapshot with the product's own tool. */
 export function manualRestoreSteps(

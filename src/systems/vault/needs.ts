@@ -1,8 +1,7 @@
 import type { RestoreNeed } from '../../core/model/restoreNeeds';
 import { applicableEntries } from '../../core/model/sheet';
 import { counted, truncatedListText } from '../../text/figures';
-import { usesAutoUnseal } from './snapshot/facts';
-import type { VaultFacts } from './snapshot/facts';
+import { usesAutoUnseal, type VaultFacts } from './snapshot/facts';
 
 export const KEYS_NEED = 'hashicorpVault.keys';
 export const AUDIT_NEED = 'hashicorpVault.auditDevices';

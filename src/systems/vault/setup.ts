@@ -7,8 +7,7 @@ import {
 } from '../shared/http/questions';
 import { addressProblem } from '../shared/http/address';
 import { DEFAULT_ADDRESS } from './api/address';
-import { variablesOf } from './products';
-import type { VaultProduct } from './products';
+import { variablesOf, type VaultProduct } from './products';
 
 /** Returns the questions of *Add Cluster*. */
 export function setupQuestions(product: VaultProduct): SetupQuestion[] {

@@ -1,5 +1,4 @@
-import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { backupSourceOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ComparedSide } from '../../runtime/indexing/tableOf';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
@@ -9,8 +8,7 @@ import { tools } from '../../ids';
 import { findBackup, findCluster, listBackups, nameOf, notListed } from './lookup';
 import { reportProblem } from './problems';
 import { PAGING, firstOf, pageOf, shownBackupRef, shownPath, withoutDigest } from './results';
-import { defineTool, inputError, inputText } from './tool';
-import type { ToolContext } from './tool';
+import { defineTool, inputError, inputText, type ToolContext } from './tool';
 
 export const historyTool = defineTool(
   { path: inputText, cluster: inputText.optional(), ...PAGING },

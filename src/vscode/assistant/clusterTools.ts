@@ -1,14 +1,19 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
-import { isStored } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored } from '../../core/backups/backup';
 import { withUnopened } from '../../core/backups/observations';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
-import { verdictOf } from '../../core/verdict/verdict';
-import type { VerdictReason } from '../../core/verdict/verdict';
+import { verdictOf, type VerdictReason } from '../../core/verdict/verdict';
 import { secondsBefore } from '../../core/backups/order';
-import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
-import { notListed, parseTime } from './lookup';
+import {
+  findCluster,
+  findClusters,
+  labelOf,
+  listBackups,
+  nameOf,
+  notListed,
+  parseTime,
+} from './lookup';
 import { reportProblem } from './problems';
 import {
   PAGING,
@@ -19,8 +24,7 @@ import {
   shownRehearsal,
   shownTime,
 } from './results';
-import { defineTool, inputText } from './tool';
-import type { ToolContext } from './tool';
+import { defineTool, inputText, type ToolContext } from './tool';
 import { remedyFor } from '../ui/messages/fixButtons';
 
 /** The texts of these reasons have only IDs, names and times. The others can quote an error or an address. */

@@ -1,22 +1,18 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import { isStored, newerFirst } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored, newerFirst } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { newestRestorable } from '../../core/backups/restorable';
-import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { chooseBackupAtTime } from '../../core/history/backupAtTime';
-import { parsePastTime } from '../../core/time/pastTime';
-import type { PastTime } from '../../core/time/pastTime';
+import { parsePastTime, type PastTime } from '../../core/time/pastTime';
 import { suggestsSecret } from '../../core/search/guardedSearch';
 import { defined } from '../../core/util/defined';
 import { tools } from '../../ids';
 import { truncatedListText } from '../../text/figures';
 import { PARTLY_LISTED, reportProblem } from './problems';
 import { firstOf, shownBackupRef, shownText, shownTime } from './results';
-import { inputError } from './tool';
-import type { ToolContext } from './tool';
+import { inputError, type ToolContext } from './tool';
 
 /** Two configuration files can use the same name. Such a cluster is named with its file. */
 export function nameOf(

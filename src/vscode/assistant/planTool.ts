@@ -1,19 +1,20 @@
 import * as z from 'zod';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
-import { isStored } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored } from '../../core/backups/backup';
 import { totalDifferences } from '../../core/contents/compare';
-import { parseSelector } from '../../core/model/model';
-import type { ItemSelector } from '../../core/model/model';
-import { isHostedPlan } from '../../core/model/plan';
-import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../core/model/plan';
+import { type ItemSelector, parseSelector } from '../../core/model/model';
+import {
+  type AnyRestorePlan,
+  isHostedPlan,
+  type PlannedChange,
+  type RestorePlan,
+} from '../../core/model/plan';
 import { countActions } from '../../core/model/restoreChoices';
 import { tools } from '../../ids';
 import { findBackup, findCluster, listBackups, nameOf, notListed } from './lookup';
 import { PAGING, firstOf, pageOf, shownPath, shownText, shownTime, withoutDigest } from './results';
-import { defineTool, inputError, inputText } from './tool';
-import type { ToolContext } from './tool';
+import { defineTool, inputError, inputText, type ToolContext } from './tool';
 
 const SEVERITIES = ['blocker', 'warning', 'info'];
 const ACTIONS = ['cannot', 'conflict', 'update', 'create'];

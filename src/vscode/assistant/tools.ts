@@ -1,14 +1,12 @@
 import * as z from 'zod';
-import { tools } from '../../ids';
-import type { ToolName } from '../../ids';
+import { type ToolName, tools } from '../../ids';
 import { compareTool, historyTool } from './changeTools';
 import { backupsTool, verdictsTool } from './clusterTools';
 import { nameOf } from './lookup';
 import { restorePlanTool } from './planTool';
 import { shownTime } from './results';
 import { searchTool } from './searchTool';
-import { inputText } from './tool';
-import type { Tool, ToolContext } from './tool';
+import { inputText, type Tool, type ToolContext } from './tool';
 
 export const TOOLS: Readonly<Record<ToolName, Tool>> = {
   [tools.verdicts]: verdictsTool,

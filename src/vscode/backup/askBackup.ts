@@ -1,18 +1,20 @@
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
-import { backupQuestions, withBackupAnswer } from '../../core/backups/backupQuestions';
-import type { OpenQuestion } from '../../core/backups/backupQuestions';
+import {
+  backupQuestions,
+  type OpenQuestion,
+  withBackupAnswer,
+} from '../../core/backups/backupQuestions';
 import { defined } from '../../core/util/defined';
-import { labelProblem } from '../../core/model/model';
-import type { BackupChoices } from '../../core/model/model';
+import { type BackupChoices, labelProblem } from '../../core/model/model';
 import type { PlanLine, PlanQuestion } from '../../core/model/plan';
 import { isHostedMode, impliedMode } from '../../core/backups/hostedPolicy';
 import type { BackupModeInfo } from '../../core/ports';
-import { confirmBackup } from '../../flows/backup/confirmBackup';
-import type {
-  BackupPlanDialog,
-  BackupPlanner,
-  PlannedBackup,
-  PlanWith,
+import {
+  type BackupPlanDialog,
+  type BackupPlanner,
+  confirmBackup,
+  type PlannedBackup,
+  type PlanWith,
 } from '../../flows/backup/confirmBackup';
 import { cancel } from '../../flows/dialog';
 import { BACK_UP, backupWarningDialog, backupBlockedText, planLineText } from './backupPlanText';

@@ -1,9 +1,8 @@
 import type { PlanLine } from '../../core/model/plan';
-import type { Decision } from '../ui/messages/dialog';
 import { applicableEntries, noticeText } from '../../core/model/sheet';
 import { planNotice, planNotices } from '../../sheets/planLines';
 import { counted } from '../../text/figures';
-import { fitDialog } from '../ui/messages/dialog';
+import { type Decision, fitDialog } from '../ui/messages/dialog';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 

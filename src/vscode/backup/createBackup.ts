@@ -2,8 +2,7 @@ import { parse } from 'jsonc-parser';
 import { BACKUP_FOLDER_FIELDS } from '../../core/config/backupFolderField';
 import { canChooseServer } from '../../core/backups/backupQuestions';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { clusterNameProblem } from '../../core/model/model';
-import type { ContentsItem } from '../../core/model/model';
+import { clusterNameProblem, type ContentsItem } from '../../core/model/model';
 import type { SystemDefinition } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
@@ -14,13 +13,10 @@ import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ensureBackupFolderSurvivesRebuild } from '../store/containerBackupFolder';
-import { askBackup } from './askBackup';
-import type { BackupRequest } from './askBackup';
-import { chooseCluster, chooseItem } from '../commands/choose';
-import type { ClusterArgument, KindsOf } from '../commands/choose';
+import { askBackup, type BackupRequest } from './askBackup';
+import { chooseCluster, chooseItem, type ClusterArgument, type KindsOf } from '../commands/choose';
 import { offerEncryption } from './offerEncryption';
-import { runBackup } from './runBackup';
-import type { BackupRun } from './runBackup';
+import { type BackupRun, runBackup } from './runBackup';
 
 /** *Back Up Now*, or without `quick`, *Back Up with Options…*. */
 export async function createBackup(

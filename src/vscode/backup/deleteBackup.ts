@@ -9,8 +9,11 @@ import { isInBackupFolder } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/model/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { hostedLabel } from '../../sheets/hosted';
-import { confirmAndDelete } from '../../flows/delete/confirmAndDelete';
-import type { DeleteDialog, Selection } from '../../flows/delete/confirmAndDelete';
+import {
+  confirmAndDelete,
+  type DeleteDialog,
+  type Selection,
+} from '../../flows/delete/confirmAndDelete';
 import { counted } from '../../text/figures';
 import { rm } from '../../host/fs/retryingFs';
 import { timeText } from '../../text/localTime';

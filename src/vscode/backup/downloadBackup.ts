@@ -1,7 +1,6 @@
 import { platformPartOf } from '../../core/backups/backup';
 import { earlierDownload } from '../../core/backups/platformBackups';
-import { labelProblem } from '../../core/model/model';
-import type { BackupFile, HostedBackup } from '../../core/model/model';
+import { type BackupFile, type HostedBackup, labelProblem } from '../../core/model/model';
 import { commands } from '../../ids';
 import { newBackupSheet } from '../../sheets/result';
 import { spanText } from '../../text/figures';

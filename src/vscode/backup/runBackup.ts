@@ -1,5 +1,9 @@
 import * as vscode from 'vscode';
-import { backupFolderErrorOf, withServer } from '../../runtime/cluster/clusterEntry';
+import {
+  backupFolderErrorOf,
+  type ClusterEntry,
+  withServer,
+} from '../../runtime/cluster/clusterEntry';
 import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
 import type { BackupFile, HostedBackup } from '../../core/model/model';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
@@ -26,7 +30,6 @@ import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../text/figures';
 import { coreErrors } from '../../core/errors';
 import type { Ui } from '../ui/ui';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { prunableCluster, pruneDialog } from '../policy/applyRetention';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 

@@ -7,8 +7,7 @@ import { backupDisplayName } from '../../sheets/backup';
 import { timeText } from '../../text/localTime';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { withOwnDamageReport } from '../status/problemNotifier';
-import { notify } from '../ui/messages/notify';
-import type { CommandButton } from '../ui/messages/notify';
+import { type CommandButton, notify } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
 import { commands } from '../../ids';
 import { backupName } from '../tree/backupItem';
@@ -17,8 +16,7 @@ import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ListedBackup } from '../store/clusterStore';
-import { chooseBackup } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseBackup, type ClusterArgument } from '../commands/choose';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 
 /** *Verify*: reads the whole backup and stores the result in its manifest. */

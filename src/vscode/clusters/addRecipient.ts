@@ -1,7 +1,6 @@
 import { offerAlerts } from '../../flows/setup/askAlerts';
 import { editorCaller } from './editorCaller';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import type { Services } from '../services';
 
 /** *Add Recipient…*: the cluster's machine sends the test, and stores the secrets. */

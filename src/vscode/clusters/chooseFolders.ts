@@ -1,6 +1,5 @@
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { folderRows } from '../../core/mountedFolders/folderRows';
-import type { FolderRow } from '../../core/mountedFolders/folderRows';
+import { type FolderRow, folderRows } from '../../core/mountedFolders/folderRows';
 import { mountedFoldersOf } from '../../core/operations/backup/surveyFolders';
 import { decideFolders, type FolderCaller } from '../../flows/folders/decideFolders';
 import { commands } from '../../ids';
@@ -9,8 +8,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { editorDialog } from '../ui/editorDialog';
 import { notify } from '../ui/messages/notify';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { unreachedNodesText } from '../../sheets/unreachedNodes';

@@ -1,7 +1,6 @@
 import { areDumpsOn, dumpsObstacle, withDumpsOn } from '../../core/config/databases';
 import { isPauseOn, planPause } from '../../core/protection/allowPause';
-import type { ClusterArgument } from '../commands/choose';
-import { chooseCluster } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { BACK_UP, filterOf } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { changeConfigText, configFileOf } from '../configText';

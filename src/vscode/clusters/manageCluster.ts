@@ -18,8 +18,7 @@ import {
 import type { Services } from '../services';
 import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
-import { chooseCluster, chooseMachine } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, chooseMachine, type ClusterArgument } from '../commands/choose';
 import { OPEN_CONFIG, filterOf } from '../commands/filters';
 import { notify } from '../ui/messages/notify';
 

@@ -1,5 +1,4 @@
-import { settingName } from '../../core/config/offSettings';
-import type { OffSetting } from '../../core/config/offSettings';
+import { type OffSetting, settingName } from '../../core/config/offSettings';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/model/sheet';
@@ -8,8 +7,7 @@ import { fieldLines, remarkOf, rivalsWarning, sizeText } from '../../sheets/reco
 import { schedulesText } from '../../sheets/retention';
 import { counted, listText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
-import { fitSummaryDialog } from '../ui/messages/dialog';
-import type { Confirmation } from '../ui/messages/dialog';
+import { type Confirmation, fitSummaryDialog } from '../ui/messages/dialog';
 
 const MAX_LISTED_BACKUPS = 10;
 

@@ -1,5 +1,9 @@
-import { isStored } from '../../core/backups/backup';
-import type { Backup, PlatformBackup, StoredBackup } from '../../core/backups/backup';
+import {
+  type Backup,
+  isStored,
+  type PlatformBackup,
+  type StoredBackup,
+} from '../../core/backups/backup';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { hasDatabases, hasFile, hasOnlyTables } from '../store/backupFiles';
 import type { ClusterEntry } from '../store/clusterStore';

@@ -1,10 +1,9 @@
 import { applicableEntries } from '../../core/model/sheet';
 import { newestRestorable } from '../../core/backups/restorable';
-import type { Backup, StoredBackup } from '../../core/backups/backup';
 import type { ContentsItem } from '../../core/model/model';
 import { fromErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
-import { isStored } from '../../core/backups/backup';
+import { type Backup, isStored, type StoredBackup } from '../../core/backups/backup';
 import { isFullyVerified } from '../../sheets/backup';
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { machineTitle } from '../../sheets/silence';
@@ -17,8 +16,7 @@ import { NEWEST_RESTORABLE, backupRow } from '../../sheets/rows/backupRow';
 import { healthText } from '../../sheets/cluster';
 import { verdictDisplay } from '../../sheets/clusterState';
 import { kindText } from '../ui/text';
-import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './filters';
-import type { Advice, Filter } from './filters';
+import { ADD_CLUSTER, type Advice, BACK_UP, type Filter, filterOf, showAdvice } from './filters';
 
 export const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 

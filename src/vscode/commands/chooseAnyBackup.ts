@@ -6,14 +6,18 @@ import { applicableEntries } from '../../core/model/sheet';
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { counted } from '../../text/figures';
 import type { Services } from '../services';
-import { allBackups, groupBackups, isUnavailable, newestOfGroup } from '../store/allBackups';
-import type { ClusterBackup } from '../store/allBackups';
+import {
+  allBackups,
+  type ClusterBackup,
+  groupBackups,
+  isUnavailable,
+  newestOfGroup,
+} from '../store/allBackups';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupActions, type BackupAction } from './backupActions';
 import type { PickItem } from '../ui/quickPickItems';
 import { showBusy } from '../ui/progress';
-import { MATCH_ALL, backupPick, chooseCluster } from './choose';
-import type { ClusterArgument } from './choose';
+import { backupPick, chooseCluster, type ClusterArgument, MATCH_ALL } from './choose';
 import { BACK_UP, filterOf, showAdvice } from './filters';
 
 /** How long the backups in the backup folder wait for a platform, which may be lost. */

@@ -1,5 +1,4 @@
-import { commands } from '../../ids';
-import type { CommandId } from '../../ids';
+import { type CommandId, commands } from '../../ids';
 import { copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';

@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { coreErrors, type ErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import { editorErrors } from '../editorErrors';
 import { errorMessage, nextStepOf } from '../ui/messages/errorMessage';

@@ -12,8 +12,13 @@ import type {
 import { backupSourceOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { CallOptions } from '../../servers/workers/caller';
 import { locationText } from '../../core/copies/copyAddress';
-import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import {
+  coreErrors,
+  type ErrorInfo,
+  isCancellation,
+  throwIfCancelled,
+  toErrorInfo,
+} from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { BrowsableContents } from '../documents/openContents';
 import { findClusterByPath } from '../store/findByPath';

@@ -6,12 +6,10 @@ import { withReadProgress } from '../documents/definitionContent';
 import { findBackupByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import { hasFile } from '../tree/backupItem';
-import { chooseBackup } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseBackup, type ClusterArgument } from '../commands/choose';
 import { openBackup } from './openBackup';
 import { restoreBackup } from '../restore/restoreBackup';
-import type { BrowsableContents } from '../documents/openContents';
-import { canBrowse } from '../documents/openContents';
+import { type BrowsableContents, canBrowse } from '../documents/openContents';
 import { compareObjectWithLive } from '../documents/compareObject';
 import { showHistory } from '../history/showHistory';
 

@@ -8,18 +8,16 @@ import { tablesText } from '../../sheets/databaseChanges';
 import { serverNameOf } from '../../sheets/databases';
 import { notComparedTexts } from '../../sheets/search';
 import { cacheComparisonTexts, withReadProgress } from '../documents/definitionContent';
-import { registerComparison } from '../documents/comparisonTabs';
-import type { ComparedDocument } from '../documents/comparisonTabs';
+import { type ComparedDocument, registerComparison } from '../documents/comparisonTabs';
 import { editorErrors } from '../editorErrors';
 import { assertSameMachine } from '../machines/machines';
 import type { Services } from '../services';
 import { hasFile } from '../tree/backupItem';
-import { backupPicks, chooseBackup } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
-import type { OpenContents } from '../documents/openContents';
+import { backupPicks, chooseBackup, type ClusterArgument } from '../commands/choose';
 import {
   canBrowse,
   openBackupContents,
+  type OpenContents,
   openFileContents,
   openLiveContents,
 } from '../documents/openContents';

@@ -8,11 +8,16 @@ import type { BackupDocument } from './backupDocument';
 import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseBackup, chooseCluster, chooseItem } from '../commands/choose';
+import {
+  chooseBackup,
+  chooseCluster,
+  chooseItem,
+  type ClusterArgument,
+  type KindsOf,
+} from '../commands/choose';
 import { openFileContents } from '../documents/openContents';
 import { compareObjectWithLive } from '../documents/compareObject';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
-import type { ClusterArgument, KindsOf } from '../commands/choose';
 import { notify } from '../ui/messages/notify';
 import { commands } from '../../ids';
 import { choosePath } from '../history/choosePath';

@@ -8,8 +8,7 @@ import { hostedPage, type ShownBackup } from './hostedPage';
 import { clusterSections } from './clusterSections';
 import type { PageTarget } from '../documents/pageUri';
 import type { Services } from '../services';
-import { StatefulPage } from '../pages/statefulPage';
-import type { PageStatus } from '../pages/statefulPage';
+import { type PageStatus, StatefulPage } from '../pages/statefulPage';
 import type { SheetRequest } from '../ui/webviewPage';
 
 type HostedPageState = PageStatus & ShownBackup;

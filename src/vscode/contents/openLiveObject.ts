@@ -1,8 +1,7 @@
 import type { Services } from '../services';
 import type { ClusterArgument } from '../commands/choose';
 import { openObject } from '../documents/objectDocuments';
-import { openLiveContents } from '../documents/openContents';
-import type { BrowsableContents } from '../documents/openContents';
+import { type BrowsableContents, openLiveContents } from '../documents/openContents';
 
 /** *Open Object*: shows an object of the tree as it is now. It is read again if the user asks for its secrets. */
 export async function openLiveObject(

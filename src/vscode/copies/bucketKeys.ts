@@ -1,11 +1,9 @@
-import { bucketIdOf } from '../../core/copies/bucketKeys';
-import type { AccessKeys } from '../../core/copies/bucketKeys';
+import { type AccessKeys, bucketIdOf } from '../../core/copies/bucketKeys';
 import { locationText } from '../../core/copies/copyAddress';
 import { storageAddressesOf } from '../../core/recovery/repositorySteps';
 import { commands } from '../../ids';
 import type { CallOptions } from '../../servers/workers/caller';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { editorErrors } from '../editorErrors';
 import type { Machine } from '../machines/machine';
 import type { Services } from '../services';

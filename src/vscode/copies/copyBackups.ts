@@ -7,13 +7,11 @@ import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand'
 import { runInBackground, runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { hasCopies } from '../commands/filters';
 import { notify } from '../ui/messages/notify';
-import { messageFrom } from '../ui/messages/message';
+import { type Message, messageFrom } from '../ui/messages/message';
 import { errorMessage } from '../ui/messages/errorMessage';
-import type { Message } from '../ui/messages/message';
 
 /**
  * *Copy Backups Now*: copies missing backups to the configured locations. Failures are shown as they happen.

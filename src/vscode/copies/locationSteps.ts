@@ -1,6 +1,5 @@
 import { parseCopyAddress, locationText } from '../../core/copies/copyAddress';
-import { BACK } from '../ui/ui';
-import type { Step, Ui } from '../ui/ui';
+import { BACK, type Step, type Ui } from '../ui/ui';
 import type { AccessKeys } from '../../core/copies/bucketKeys';
 
 const KINDS = [

@@ -12,8 +12,7 @@ import { bytesText, counted, listText, truncatedListText } from '../../text/figu
 import { copyTargets } from '../store/copyLocations';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { hasCopies } from '../commands/filters';
 import { runOperation } from '../commands/runOperation';
 import { fitDialog } from '../ui/messages/dialog';

@@ -16,8 +16,14 @@ import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
 import { errorMessage } from '../ui/messages/errorMessage';
 import type { PickItem } from '../ui/quickPickItems';
-import { backupsToRead, savedDatabases, savedTables, tablesIn } from '../store/savedDatabases';
-import type { SavedDatabase, SavedTable } from '../store/savedDatabases';
+import {
+  backupsToRead,
+  type SavedDatabase,
+  savedDatabases,
+  type SavedTable,
+  savedTables,
+  tablesIn,
+} from '../store/savedDatabases';
 
 /** Further backups are read when the user selects them. */
 const MAX_READS = 4;

@@ -6,9 +6,8 @@ import type { Services } from '../services';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
-import type { BrowsableContents } from './openContents';
 import { readChange } from './objectDocuments';
-import { openSource, openLiveContents } from './openContents';
+import { type BrowsableContents, openLiveContents, openSource } from './openContents';
 
 /** Compares an object in a backup with the object in the cluster. Either may be missing. */
 export async function compareBackupObjectWithLive(

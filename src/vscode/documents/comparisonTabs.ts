@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
-import { parseSelector } from '../../core/model/model';
-import type { ItemSelector } from '../../core/model/model';
+import { type ItemSelector, parseSelector } from '../../core/model/model';
 import type { UndoChoices } from '../../core/model/plan';
 import { contextKeys } from '../../ids';
 import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';

@@ -8,8 +8,12 @@ import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';
 import { fullTimeText } from '../../text/localTime';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { notifyDocumentChanged } from './definitionDocuments';
-import { backupObjectTitle, definitionUri, parseDefinitionUri } from './definitionUris';
-import type { DefinitionQuery } from './definitionUris';
+import {
+  backupObjectTitle,
+  type DefinitionQuery,
+  definitionUri,
+  parseDefinitionUri,
+} from './definitionUris';
 import { findClusterByPath, sourceOfPath } from '../store/findByPath';
 import { withProgress } from '../ui/progress';
 import { progressAsText } from '../ui/progressText';

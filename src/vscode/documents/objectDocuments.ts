@@ -1,22 +1,18 @@
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
-import { changeTexts, textOf } from '../../core/contents/changeTexts';
-import type { ShownVersion } from '../../core/contents/changeTexts';
-import { formatValue } from '../../core/contents/formatValue';
-import type { FormattedValue } from '../../core/contents/formatValue';
+import { changeTexts, type ShownVersion, textOf } from '../../core/contents/changeTexts';
+import { type FormattedValue, formatValue } from '../../core/contents/formatValue';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import { readWithDecryption, openReadOnlyText } from './definitionContent';
-import { definitionUri } from './definitionUris';
-import type { DefinitionQuery } from './definitionUris';
+import { type DefinitionQuery, definitionUri } from './definitionUris';
 import { commands } from '../../ids';
 import { runCommand } from '../commands/runCommand';
 import type { Services } from '../services';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { ListedBackup } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
-import type { BrowsableContents } from './openContents';
-import { openSource, openFileContents } from './openContents';
+import { type BrowsableContents, openFileContents, openSource } from './openContents';
 
 const SHOW_SECRETS = 'Show Secrets';
 

@@ -1,14 +1,12 @@
 import * as vscode from 'vscode';
-import { previousValuesVariable } from '../../core/config/secrets';
-import type { SecretNeed } from '../../core/config/secrets';
+import { previousValuesVariable, type SecretNeed } from '../../core/config/secrets';
 import { applicableEntries } from '../../core/model/sheet';
 import * as journey from '../../flows/encryption/changePassphrase';
 import { commands } from '../../ids';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import { editorDialog } from '../ui/editorDialog';
 import { encryptFiles } from './encryptFiles';

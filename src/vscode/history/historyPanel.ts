@@ -1,9 +1,12 @@
 import * as vscode from 'vscode';
 import * as z from 'zod';
-import { HISTORY_REQUESTS, NOW } from '../../runtime/messages/historyMessages';
-import type { HistoryRequest, ShownHistory } from '../../runtime/messages/historyMessages';
-import { changeTexts } from '../../core/contents/changeTexts';
-import type { ShownVersion } from '../../core/contents/changeTexts';
+import {
+  HISTORY_REQUESTS,
+  type HistoryRequest,
+  NOW,
+  type ShownHistory,
+} from '../../runtime/messages/historyMessages';
+import { changeTexts, type ShownVersion } from '../../core/contents/changeTexts';
 import { parseSelector } from '../../core/model/model';
 import { commands, pageTypes } from '../../ids';
 import { splitPath } from '../../sheets/versions';
@@ -17,8 +20,7 @@ import { openReadOnlyText } from '../documents/definitionContent';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { openPage, type PageAddress, setPageAddress } from '../ui/webviewPage';
-import { HistoryReader } from './historyReader';
-import type { HistorySubject } from './historyReader';
+import { HistoryReader, type HistorySubject } from './historyReader';
 
 const requestSchema = z.object({ type: z.enum(HISTORY_REQUESTS), on: z.string().optional() });
 

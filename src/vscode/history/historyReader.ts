@@ -1,23 +1,24 @@
 import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { IndexLocation, UnreadBackup } from '../../runtime/indexing/clusterIndex';
-import { NOW, VERSIONS_PER_PAGE } from '../../runtime/messages/historyMessages';
-import type { CurrentVersion, ShownHistory } from '../../runtime/messages/historyMessages';
+import {
+  type CurrentVersion,
+  NOW,
+  type ShownHistory,
+  VERSIONS_PER_PAGE,
+} from '../../runtime/messages/historyMessages';
 import type { ReadVersion } from '../../runtime/calls/historyOperations';
 import type { CallOptions, Connection } from '../../servers/workers/caller';
 import { isSameVersion, lacksValue } from '../../core/contents/fingerprint';
-import { versionBefore } from '../../core/history/objectHistory';
-import type { ObjectVersion } from '../../core/history/objectHistory';
+import { type ObjectVersion, versionBefore } from '../../core/history/objectHistory';
 import type { PathHistory } from '../../core/history/renamedHistory';
 import { locationsOf } from '../../core/copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { parseSelector } from '../../core/model/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { notSearchedIn } from '../../core/search/notSearched';
 import { unreadParts } from '../../core/search/searchResults';
-import { applicableEntries, errorNotice } from '../../core/model/sheet';
-import type { Notice } from '../../core/model/sheet';
+import { applicableEntries, errorNotice, type Notice } from '../../core/model/sheet';
 import { leftOutNotice } from '../../sheets/versions';
 import { timeText } from '../../text/localTime';
 import { progressAsText } from '../ui/progressText';

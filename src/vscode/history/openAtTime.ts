@@ -11,8 +11,7 @@ import {
   resetClusterFolder,
 } from '../documents/clusterFolders';
 import type { Services } from '../services';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { chooseBackupByTime } from '../restore/chooseTime';
 

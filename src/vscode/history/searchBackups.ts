@@ -10,8 +10,7 @@ import { withProgress } from '../ui/progress';
 import { progressAsText } from '../ui/progressText';
 import { openObjectOfBackup } from '../documents/objectDocuments';
 import type { ClusterArgument } from '../commands/choose';
-import { SearchResults } from './searchRows';
-import type { SearchedEntry, SearchRow } from './searchRows';
+import { type SearchedEntry, SearchResults, type SearchRow } from './searchRows';
 import { SearchView } from './searchView';
 import { unlockBackup } from './unlockBackup';
 

@@ -2,12 +2,10 @@ import * as vscode from 'vscode';
 import type { DecryptionSecrets } from '../../core/ports';
 import { FOLDER_SCHEME, objectOfClusterFile } from '../documents/clusterFolders';
 import { locationOf, objectsWithHistory } from '../documents/comparisonTabs';
-import { showHistoryPage } from './historyPanel';
-import type { HistoryPanel } from './historyPanel';
+import { type HistoryPanel, showHistoryPage } from './historyPanel';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { canBrowse } from '../documents/openContents';
 import { choosePath } from './choosePath';
 

@@ -8,9 +8,13 @@ import type { Log } from '../../core/ports';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { UserFolders } from '../../host/environment/userFolders';
 import { MAX_MESSAGE_BYTES, decodeMessage, encodeMessage } from '../../servers/messageText';
-import { readLastContact, recordContact, serverStateFolder } from '../../servers/serverList';
+import {
+  readLastContact,
+  recordContact,
+  type Server,
+  serverStateFolder,
+} from '../../servers/serverList';
 import { type MachineUpdate, listingKeyOf, toSentBackup } from '../../runtime/watch/updates';
-import type { Server } from '../../servers/serverList';
 
 /** Of each cluster. More would slow down the start of a window with many servers. */
 const REMEMBERED_BACKUPS = 30;

@@ -1,6 +1,5 @@
 import type { Mark, MarkStyle } from '../../runtime/messages/timelineMark';
-import { isStored } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored } from '../../core/backups/backup';
 import { hasIntactFile, isProtection, lacksParts } from '../../core/backups/restorable';
 import type { JudgedCluster } from '../../core/verdict/verdict';
 import type { Differences } from '../../core/model/model';

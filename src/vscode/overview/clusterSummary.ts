@@ -1,24 +1,23 @@
 import { newestRestorable } from '../../core/backups/restorable';
 import {
   backupsInFolder,
+  type ClusterEntry,
+  entryTitle,
   type OnMachine,
   type Silence,
-  entryTitle,
 } from '../../runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { RowButton, ShownCluster } from '../../runtime/messages/overviewMessages';
-import { filesInFolder } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, filesInFolder } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/model/sheet';
 import { commands } from '../../ids';
 import {
-  SCHEDULES_NOT_RUNNING,
+  type ClusterState,
   otherProblemLabels,
-  verdictDisplay,
+  SCHEDULES_NOT_RUNNING,
   silentState,
+  verdictDisplay,
 } from '../../sheets/clusterState';
-import type { ClusterState } from '../../sheets/clusterState';
 import { machineTitle } from '../../sheets/silence';
 import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
 import { ageText, counted, spanText } from '../../text/figures';

@@ -16,8 +16,7 @@ import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupMarks } from './backupMarks';
-import { clusterSummary, machineSummary } from './clusterSummary';
-import type { ClusterFindings } from './clusterSummary';
+import { type ClusterFindings, clusterSummary, machineSummary } from './clusterSummary';
 
 const TITLE = 'Backup Overview';
 /** Changes come in bursts, such as a health check of all clusters. */

@@ -2,8 +2,13 @@ import type * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ShownProblem } from '../../runtime/messages/shownProblem';
 import type { Services } from '../services';
-import { openPage, pageHtml, setPageAddress } from '../ui/webviewPage';
-import type { PageAddress, Screen } from '../ui/webviewPage';
+import {
+  openPage,
+  type PageAddress,
+  pageHtml,
+  type Screen,
+  setPageAddress,
+} from '../ui/webviewPage';
 import type { Sheet } from '../../core/model/sheet';
 
 /** The state that all pages share: the running operation, and its error if it failed. */

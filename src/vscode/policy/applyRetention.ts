@@ -1,5 +1,8 @@
-import { pruneWithoutAsking } from '../../flows/backup/afterBackup';
-import type { PrunableCluster, PruneDialog } from '../../flows/backup/afterBackup';
+import {
+  type PrunableCluster,
+  type PruneDialog,
+  pruneWithoutAsking,
+} from '../../flows/backup/afterBackup';
 import { timeText } from '../../text/localTime';
 import { runOperation } from '../commands/runOperation';
 import { decryptionToFreeSpace } from '../secrets/decryption';

@@ -1,6 +1,9 @@
 import * as vscode from 'vscode';
-import { policyRequestSchema } from '../../runtime/messages/policyMessages';
-import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
+import {
+  type PolicyRequest,
+  policyRequestSchema,
+  type ShownPolicy,
+} from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';

@@ -11,8 +11,12 @@ import type {
   PolicyRequest,
   ShownPolicy,
 } from '../../runtime/messages/policyMessages';
-import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
-import type { EditedPolicy } from '../../core/config/editPolicy';
+import {
+  editedFields,
+  type EditedPolicy,
+  fieldOffset,
+  readPolicy,
+} from '../../core/config/editPolicy';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';

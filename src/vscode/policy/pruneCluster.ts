@@ -11,8 +11,7 @@ import { resolvePruneTarget, canPrune } from '../store/pruning';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import {
   withNamesAsLabels,
@@ -27,8 +26,11 @@ import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
-import { deletableStorages, noPruningReason } from '../../core/policy/prunedStorages';
-import type { PrunedStorage } from '../../core/policy/prunedStorages';
+import {
+  deletableStorages,
+  noPruningReason,
+  type PrunedStorage,
+} from '../../core/policy/prunedStorages';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
 const MAX_PICK_ITEMS = 500;

@@ -1,8 +1,7 @@
 import { coreErrors } from '../../core/errors';
 import { showRecovery } from './recoveryPanel';
 import type { Services } from '../services';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 
 /** *Recover Quorum or Unseal…*: opens the guided recovery from a lost quorum, if the system has one. */

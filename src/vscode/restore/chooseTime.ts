@@ -3,8 +3,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { hasFile } from '../tree/backupItem';
 import { backupPicks, chooseBackup } from '../commands/choose';
-import { timeItems, typedZoneOf } from './timeItems';
-import type { TimeItem } from './timeItems';
+import { type TimeItem, timeItems, typedZoneOf } from './timeItems';
 
 /** Lets the user type a time, or pick one of a cluster's backups. Shows which backup a typed time selects. */
 export async function chooseBackupByTime(

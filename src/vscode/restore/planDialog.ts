@@ -1,7 +1,6 @@
 // The last question before a restore or an undo. The details are on the plan's page.
 import type { ItemSelector } from '../../core/model/model';
-import { isHostedPlan, isUndoPlan } from '../../core/model/plan';
-import type { AnyPlan, PlanLine } from '../../core/model/plan';
+import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
 import {
   countActions,
   destructiveChanges,

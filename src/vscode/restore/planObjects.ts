@@ -7,8 +7,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { withStatusBarProgress } from '../ui/progress';
 import { readChange } from '../documents/objectDocuments';
-import { openLiveContents, openSource } from '../documents/openContents';
-import type { BrowsableContents } from '../documents/openContents';
+import { type BrowsableContents, openLiveContents, openSource } from '../documents/openContents';
 
 /** What a restore or an undo writes from, and into. */
 export interface PlanSides {

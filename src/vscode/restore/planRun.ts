@@ -1,7 +1,6 @@
 import { isCancellation, type ErrorInfo } from '../../core/errors';
 import type { Revert } from '../../core/operations/restore/revert';
-import { isHostedPlan, isUndoPlan } from '../../core/model/plan';
-import type { AnyPlan } from '../../core/model/plan';
+import { type AnyPlan, isHostedPlan, isUndoPlan } from '../../core/model/plan';
 import { cancel } from '../../flows/dialog';
 import { commands } from '../../ids';
 import { withServer, type OnMachine } from '../../runtime/cluster/clusterEntry';

@@ -1,10 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
 import type { PlanOutcome, PlanInputs, ShownPlan } from '../../runtime/messages/planMessages';
-import { isUndoPlan } from '../../core/model/plan';
+import { type AnyPlan, isUndoPlan } from '../../core/model/plan';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model/model';
-import type { AnyPlan } from '../../core/model/plan';
 
 /** Secret values as base64, by the ID of the change. They are kept in memory only, and never shown. */
 type SecretValues = Record<string, string>;

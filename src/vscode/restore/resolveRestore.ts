@@ -1,5 +1,8 @@
-import { backupSourceOf, unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import {
+  backupSourceOf,
+  type ClusterEntry,
+  unfinishedRestoresOf,
+} from '../../runtime/cluster/clusterEntry';
 import type { Way } from '../../runtime/messages/planMessages';
 import { isRemote, splitAddress } from '../../core/copies/copyAddress';
 import { coreErrors, toErrorInfo } from '../../core/errors';

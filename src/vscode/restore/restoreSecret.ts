@@ -1,6 +1,5 @@
 import type { Services } from '../services';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { restoreBackup } from './restoreBackup';
 

@@ -5,8 +5,7 @@ import { restoreBackup, restoreFile } from './restoreBackup';
 import { editorErrors } from '../editorErrors';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
-import { locationOf, restorableObjects } from '../documents/comparisonTabs';
-import type { RestorableObject } from '../documents/comparisonTabs';
+import { locationOf, type RestorableObject, restorableObjects } from '../documents/comparisonTabs';
 
 /** *Restore This…*: plans the restore of the object in the active tab. Asks if the tab has several. */
 export async function restoreThis(services: Services): Promise<void> {

@@ -1,14 +1,11 @@
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
-import { messageOf, toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, messageOf, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/itemisedRestore';
-import { revertOf } from '../../core/operations/restore/revert';
-import type { Revert } from '../../core/operations/restore/revert';
-import { isHostedPlan } from '../../core/model/plan';
-import type { AnyRestorePlan } from '../../core/model/plan';
+import { type Revert, revertOf } from '../../core/operations/restore/revert';
+import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
 import type { AskKey, DecryptionSecrets } from '../../core/ports';
 import { cancel } from '../../flows/dialog';
 import { confirmAndRestore, type RestoreDialog } from '../../flows/restore/confirmAndRestore';
@@ -35,9 +32,9 @@ import {
   incompleteText,
   logFailure,
   notify,
+  type PlanPage,
   untilAnswered,
 } from './planRun';
-import type { PlanPage } from './planRun';
 import { errorReason, isResultUnknown } from '../../core/errorFixes';
 
 /** A plan's page, and what it restores. */

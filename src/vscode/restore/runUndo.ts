@@ -1,6 +1,9 @@
 import { toErrorInfo, type ErrorInfo } from '../../core/errors';
-import { changeResultsOf, revertOfUndo } from '../../core/operations/undo/undoResult';
-import type { UndoResult } from '../../core/operations/undo/undoResult';
+import {
+  changeResultsOf,
+  revertOfUndo,
+  type UndoResult,
+} from '../../core/operations/undo/undoResult';
 import type { UndoChoices, UndoPlan } from '../../core/model/plan';
 import { confirmAndUndo, type UndoDialog } from '../../flows/undo/confirmAndUndo';
 import { planEdited } from '../../flows/undo/planEdited';
@@ -21,9 +24,9 @@ import {
   incompleteText,
   logFailure,
   notify,
+  type PlanPage,
   untilAnswered,
 } from './planRun';
-import type { PlanPage } from './planRun';
 
 interface ShownUndo extends PlanPage<UndoPlan> {
   target: UndoTarget;

@@ -1,11 +1,9 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { chooseBackupAtTime, skipReasonOf } from '../../core/history/backupAtTime';
 import { applicableEntries } from '../../core/model/sheet';
-import { parsePastTime } from '../../core/time/pastTime';
-import type { PastTime } from '../../core/time/pastTime';
+import { parsePastTime, type PastTime } from '../../core/time/pastTime';
 import { machineZone, zoneOffset } from '../../core/time/timeZone';
-import { zonedTimeText } from '../../core/time/zonedTime';
-import type { TimeProblem } from '../../core/time/zonedTime';
+import { type TimeProblem, zonedTimeText } from '../../core/time/zonedTime';
 import { counted, spanText } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';

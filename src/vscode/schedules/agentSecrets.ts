@@ -1,14 +1,15 @@
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
-import { previousValuesVariable, secretVariable } from '../../core/config/secrets';
-import type { SecretLookup } from '../../core/config/secrets';
-import { bucketIdOf } from '../../core/copies/bucketKeys';
-import type { BucketKeys } from '../../core/copies/bucketKeys';
+import {
+  previousValuesVariable,
+  type SecretLookup,
+  secretVariable,
+} from '../../core/config/secrets';
+import { bucketIdOf, type BucketKeys } from '../../core/copies/bucketKeys';
 import { coreErrors } from '../../core/errors';
 import { storageAddressesOf } from '../../core/recovery/repositorySteps';
 import { hasScheduledWork } from '../../core/schedule/scheduledWork';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import { findInstalledAgent } from '../../host/environment/installedAgent';
-import type { InstalledAgent } from '../../host/environment/installedAgent';
+import { findInstalledAgent, type InstalledAgent } from '../../host/environment/installedAgent';
 import { readSecretStore } from '../../host/environment/secretStore';
 import { editorErrors } from '../editorErrors';
 import { keyVariables } from '../secrets/bucketKeyStore';

@@ -6,8 +6,7 @@ import {
   createAgentConfiguration,
   findMissingSecrets,
 } from '../../runtime/setup/agentConfiguration';
-import { createAgentWork } from '../../runtime/unattended/agentWork';
-import type { AgentOperations } from '../../runtime/unattended/agentWork';
+import { type AgentOperations, createAgentWork } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';
 import { ListingGuard } from '../../runtime/storage/listingGuard';
 import { systemClock } from '../../runtime/unattended/systemClock';

@@ -1,7 +1,6 @@
 import type { SecretNeed } from '../../core/config/secrets';
 import { webhookNeeds } from '../../core/config/secretNeeds';
-import { chooseCluster } from '../commands/choose';
-import type { ClusterArgument } from '../commands/choose';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';

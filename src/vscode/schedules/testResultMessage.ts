@@ -1,6 +1,5 @@
 import type { RecipientReport } from '../../runtime/notifications/testNotifications';
-import { applicableEntries } from '../../core/model/sheet';
-import type { Notice } from '../../core/model/sheet';
+import { applicableEntries, type Notice } from '../../core/model/sheet';
 import { counted } from '../../text/figures';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import type { Message } from '../ui/messages/message';

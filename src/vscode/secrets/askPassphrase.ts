@@ -1,6 +1,5 @@
 import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
-import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
-import type { SecretNeed } from '../../core/config/secrets';
+import { newPassphraseProblem, type SecretNeed, secretProblem } from '../../core/config/secrets';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { Ui } from '../ui/ui';
 

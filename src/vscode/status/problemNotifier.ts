@@ -8,9 +8,8 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import { mayReplace } from '../../core/backups/policyBackup';
-import { messageFrom } from '../ui/messages/message';
+import { type Message, messageFrom } from '../ui/messages/message';
 import { editorAdvice } from '../ui/messages/errorMessage';
-import type { Message } from '../ui/messages/message';
 import { remedyFor, FIX_BUTTONS } from '../ui/messages/fixButtons';
 
 /** The delay before an overdue backup is reported, so that an agent can catch up after the machine wakes. */

@@ -1,16 +1,15 @@
 import { VERDICT_TITLES } from '../../core/verdict/verdictReport';
-import { TONE_ICONS, applicableEntries } from '../../core/model/sheet';
-import type { Tone } from '../../core/model/sheet';
+import { applicableEntries, type Tone, TONE_ICONS } from '../../core/model/sheet';
 import { commands } from '../../ids';
 import {
-  SCHEDULES_NOT_RUNNING,
+  type ClusterState,
   mostUrgent,
   nextBackupText,
   otherProblemLabels,
+  SCHEDULES_NOT_RUNNING,
   sortWorstFirst,
   verdictDisplay,
 } from '../../sheets/clusterState';
-import type { ClusterState } from '../../sheets/clusterState';
 import { ageText, counted } from '../../text/figures';
 import { commandLink, iconMarkdown, markdown, markdownTable } from '../ui/text';
 import { SET_UP_SCHEDULES } from '../../sheets/setup';

@@ -1,5 +1,4 @@
-import { isStored, newerFirst } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, isStored, newerFirst } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ErrorInfo } from '../../core/errors';

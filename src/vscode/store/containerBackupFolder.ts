@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
-import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import { backupsInFolder, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { isDeletedWithContainer } from '../../host/environment/container';
 import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { editConfig } from '../../core/config/edit';
@@ -12,7 +12,6 @@ import { changeConfigText, configFileOf } from '../configText';
 import type { PickItem } from '../ui/quickPickItems';
 import { withStatusBarProgress } from '../ui/progress';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 
 /**
  * The backup folder in a project. The name identifies this extension and does not clash with the project's folders.

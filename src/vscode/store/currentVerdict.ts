@@ -1,12 +1,10 @@
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
-import { factsOfBackup, newerFirst } from '../../core/backups/backup';
-import type { Backup } from '../../core/backups/backup';
+import { type Backup, factsOfBackup, newerFirst } from '../../core/backups/backup';
 import { fallsBackToPlatform } from '../../core/backups/hostedPolicy';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
-import { verdictOf } from '../../core/verdict/verdict';
-import type { Verdict } from '../../core/verdict/verdict';
+import { type Verdict, verdictOf } from '../../core/verdict/verdict';
 import type { ErrorInfo } from '../../core/errors';
 import type { HostedListingState } from './onDemandStore';
 

@@ -1,7 +1,6 @@
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
-import { toErrorInfo } from '../../core/errors';
-import type { ErrorInfo } from '../../core/errors';
+import { type ErrorInfo, toErrorInfo } from '../../core/errors';
 import type { ContentsGroup, HostedListing } from '../../core/model/model';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import { Observable } from './observable';

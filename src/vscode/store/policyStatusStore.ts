@@ -4,13 +4,18 @@ import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clus
 import type { Activity } from '../../core/operations/activity';
 import { deletedFromFolder } from '../../core/backups/backup';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
-import { policyStatusOf } from '../../core/policy/policyStatus';
-import type { LastRun } from '../../core/policy/policyStatus';
+import { type LastRun, policyStatusOf } from '../../core/policy/policyStatus';
 import { backupDueOf } from '../../core/schedule/backupDue';
 import { isRunByAgent, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
 import type { RetentionDecision } from '../../core/retention/decide';
-import { clusterState, hasFailed, silentState } from '../../sheets/clusterState';
-import type { ClusterState, Findings, IdleSchedules } from '../../sheets/clusterState';
+import {
+  clusterState,
+  type ClusterState,
+  type Findings,
+  hasFailed,
+  type IdleSchedules,
+  silentState,
+} from '../../sheets/clusterState';
 import { lastListedOnPlatform, listedOnPlatform, prunesOnPlatform } from './pruning';
 import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry, ClusterStore } from './clusterStore';

@@ -12,8 +12,7 @@ import {
   platformErrorOf,
 } from '../store/allBackups';
 import { backupsMenu } from './menus';
-import { contextValue, errorNode, noteNode } from './nodes';
-import type { ClusterTreeNode, SheetNode } from './nodes';
+import { type ClusterTreeNode, contextValue, errorNode, noteNode, type SheetNode } from './nodes';
 import { newestAndOlder, problemCounts } from './olderBackups';
 import { rowOfButton, FIX_BUTTONS } from '../ui/messages/fixButtons';
 import { otherLineText } from '../../core/backups/ownLine';

@@ -2,14 +2,12 @@ import { posix } from 'node:path';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsGroup, ContentsItem } from '../../core/model/model';
 import type { Flaw } from '../../core/protection/flaws';
-import { applicableEntries } from '../../core/model/sheet';
-import type { Tone } from '../../core/model/sheet';
+import { applicableEntries, type Tone } from '../../core/model/sheet';
 import { commands } from '../../ids';
 import type { ContentsStore } from '../store/onDemandStore';
 import type { ClusterEntry } from '../store/clusterStore';
 import { kindText } from '../ui/text';
-import { contextValue, errorNode, noteNode } from './nodes';
-import type { SheetNode } from './nodes';
+import { contextValue, errorNode, noteNode, type SheetNode } from './nodes';
 
 type Store = Pick<ContentsStore, 'of' | 'open' | 'close'>;
 

@@ -7,10 +7,10 @@ import { counted } from '../../text/figures';
 import {
   backupsToRead,
   newestDatabases,
+  type SavedDatabase,
   savedDatabases,
   savedTables,
 } from '../store/savedDatabases';
-import type { SavedDatabase } from '../store/savedDatabases';
 import type { TablesStore } from '../store/tablesStore';
 import { noteNode, type SheetNode } from './nodes';
 

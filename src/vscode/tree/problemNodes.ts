@@ -5,14 +5,16 @@ import { commands } from '../../ids';
 import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import { failureCause } from '../../core/verdict/failureCause';
 import { clusterWarnings } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
-import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import {
+  type ClusterProblem,
+  type ClusterState,
+  SCHEDULES_NOT_RUNNING,
+} from '../../sheets/clusterState';
 import { backupFolderErrorLabel } from '../../sheets/backupFolder';
 import { capitalised } from '../../text/figures';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { editorAdvice } from '../ui/messages/errorMessage';
-import { errorNode, noteNode } from './nodes';
-import type { SheetNode } from './nodes';
+import { errorNode, noteNode, type SheetNode } from './nodes';
 import { rowOfButton, remedyFor } from '../ui/messages/fixButtons';
 
 /** Returns the rows above a machine's clusters: the mistakes in the configuration files. */

@@ -1,8 +1,7 @@
 import { type ErrorInfo, isCancellation } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
-import { cancel, GoBack } from '../../flows/dialog';
-import type { Question, SetupDialog } from '../../flows/dialog';
+import { cancel, GoBack, type Question, type SetupDialog } from '../../flows/dialog';
 import { type OnMachine, THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { askFilePath, setupUiFor } from './machineUi';
 import { dialogLines, fitDialog, fitSummaryDialog, MAX_DIALOG_LINES } from './messages/dialog';

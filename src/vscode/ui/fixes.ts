@@ -1,6 +1,5 @@
 import { commands } from '../../ids';
-import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { ClusterProblem } from '../../sheets/clusterState';
 import { MACHINE_SILENT, isClusterMissing } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';

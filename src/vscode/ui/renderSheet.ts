@@ -1,11 +1,19 @@
 import * as vscode from 'vscode';
-import { TONE_ICONS, factsWithValues, applicableEntries, noticeText } from '../../core/model/sheet';
-import type { Fact, List, Notice, Sheet, Tone } from '../../core/model/sheet';
+import {
+  applicableEntries,
+  type Fact,
+  factsWithValues,
+  type List,
+  type Notice,
+  noticeText,
+  type Sheet,
+  type Tone,
+  TONE_ICONS,
+} from '../../core/model/sheet';
 import { bytesText, counted } from '../../text/figures';
 import { markdown, iconMarkdown, markdownTable } from './text';
 import { tooltip } from './tooltip';
-import { rowFacts } from '../../sheets/row';
-import type { RowSheet } from '../../sheets/row';
+import { rowFacts, type RowSheet } from '../../sheets/row';
 import { fullTimeText, withLocalTimes } from '../../text/localTime';
 
 const COLORS: Readonly<Partial<Record<Tone, string>>> = {

@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import { toQuickPickRows } from './quickPickItems';
-import type { PickItem, QuickPickRow } from './quickPickItems';
+import { type PickItem, type QuickPickRow, toQuickPickRows } from './quickPickItems';
 
 /** An item without a value only explains, and can't be picked. */
 type ItemsFor<T> = (text: string) => readonly (PickItem & { value?: T })[];

@@ -2,10 +2,8 @@ import * as vscode from 'vscode';
 import { editorText } from '../../text/escape';
 import type { Message } from './messages/message';
 import { showDialog, showNotification } from './messages/showMessage';
-import { toQuickPickRows } from './quickPickItems';
-import type { PickItem, QuickPickRow } from './quickPickItems';
-import { pickOrType } from './typedPick';
-import type { TypedPick } from './typedPick';
+import { type PickItem, type QuickPickRow, toQuickPickRows } from './quickPickItems';
+import { pickOrType, type TypedPick } from './typedPick';
 import type { Confirmation, Decision } from './messages/dialog';
 
 /** A step of a wizard, with its number in the title and a Back button. */

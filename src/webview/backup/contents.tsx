@@ -7,8 +7,13 @@ import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon, IconButton, Region, SearchField } from '../components/controls';
 import { announceToScreenReader, post, useMessages, useSavedState } from '../components/page';
 import { ShareCell, SortHeader } from '../components/table';
-import { ContentsTree, notSearchedIn } from './contentsTree';
-import type { ContentsLine, ContentsNode, ContentsView } from './contentsTree';
+import {
+  type ContentsLine,
+  type ContentsNode,
+  ContentsTree,
+  type ContentsView,
+  notSearchedIn,
+} from './contentsTree';
 
 /** A request to move the focus to the contents, and to show only `folder` if it is set. */
 export interface FocusRequest {

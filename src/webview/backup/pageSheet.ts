@@ -1,8 +1,15 @@
 import type { FilePage } from '../../runtime/messages/fileMessages';
 import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/operations/copy/copyText';
-import { errorNotice, applicableEntries, factsWithValues } from '../../core/model/sheet';
-import type { Action, Fact, Notice, Sheet } from '../../core/model/sheet';
+import {
+  type Action,
+  applicableEntries,
+  errorNotice,
+  type Fact,
+  factsWithValues,
+  type Notice,
+  type Sheet,
+} from '../../core/model/sheet';
 import { FACT } from '../../core/model/backupFacts';
 import { backupSheet, fileSheet } from '../../sheets/backup';
 import { backupPageLayout } from '../../sheets/backupPage';

@@ -5,8 +5,14 @@ import type { Action } from '../../core/model/sheet';
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import { withPolicyNotices } from '../../sheets/policy';
 import { SheetView } from '../components/sheet';
-import { hasDrafts, isUnchanged, parseDrafts, subjectsOf } from '../policy/draft';
-import type { Drafts, PolicyDraft } from '../policy/draft';
+import {
+  type Drafts,
+  hasDrafts,
+  isUnchanged,
+  parseDrafts,
+  type PolicyDraft,
+  subjectsOf,
+} from '../policy/draft';
 import { fallbackFocusSelector, onAction, PolicyForm, send } from '../policy/form';
 
 /** Lets the editor store the unsaved input of all tabs. */

@@ -1,6 +1,5 @@
 import './page.css';
-import { render } from 'preact';
-import type { ComponentChild } from 'preact';
+import { type ComponentChild, render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
 declare function acquireVsCodeApi(): {

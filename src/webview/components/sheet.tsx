@@ -1,17 +1,18 @@
-import { Fragment, createContext } from 'preact';
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, createContext, Fragment } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { defined } from '../../core/util/defined';
-import { TONE_ICONS, factsWithValues, applicableEntries } from '../../core/model/sheet';
-import type {
-  Action,
-  Fact,
-  FactOptions,
-  List,
-  Notice,
-  Question,
-  Section,
-  Sheet,
+import {
+  type Action,
+  applicableEntries,
+  type Fact,
+  type FactOptions,
+  factsWithValues,
+  type List,
+  type Notice,
+  type Question,
+  type Section,
+  type Sheet,
+  TONE_ICONS,
 } from '../../core/model/sheet';
 import { bytesText, counted, countText } from '../../text/figures';
 import { fullTimeText, withLocalTimes } from '../../text/localTime';

@@ -1,6 +1,15 @@
 import { useEffect, useMemo } from 'preact/hooks';
-import { TONE_ICONS, applicableEntries, sortRows, totalsOf } from '../../core/model/sheet';
-import type { Action, Cell, Column, Row, Table } from '../../core/model/sheet';
+import {
+  type Action,
+  applicableEntries,
+  type Cell,
+  type Column,
+  type Row,
+  sortRows,
+  type Table,
+  TONE_ICONS,
+  totalsOf,
+} from '../../core/model/sheet';
 import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
 import { timeText } from '../../text/localTime';

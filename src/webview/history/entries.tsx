@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { NOW } from '../../runtime/messages/historyMessages';
-import type {
-  CurrentVersion,
-  HistoryRequest,
-  ListedVersion,
-  ShownHistory,
+import {
+  type CurrentVersion,
+  type HistoryRequest,
+  type ListedVersion,
+  NOW,
+  type ShownHistory,
 } from '../../runtime/messages/historyMessages';
 import type { Excerpt, Line, VersionLines } from '../../core/contents/changeLines';
 import { applicableEntries } from '../../core/model/sheet';

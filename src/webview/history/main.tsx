@@ -1,10 +1,11 @@
 import './history.css';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { NOW, VERSIONS_PER_PAGE } from '../../runtime/messages/historyMessages';
-import type {
-  HistoryRequest,
-  ListedVersion,
-  ShownHistory,
+import {
+  type HistoryRequest,
+  type ListedVersion,
+  NOW,
+  type ShownHistory,
+  VERSIONS_PER_PAGE,
 } from '../../runtime/messages/historyMessages';
 import type { Sheet } from '../../core/model/sheet';
 import { CHANGE_WORDS, versionTexts } from '../../sheets/versions';
@@ -15,8 +16,7 @@ import { post, startPage, useMessages, useSavedState } from '../components/page'
 import { SheetView } from '../components/sheet';
 import type { Mark } from '../timeline/shapes';
 import { Legend, Timeline } from '../timeline/timeline';
-import { CurrentEntry, VersionEntry, currentTitle, entryId } from './entries';
-import type { View } from './entries';
+import { CurrentEntry, currentTitle, entryId, VersionEntry, type View } from './entries';
 
 const send: (request: HistoryRequest) => void = post;
 

@@ -16,8 +16,7 @@ import {
   useSavedState,
 } from '../components/page';
 import type { Mark, MarkStyle } from '../timeline/shapes';
-import { Legend, Timeline } from '../timeline/timeline';
-import type { Lane } from '../timeline/timeline';
+import { type Lane, Legend, Timeline } from '../timeline/timeline';
 import { clusterLane } from './clusterLane';
 import { RANGES, defaultRange, timeRangeOf } from './ranges';
 import './overview.css';

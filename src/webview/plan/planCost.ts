@@ -1,6 +1,12 @@
 // The first sentence of a plan: what the restore replaces or deletes, and since when changes are lost.
-import { isHostedPlan, isUndoPlan } from '../../core/model/plan';
-import type { AnyPlan, PlanLine, RestorePlan, UndoPlan } from '../../core/model/plan';
+import {
+  type AnyPlan,
+  isHostedPlan,
+  isUndoPlan,
+  type PlanLine,
+  type RestorePlan,
+  type UndoPlan,
+} from '../../core/model/plan';
 import { destructiveLines, isActiveChange } from '../../core/model/restoreChoices';
 import { applicableEntries } from '../../core/model/sheet';
 import { capitalised, counted, listText } from '../../text/figures';

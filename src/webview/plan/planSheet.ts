@@ -1,9 +1,14 @@
 import type { PlanOutcome, ShownPlan } from '../../runtime/messages/planMessages';
-import { isHostedPlan, isUndoPlan } from '../../core/model/plan';
-import type { AnyPlan, PlanLine } from '../../core/model/plan';
+import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
 import { countActions, destructiveLines } from '../../core/model/restoreChoices';
-import { applicableEntries, errorNotice } from '../../core/model/sheet';
-import type { Fact, Notice, Question, Section } from '../../core/model/sheet';
+import {
+  applicableEntries,
+  errorNotice,
+  type Fact,
+  type Notice,
+  type Question,
+  type Section,
+} from '../../core/model/sheet';
 import { tableLoadTexts } from '../../sheets/databaseChanges';
 import { lostNodeConflicts } from '../../sheets/lostNodeConflicts';
 import { answerFacts } from '../../sheets/planAnswer';

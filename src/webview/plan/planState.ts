@@ -1,8 +1,7 @@
 import type { PlanRequest, ShownPlan } from '../../runtime/messages/planMessages';
 import type { RestoreChoices } from '../../core/model/model';
-import { isHostedPlan, isUndoPlan } from '../../core/model/plan';
+import { type AnyPlan, isHostedPlan, isUndoPlan, type PlannedChange } from '../../core/model/plan';
 import { manualLine } from '../../core/model/planLines';
-import type { AnyPlan, PlannedChange } from '../../core/model/plan';
 import {
   withBlockerAccepted,
   withAnswer,

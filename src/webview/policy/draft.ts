@@ -1,8 +1,7 @@
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
-import { intervalProblem, parseInterval } from '../../core/time/interval';
-import type { StorageKind } from '../../core/time/interval';
+import { intervalProblem, parseInterval, type StorageKind } from '../../core/time/interval';
 import { policyProblems, retentionPolicyOf } from '../../core/config/retentionPolicy';
 import { isTimeZone } from '../../core/time/timeZone';
 import type { RetentionOfKind, RetentionSchedule } from '../../core/ports';

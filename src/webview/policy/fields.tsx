@@ -2,22 +2,19 @@ import { UNIT_NAMES } from '../../core/time/interval';
 import { retentionPolicyText } from '../../sheets/retention';
 import { Button, Expander, IconButton, Select, TextField } from '../components/controls';
 import {
-  POLICY_FIELDS,
-  fieldLabel,
+  type DraftValidation,
   effectiveRows,
+  fieldLabel,
+  POLICY_FIELDS,
+  type PolicyDraft,
+  type PolicyField,
+  type PolicySubject,
   presetOf,
+  type ScheduleRow,
   valueSourceText,
   withNextSchedule,
 } from './draft';
-import type {
-  DraftValidation,
-  PolicyDraft,
-  PolicyField,
-  ScheduleRow,
-  PolicySubject,
-} from './draft';
-import { ManualQuestion, ScheduleQuestion } from './questions';
-import type { QuestionProps } from './questions';
+import { ManualQuestion, type QuestionProps, ScheduleQuestion } from './questions';
 
 interface Props extends QuestionProps {
   problems: DraftValidation['problems'];

@@ -18,8 +18,7 @@ import { TableView } from '../components/table';
 import { Legend, Timeline } from '../timeline/timeline';
 import type { PolicySubject } from './draft';
 import { forecastMarks, forecastRange, ruleCountsText } from './forecastMarks';
-import { timeRangeOf } from './spans';
-import type { Span } from './spans';
+import { type Span, timeRangeOf } from './spans';
 import { backupsIn, prunedStorages } from '../../core/policy/prunedStorages';
 
 interface Props {

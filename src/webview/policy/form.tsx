@@ -21,8 +21,16 @@ import {
 import { Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
-import { validateDraft, withUsersZone, toDraft, isUnchanged, subjectsOf } from './draft';
-import type { Drafts, PolicyDraft, PolicySubject } from './draft';
+import {
+  type Drafts,
+  isUnchanged,
+  type PolicyDraft,
+  type PolicySubject,
+  subjectsOf,
+  toDraft,
+  validateDraft,
+  withUsersZone,
+} from './draft';
 import { PolicyFields } from './fields';
 import { Forecast } from './forecast';
 import { spansFor, timeRangeOf } from './spans';

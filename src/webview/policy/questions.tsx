@@ -5,14 +5,16 @@ import { keepManualText, schedulesText } from '../../sheets/retention';
 import { Select } from '../components/controls';
 import {
   DURATIONS,
-  FREQUENCIES,
-  PRESETS,
   effectiveRows,
+  FREQUENCIES,
+  type PolicyDraft,
+  type PolicySubject,
   presetOf,
+  PRESETS,
+  type ScheduleRow,
   withoutSchedules,
   withPreset,
 } from './draft';
-import type { PolicyDraft, PolicySubject, ScheduleRow } from './draft';
 
 export interface QuestionProps {
   shown: ShownPolicy;

@@ -1,6 +1,5 @@
 import type { EditedPolicy } from '../../core/config/editPolicy';
-import { addInterval } from '../../core/time/interval';
-import type { Interval } from '../../core/time/interval';
+import { addInterval, type Interval } from '../../core/time/interval';
 import { validSchedules } from '../../core/retention/scheduleRule';
 
 const HOUR_MS = 3_600_000;

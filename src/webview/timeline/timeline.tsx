@@ -1,11 +1,9 @@
 import './timeline.css';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { scaleOf, ticksOf } from './axis';
-import type { TimeRange } from './axis';
+import { scaleOf, ticksOf, type TimeRange } from './axis';
 import type { Mark, MarkStyle } from './shapes';
-import { Shape, Track } from './track';
-import type { TrackProps } from './track';
+import { Shape, Track, type TrackProps } from './track';
 
 /** One row of a timeline. */
 export interface Lane extends Pick<TrackProps, 'label' | 'marks' | 'hasChart'> {

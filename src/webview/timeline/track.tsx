@@ -3,15 +3,16 @@ import { bytesText, countText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import type { Scale, Tick } from './axis';
 import {
+  barsPath,
+  type Mark,
   MARK_RADIUS,
   MARK_STYLES,
-  barsPath,
   marksAt,
   marksPath,
+  type MarkStyle,
   shapePath,
   sizePaths,
 } from './shapes';
-import type { Mark, MarkStyle } from './shapes';
 
 export interface TrackProps {
   /** For screen readers: "Backups of prod". */

@@ -8,8 +8,14 @@ import { startConsul } from '../../programs/consul/server';
 import { OperationsClient } from '../../../src/servers/workers/operationsClient';
 import { clusterAt, silentLog } from '../../integration/operations/support';
 import { benchSnapshot, BENCH_KEYS } from '../../support/snapshots/benchSnapshot';
-import { runMeasuredTask, benchFolder, measure, memory, sideBySide } from '../measure';
-import type { BenchRow } from '../measure';
+import {
+  benchFolder,
+  type BenchRow,
+  measure,
+  memory,
+  runMeasuredTask,
+  sideBySide,
+} from '../measure';
 
 const PASSPHRASE = 'a passphrase for the bench';
 

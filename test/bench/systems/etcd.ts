@@ -3,8 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EtcdCluster } from '../../../src/systems/etcd/api/cluster';
 import { CLI } from '../../integration/cli/support/cliWorkspace';
-import { startEtcd } from '../../programs/etcd/server';
-import type { RunningEtcd } from '../../programs/etcd/server';
+import { type RunningEtcd, startEtcd } from '../../programs/etcd/server';
 import { type BenchRow, measureCommand, sideBySide } from '../measure';
 
 const KEYS = 200_000;

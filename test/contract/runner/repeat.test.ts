@@ -4,8 +4,7 @@ import { globSync } from 'glob';
 import Mocha from 'mocha';
 import { repositoryRoot } from '../../programs/folders';
 import { countRepeated, mayRunAgain } from '../../support/repeat';
-import { collectCounts, emptyCounts, recordFailure } from '../../support/reporter';
-import type { TestCounts } from '../../support/reporter';
+import { collectCounts, emptyCounts, recordFailure, type TestCounts } from '../../support/reporter';
 
 /** Runs one test for each title, which fails at its first attempt. */
 function runFailing(titles: string[], retries = 0): Promise<TestCounts> {

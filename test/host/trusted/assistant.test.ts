@@ -5,16 +5,14 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { secretNeeds } from '../../../src/core/config/secretNeeds';
 import type { Manifest } from '../../../src/core/model/model';
-import { tools } from '../../../src/ids';
-import type { ToolName } from '../../../src/ids';
+import { type ToolName, tools } from '../../../src/ids';
 import { invokeTool } from '../../../src/vscode/assistant/invokeTool';
 import type { Services } from '../../../src/vscode/services';
 import { editorUi } from '../../../src/vscode/ui/ui';
 import { startDcosMock } from '../../mocks/dcos/server';
 import { SHOP } from '../../mocks/upsun/sample';
 import { startUpsunMock } from '../../mocks/upsun/server';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { httpRequest } from '../../programs/http';
 import { askTool } from '../../support/editor/askTool';
 import {

@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { makeEngineCertificates } from '../../programs/docker/certificates';
 import { temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { waitFor } from '../../programs/wait';
-import { startFaultProxy } from '../../support/faultProxy';
-import type { FaultProxy } from '../../support/faultProxy';
+import { type FaultProxy, startFaultProxy } from '../../support/faultProxy';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { backupListSchema } from './support/backupListSchema';
-import { AGENT_WAIT, startAgent } from './support/runningAgent';
-import type { RunningAgent } from './support/runningAgent';
-import { startWebhookReceiver } from './support/webhookReceiver';
-import type { WebhookReceiver } from './support/webhookReceiver';
+import { AGENT_WAIT, type RunningAgent, startAgent } from './support/runningAgent';
+import { startWebhookReceiver, type WebhookReceiver } from './support/webhookReceiver';
 
 const SECRET = 'T0-very-secret';
 

@@ -6,10 +6,8 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { startWebhookReceiver } from './support/webhookReceiver';
-import type { WebhookReceiver } from './support/webhookReceiver';
-import { AGENT_WAIT, startAgent } from './support/runningAgent';
-import type { RunningAgent } from './support/runningAgent';
+import { startWebhookReceiver, type WebhookReceiver } from './support/webhookReceiver';
+import { AGENT_WAIT, type RunningAgent, startAgent } from './support/runningAgent';
 
 const DIST = join(__dirname, '../../../../dist');
 

@@ -6,8 +6,7 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { AGENT_WAIT, startAgent } from './support/runningAgent';
-import type { RunningAgent } from './support/runningAgent';
+import { AGENT_WAIT, type RunningAgent, startAgent } from './support/runningAgent';
 
 const BEAT_MS = 1_000;
 

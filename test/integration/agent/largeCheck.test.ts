@@ -11,8 +11,7 @@ import { waitFor } from '../../programs/wait';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { writeBigSnapshot } from '../../support/snapshots/bigSnapshot';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { AGENT_WAIT, startAgent } from './support/runningAgent';
-import type { RunningAgent } from './support/runningAgent';
+import { AGENT_WAIT, type RunningAgent, startAgent } from './support/runningAgent';
 
 const PASSPHRASE = 'nine slow barges under the bridge';
 const SECRET = 'CLUSTER_BACKUP_SECRET_BACKUPS';

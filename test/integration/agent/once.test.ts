@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { backupListSchema } from './support/backupListSchema';

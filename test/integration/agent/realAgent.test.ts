@@ -8,13 +8,11 @@ import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOp
 import { toPolicyBackup } from '../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../src/core/retention/decide';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
-import { startFaultProxy } from '../../support/faultProxy';
-import type { FaultProxy } from '../../support/faultProxy';
+import { type FaultProxy, startFaultProxy } from '../../support/faultProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { silentLog } from '../operations/support';
 import { AgentProcess } from './support/agentProcess';

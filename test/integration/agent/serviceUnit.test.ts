@@ -10,8 +10,7 @@ import { ensureDebianPackage } from '../../programs/debian';
 import { temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { run } from '../../programs/processes';
-import { CLI, CliWorkspace } from '../cli/support/cliWorkspace';
-import type { CliResult } from '../cli/support/cliWorkspace';
+import { CLI, type CliResult, CliWorkspace } from '../cli/support/cliWorkspace';
 
 const SECRETS = {
   CLUSTER_BACKUP_SECRET_PROD_TOKEN: 'a-token-nobody-may-see',

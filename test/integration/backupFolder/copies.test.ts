@@ -10,19 +10,20 @@ import { freePort } from '../../programs/ports';
 import { ensureDebianPackage } from '../../programs/debian';
 import { listensOnPort } from '../../programs/listening';
 import { noLog } from '../../programs/log';
-import { plainEnvironment, run, startProcess } from '../../programs/processes';
-import type { RunningProcess } from '../../programs/processes';
-import { allowAllBut, MINIO_KMS_KEY, startMinio } from '../../programs/storage/minio';
-import type { RunningMinio } from '../../programs/storage/minio';
-import { ADMIN_KEYS, keysEnvironment } from '../../programs/storage/s3Server';
-import type { S3Keys } from '../../programs/storage/s3Server';
+import { plainEnvironment, run, type RunningProcess, startProcess } from '../../programs/processes';
+import {
+  allowAllBut,
+  MINIO_KMS_KEY,
+  type RunningMinio,
+  startMinio,
+} from '../../programs/storage/minio';
+import { ADMIN_KEYS, keysEnvironment, type S3Keys } from '../../programs/storage/s3Server';
 import { expectError } from '../../support/expectError';
 import { waitFor } from '../../programs/wait';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import { openS3Store } from '../../../src/backupFolder/copies/s3/s3Store';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
-import { startFaultProxy } from '../../support/faultProxy';
-import type { Fault, FaultProxy } from '../../support/faultProxy';
+import { type Fault, type FaultProxy, startFaultProxy } from '../../support/faultProxy';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/platform';
 
 async function fileOf(path: string, bytes: Buffer): Promise<LocalFile> {

@@ -11,8 +11,7 @@ import {
   ListObjectsV2Command,
 } from '@aws-sdk/client-s3';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
-import { lockFrom } from '../../../src/core/model/copyLock';
-import type { LockSetting } from '../../../src/core/model/copyLock';
+import { lockFrom, type LockSetting } from '../../../src/core/model/copyLock';
 import type { CopyStore } from '../../../src/core/ports';
 import { temporaryFolder } from '../../programs/folders';
 import { startMinio } from '../../programs/storage/minio';

@@ -7,8 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
 import { temporaryFolder } from '../../programs/folders';
 import { openS3Store } from '../../../src/backupFolder/copies/s3/s3Store';
-import { startMockS3 } from '../../mocks/s3';
-import type { Behaviour, MockS3 } from '../../mocks/s3';
+import { type Behaviour, type MockS3, startMockS3 } from '../../mocks/s3';
 import { expectError } from '../../support/expectError';
 
 type Found = (error: null, ...found: unknown[]) => void;

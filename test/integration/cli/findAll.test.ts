@@ -6,8 +6,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { keysContent, writeBackupOfDay } from '../../support/snapshots/inBackupFolder';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { CliWorkspace } from './support/cliWorkspace';
-import { onTerminal } from './support/onTerminal';
-import type { Answer } from './support/onTerminal';
+import { type Answer, onTerminal } from './support/onTerminal';
 
 const PASSWORD = 'correct-horse';
 const UNLOCKED = { PASS: 'open sesame' };

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
-import { createServer, request as onward } from 'node:http';
-import type { Server } from 'node:http';
+import { createServer, request as onward, type Server } from 'node:http';
 import { join } from 'node:path';
-import { startEngine } from '../../programs/docker/engine';
-import type { RunningEngine } from '../../programs/docker/engine';
-import { startSwarm } from '../../programs/docker/swarm';
-import type { RunningSwarm } from '../../programs/docker/swarm';
+import { type RunningEngine, startEngine } from '../../programs/docker/engine';
+import { type RunningSwarm, startSwarm } from '../../programs/docker/swarm';
 import { temporaryFolder } from '../../programs/folders';
 import { engineRequest } from '../../support/swarm/engineApi';
 import { CliWorkspace } from './support/cliWorkspace';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startMinio } from '../../programs/storage/minio';
-import type { RunningMinio } from '../../programs/storage/minio';
+import { type RunningMinio, startMinio } from '../../programs/storage/minio';
 import { withoutLocalServers } from '../../support/machines/isolation';
 import { linesOf, printedBlock } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';

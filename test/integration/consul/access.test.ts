@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import {
   MASTER_TOKEN,
   adapterFor,

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { run } from '../../programs/processes';
 import { adapterFor, closeAdapters, context, refused, save } from './support';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { compareContents } from '../../../src/core/contents/compare';
 import type { Contents } from '../../../src/core/ports';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { seed } from '../../sandbox/seed';
 import { contentsOf } from '../../support/snapshots/reading';
 import { MASTER_TOKEN, requestOk } from './support';

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { consul as definition } from '../../../src/systems/consul/definition';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { freePorts } from '../../programs/ports';
 import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';

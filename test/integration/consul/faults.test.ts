@@ -3,11 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
-import type { FaultProxy } from '../../support/faultProxy';
-import { startFaultProxy } from '../../support/faultProxy';
+import { type FaultProxy, startFaultProxy } from '../../support/faultProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import {
   MASTER_TOKEN,

@@ -1,8 +1,7 @@
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { createConsulAdapter } from '../../../src/systems/consul/adapter';
-import { startProxy } from '../../support/httpProxy';
-import type { TestProxy } from '../../support/httpProxy';
+import { startProxy, type TestProxy } from '../../support/httpProxy';
 import { context } from './support';
 
 // A program for a network namespace without any route, in which a direct connection fails at once. It reads a list of

@@ -1,19 +1,16 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
-import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createServer } from 'node:tls';
 import { makeAuthority } from '../../programs/authority';
 import { ensureConsul } from '../../programs/consul/binary';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { noLog } from '../../programs/log';
 import { run } from '../../programs/processes';
-import { startProxy } from '../../support/httpProxy';
-import type { TestProxy } from '../../support/httpProxy';
+import { startProxy, type TestProxy } from '../../support/httpProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import {
   adapterFor,

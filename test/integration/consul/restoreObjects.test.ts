@@ -3,17 +3,19 @@ import { createReadStream } from 'node:fs';
 import { consul as definition } from '../../../src/systems/consul/definition';
 import type { BackupFile, RestoreChoices } from '../../../src/core/model/model';
 import { toErrorInfo } from '../../../src/core/errors';
-import { isItemised } from '../../../src/core/ports';
-import type { SnapshotReport } from '../../../src/core/ports';
+import { isItemised, type SnapshotReport } from '../../../src/core/ports';
 import { createConsulAdapter } from '../../../src/systems/consul/adapter';
 import type { TrialSubject } from '../../support/results/trialSite';
 import { changeAfterPlanTrial, lostResponseTrial } from '../../support/results/trials';
 import { coreContext } from '../../unit/core/mocks';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import type { OperationsClient } from '../../../src/servers/workers/operationsClient';
-import { clusterAt, createTestFolders, operationsIn } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import {
+  clusterAt,
+  createTestFolders,
+  operationsIn,
+  type TestFolders,
+} from '../operations/support';
 import { expectStored } from '../../support/expectResult';
 
 const INTENTION = { SourceName: 'web', DestinationName: 'db', Action: 'deny' };

@@ -7,8 +7,7 @@ import { snapOf } from '../../support/snapshots/archives';
 import { caRoot, stateBin } from '../../support/snapshots/records';
 import type { WholeAdapter } from '../../../src/core/ports';
 import { isFollowUp } from '../../../src/sheets/planLineRoles';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import type { RunningConsul } from '../../programs/consul/server';
-import { startConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import {
   MASTER_TOKEN,

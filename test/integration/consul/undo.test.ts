@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -10,24 +9,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { generateKey } from 'openpgp';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import type { BackupFile } from '../../../src/core/model/model';
 import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
 import type { UndoPlan } from '../../../src/core/model/plan';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { expectStored } from '../../support/expectResult';
 import { seedsOf } from '../../support/random/rounds';
-import { emptyTally, playHistory } from '../../support/random/undoHistory';
-import type { HistoryCluster, Turns } from '../../support/random/undoHistory';
+import {
+  emptyTally,
+  type HistoryCluster,
+  playHistory,
+  type Turns,
+} from '../../support/random/undoHistory';
 import { snapOf } from '../../support/snapshots/archives';
 import { kv, stateBin } from '../../support/snapshots/records';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { outputSchemas } from '../cli/support/outputSchemas';
-import { clusterAt, createTestFolders } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import { clusterAt, createTestFolders, type TestFolders } from '../operations/support';
 import { context, MASTER_TOKEN, requestOk } from './support';
 
 /** By path. */

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { backUpWhileBusy, restoreEach } from './support/busyBackups';
 import { DatabaseMachine } from './support/databaseMachine';
-import { APP, assertCommitted, committedIn, reasonsOf } from './support/sqlite';
-import { sqliteProject, startWriters } from './support/sqlite';
+import {
+  APP,
+  assertCommitted,
+  committedIn,
+  reasonsOf,
+  sqliteProject,
+  startWriters,
+} from './support/sqlite';
 
 describe('Busy SQLite databases', () => {
   let at: DatabaseMachine;

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { DatabaseMachine } from './support/databaseMachine';
-import { APP, assertCommitted, committedIn, reasonsOf } from './support/sqlite';
-import { hideClient, sqliteProject, startWriters } from './support/sqlite';
+import {
+  APP,
+  assertCommitted,
+  committedIn,
+  hideClient,
+  reasonsOf,
+  sqliteProject,
+  startWriters,
+} from './support/sqlite';
 
 describe('SQLite files', () => {
   useQuickResticKeys();

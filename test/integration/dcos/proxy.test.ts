@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { startProxy } from '../../support/httpProxy';
-import type { TestProxy } from '../../support/httpProxy';
+import { startProxy, type TestProxy } from '../../support/httpProxy';
 import { DcosFixture, PASSWORD } from './fixture';
 
 describe('DC/OS behind a proxy', function () {

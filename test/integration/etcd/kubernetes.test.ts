@@ -8,10 +8,8 @@ import { EncryptionKeys } from '../../../src/systems/etcd/kubernetes/encryptionK
 import { objectOfKey } from '../../../src/systems/etcd/kubernetes/storedObject';
 import { urlOf } from '../../../src/systems/kubernetes/objects/resource';
 import { temporaryFolder } from '../../programs/folders';
-import { startKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
-import { ENCRYPTED } from '../../support/clusterSite';
-import type { SiteBackup } from '../../support/clusterSite';
+import { type RunningKubernetes, startKubernetes } from '../../programs/kubernetes/cluster';
+import { ENCRYPTED, type SiteBackup } from '../../support/clusterSite';
 import { SECRET_VALUE, shopObjects } from '../../support/kubernetes/shopObjects';
 import { memoryTempFile } from '../../support/snapshots/reading';
 import { waitFor } from '../../programs/wait';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod, chown, copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEtcd } from '../../programs/etcd/server';
-import type { RunningEtcd } from '../../programs/etcd/server';
+import { type RunningEtcd, startEtcd } from '../../programs/etcd/server';
 import { run } from '../../programs/processes';
 import type { SiteBackup } from '../../support/clusterSite';
 import { planRestore } from '../kubernetes/support/restoring';

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { cp, mkdtemp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { DeleteObjectCommand, GetObjectRetentionCommand } from '@aws-sdk/client-s3';
-import { PutObjectCommand } from '@aws-sdk/client-s3';
+import {
+  DeleteObjectCommand,
+  GetObjectRetentionCommand,
+  PutObjectCommand,
+} from '@aws-sdk/client-s3';
 import { findBackupFiles } from '../../../src/runtime/reading/backupFiles';
 import { filesInFolder, withStore } from '../../../src/restic/files';
 import { openRepository } from '../../../src/restic/read/dataReader';

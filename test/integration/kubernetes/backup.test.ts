@@ -9,8 +9,7 @@ import { KubernetesChecker } from '../../../src/systems/kubernetes/archive/check
 import { kubernetes } from '../../../src/systems/kubernetes/definition';
 import { textAt } from '../../../src/systems/shared/jsonValues';
 import { adapterContract } from '../../contract/adapter';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { freePort } from '../../programs/ports';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';

@@ -6,14 +6,20 @@ import { inspect } from 'node:util';
 import { stringify } from 'yaml';
 import type { KubernetesClient } from '../../../src/systems/kubernetes/connection/client';
 import { findContexts } from '../../../src/systems/kubernetes/connection/find';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { ensureKubectl } from '../../programs/kubernetes/programs';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
 import { expectError } from '../../support/expectError';
-import { ACCOUNT, cases, configOf, pluginUser, V1 } from './support/connectionCases';
-import type { Lab, Setup } from './support/connectionCases';
+import {
+  ACCOUNT,
+  cases,
+  configOf,
+  type Lab,
+  pluginUser,
+  type Setup,
+  V1,
+} from './support/connectionCases';
 import { startIntermediaries } from './support/intermediaries';
 import { REVIEW, userIn, withClient } from './support/whoAmI';
 

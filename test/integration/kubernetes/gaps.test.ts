@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { backupsOf } from '../../../src/core/backups/backup';
 import { covers } from '../../../src/core/backups/covers';
 import { verdictOf } from '../../../src/core/verdict/verdict';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { waitFor } from '../../programs/wait';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
 

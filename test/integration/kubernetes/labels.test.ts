@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { objectOf } from '../../support/kubernetes/archives';
 import { claimOf, userOf } from './support/disks';
 import { ENCRYPTED, KubernetesSite } from './support/kubernetesSite';

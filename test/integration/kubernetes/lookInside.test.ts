@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { waitFor } from '../../programs/wait';
 import { objectOf } from '../../support/kubernetes/archives';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
-import type { SiteBackup } from './support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from './support/kubernetesSite';
 
 const PASSWORD = 'hunter2-of-the-shop';
 const ENCODED = Buffer.from(PASSWORD).toString('base64');

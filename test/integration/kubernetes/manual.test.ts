@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
-import { sharedKubernetes, startKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import {
+  type RunningKubernetes,
+  sharedKubernetes,
+  startKubernetes,
+} from '../../programs/kubernetes/cluster';
 import { followExample } from '../../support/examples';
 import { objectOf } from '../../support/kubernetes/archives';
 import { printedBlock } from '../../support/printedCommands';

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { startKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, startKubernetes } from '../../programs/kubernetes/cluster';
 import { waitFor } from '../../programs/wait';
 import { expectError } from '../../support/expectError';
 import { objectOf } from '../../support/kubernetes/archives';
-import { startApiRelay } from './support/apiRelay';
-import type { ApiRelay } from './support/apiRelay';
+import { type ApiRelay, startApiRelay } from './support/apiRelay';
 import { crdOf, CRDS, untilStatus } from './support/customResources';
 import { KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
 import { assertStoresServerBytes } from './support/serverBytes';

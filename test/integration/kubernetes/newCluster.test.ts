@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
 

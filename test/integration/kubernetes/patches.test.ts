@@ -2,16 +2,19 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RESTIC_IMAGE } from '../../../src/core/incremental/settings';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { IMAGE } from '../../programs/kubernetes/kubelet';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { objectOf } from '../../support/kubernetes/archives';
 import { workloadSpec } from './restore/support/workloads';
 import { startApiRelay } from './support/apiRelay';
 import { addDisk, claimOf, importRestic, inFolder, untilReady, userOf } from './support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
-import type { SiteBackup } from './support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from './support/kubernetesSite';
 import { carryOut, only, planRestore, waitForObject } from './support/restoring';
 
 const PASSWORD = 'swordfish-42';

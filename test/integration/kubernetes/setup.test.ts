@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'jsonc-parser';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 describe('Setting up backups of Kubernetes', function () {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sharedKubernetes } from '../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../programs/kubernetes/cluster';
 import { kubernetesArchive, objectOf } from '../../support/kubernetes/archives';
 import { SECRET_VALUE, shopObjects } from '../../support/kubernetes/shopObjects';
 import { KubernetesSite } from './support/kubernetesSite';

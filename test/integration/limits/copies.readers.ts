@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs, { mkdir, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { ServerResponse } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
@@ -15,8 +14,7 @@ import { listCopies } from '../../../src/backupFolder/copies/listCopies';
 import { withCopyTimeouts } from '../../../src/backupFolder/copies/timeouts';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import { manifestFor } from '../../unit/backupFolder/fixtures';
-import { faulty } from './reader';
-import type { Reader, Trial } from './reader';
+import { faulty, type Reader, type Trial } from './reader';
 
 const { signal } = new AbortController();
 const ignore = (): void => undefined;

@@ -32,8 +32,7 @@ import {
   signal,
   tooMuch,
 } from './mockServers';
-import { faulty } from './reader';
-import type { Reader, Trial } from './reader';
+import { faulty, type Reader, type Trial } from './reader';
 
 const STDOUT = 1;
 const STDERR = 2;

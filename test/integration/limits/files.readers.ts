@@ -25,8 +25,7 @@ import { readCurrentContext, readBundleHost } from '../../../src/systems/docker/
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { readIndexFile } from '../../../src/backupFolder/indexFile';
 import { enforceMinimumRate } from '../../../src/backupFolder/reader';
-import { faulty } from './reader';
-import type { Reader, Trial } from './reader';
+import { faulty, type Reader, type Trial } from './reader';
 
 const clock = { now: () => new Date() };
 const times = <T>(count: number, make: (index: number) => T): T[] =>

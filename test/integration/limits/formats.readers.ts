@@ -29,8 +29,7 @@ import { savedTables } from '../../support/snapshots/tables';
 import { ucpMembers } from '../../support/snapshots/ucp';
 import { upsunExport } from '../../support/snapshots/upsun';
 import { vaultEntry, vaultSnapshot } from '../../support/snapshots/vault';
-import { faulty } from './reader';
-import type { Reader } from './reader';
+import { faulty, type Reader } from './reader';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 

@@ -8,8 +8,7 @@ import { MAX_PLUGIN_BYTES, runPlugin } from '../../../src/systems/kubernetes/con
 import { MAX_TEXT_BYTES } from '../../../src/systems/kubernetes/connection/response';
 import { faultyFile, refused } from './files.readers';
 import { json, mockServer, objects, send, signal, timeoutsOf, tooMuch } from './mockServers';
-import { faulty } from './reader';
-import type { Reader } from './reader';
+import { faulty, type Reader } from './reader';
 
 export const readers: Reader[] = [
   {

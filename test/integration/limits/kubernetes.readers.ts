@@ -5,8 +5,7 @@ import { openClient } from '../../../src/systems/kubernetes/connection/client';
 import { MAX_OBJECT_BYTES } from '../../../src/systems/kubernetes/objects/object';
 import { kubeconfigText } from '../../support/kubernetes/kubeconfigText';
 import { json, mockServer, objects, send, signal, timeoutsOf, tooMuch } from './mockServers';
-import { faulty } from './reader';
-import type { Reader } from './reader';
+import { faulty, type Reader } from './reader';
 
 export const readers: Reader[] = [
   {

@@ -8,8 +8,7 @@ import type { CopyStore } from '../../../src/core/ports';
 import { armor } from '../../../src/openpgp/armor';
 import { loadEncryptor } from '../../../src/runtime/cluster/createClusterDependencies';
 import { readStoredConfiguration } from '../../../src/runtime/newMachine/readConfiguration';
-import { faulty } from './reader';
-import type { Reader, Trial } from './reader';
+import { faulty, type Reader, type Trial } from './reader';
 
 const { signal } = new AbortController();
 const ignore = (): void => undefined;

@@ -28,8 +28,7 @@ import {
   timeoutsOf,
   tooMuch,
 } from './mockServers';
-import { faulty } from './reader';
-import type { Reader, Trial } from './reader';
+import { faulty, type Reader, type Trial } from './reader';
 
 async function consulAt(address: string, trial: Trial, short: 'headers' | 'idle') {
   const target = resolveTarget(

@@ -4,13 +4,11 @@ import { formatById } from '../../../src/systems/formats';
 import { createNomadAdapter } from '../../../src/systems/nomad/adapter';
 import { nomad as definition } from '../../../src/systems/nomad/definition';
 import { adapterContract } from '../../contract/adapter';
-import { nomadVersions, sharedNomad } from '../../programs/nomad/server';
-import type { RunningNomad } from '../../programs/nomad/server';
+import { nomadVersions, type RunningNomad, sharedNomad } from '../../programs/nomad/server';
 import { freePorts } from '../../programs/ports';
 import { ENCRYPTED } from '../../support/clusterSite';
 import { expectError } from '../../support/expectError';
-import { PATIENT } from './support/nomadSite';
-import type { NomadSite } from './support/nomadSite';
+import { type NomadSite, PATIENT } from './support/nomadSite';
 import { lineOf, useNomadSites } from './support/wholeCluster';
 
 const SNAPSHOT = '/v1/operator/snapshot';

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { inspect } from 'node:util';
-import { parseSelector } from '../../../src/core/model/model';
-import type { RestoreChoices } from '../../../src/core/model/model';
+import { parseSelector, type RestoreChoices } from '../../../src/core/model/model';
 import type { RestorePlan, UndoChoices } from '../../../src/core/model/plan';
 import { isItemised } from '../../../src/core/ports';
 import { nomadCapabilities } from '../../../src/systems/nomad/capabilities';
 import { defaultVersion } from '../../programs/hashicorp/version';
-import { sharedNomad } from '../../programs/nomad/server';
-import type { RunningNomad } from '../../programs/nomad/server';
+import { type RunningNomad, sharedNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';
 import { NomadSite } from './support/nomadSite';
 import { purgeJob } from './support/wholeCluster';

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startNomad } from '../../programs/nomad/server';
-import type { RunningNomad } from '../../programs/nomad/server';
+import { type RunningNomad, startNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';
 import { expectError } from '../../support/expectError';
 import { followDisasterRecovery } from '../cli/support/docsCommands';
-import { PATIENT } from './support/nomadSite';
-import type { NomadSite } from './support/nomadSite';
+import { type NomadSite, PATIENT } from './support/nomadSite';
 import {
   addJob,
   lineOf,

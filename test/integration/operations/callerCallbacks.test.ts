@@ -10,8 +10,7 @@ import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/servers/workers/operationsClient';
 import { expectStored } from '../../support/expectResult';
 import { assertFails } from '../../unit/core/mocks';
-import { clusterAt, createTestFolders, operationsIn } from './support';
-import type { TestFolders } from './support';
+import { clusterAt, createTestFolders, operationsIn, type TestFolders } from './support';
 
 describe('an operation with callbacks', function () {
   this.timeout(200_000);

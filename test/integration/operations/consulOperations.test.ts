@@ -8,14 +8,12 @@ import type { BackupFile, Verification } from '../../../src/core/model/model';
 import type { ProgressUpdate, SnapshotReport } from '../../../src/core/ports';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { ensureGpg } from '../../programs/tools/gpg';
-import { startConsul } from '../../programs/consul/server';
-import type { RunningConsul } from '../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { openActivityFolder } from '../../../src/host/state/activityFolder';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/servers/workers/operationsClient';
 import { startFaultProxy } from '../../support/faultProxy';
-import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
-import type { TestFolders } from './support';
+import { clusterAt, createTestFolders, operationsIn, silentLog, type TestFolders } from './support';
 import { expectFilePlan, expectStored } from '../../support/expectResult';
 
 const manual = { kind: 'manual' } as const;

@@ -4,10 +4,12 @@ import { basename, dirname, join } from 'node:path';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { backupsOfCluster } from '../../../src/runtime/cluster/clusterBackups';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import { loadEncryptor } from '../../../src/runtime/cluster/createClusterDependencies';
-import type { BackupRef, SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import {
+  type BackupRef,
+  loadEncryptor,
+  type SourceRef,
+} from '../../../src/runtime/cluster/createClusterDependencies';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { readSource } from '../../../src/runtime/reading/readSource';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { isStored, isUsableFile } from '../../../src/core/backups/backup';
@@ -22,8 +24,7 @@ import { expectError } from '../../support/expectError';
 import { expectFilePlan, expectStored } from '../../support/expectResult';
 import { writeBackupOfDay } from '../../support/snapshots/inBackupFolder';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
-import { clusterAt, createTestFolders, silentLog } from './support';
-import type { TestFolders } from './support';
+import { clusterAt, createTestFolders, silentLog, type TestFolders } from './support';
 
 /** The operations that are given a backup to read. The table of readers must have all of them. */
 type ReadingOperation = {

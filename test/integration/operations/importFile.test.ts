@@ -2,15 +2,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { copyFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../programs/folders';
 import { snapOf } from '../../support/snapshots/archives';
 import { kv, stateBin } from '../../support/snapshots/records';
-import { createTestFolders, silentLog } from './support';
-import type { TestFolders } from './support';
+import { createTestFolders, silentLog, type TestFolders } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault/prod/latest.snap');
 

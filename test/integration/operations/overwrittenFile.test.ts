@@ -2,14 +2,12 @@ import assert from 'node:assert/strict';
 import { copyFile, cp, rename, truncate, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import type { RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../programs/folders';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
-import { createTestFolders, silentLog } from './support';
-import type { TestFolders } from './support';
+import { createTestFolders, silentLog, type TestFolders } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault');
 /** How long a file must be unchanged before it is imported. */

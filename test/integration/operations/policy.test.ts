@@ -12,8 +12,7 @@ import type { OperationsClient } from '../../../src/servers/workers/operationsCl
 import { runChild } from '../../support/crash/child';
 import { coreContext, assertFails } from '../../unit/core/mocks';
 import { temporaryBackupFolder, writeBackup } from '../../unit/backupFolder/fixtures';
-import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
-import type { TestFolders } from './support';
+import { clusterAt, createTestFolders, operationsIn, silentLog, type TestFolders } from './support';
 import { expectStored } from '../../support/expectResult';
 
 describe('a prune killed at any step', function () {

@@ -6,8 +6,7 @@ import { type Manifest, manifestSchema } from '../../../src/core/model/manifest'
 import { type ToolName, tools } from '../../../src/ids';
 import { runTool } from '../../../src/vscode/assistant/tools';
 import { temporaryFolder } from '../../programs/folders';
-import { runCli, startClusters } from '../../sandbox/clusters';
-import type { Sandbox } from '../../sandbox/clusters';
+import { runCli, type Sandbox, startClusters } from '../../sandbox/clusters';
 import { toolContextOf } from '../../support/toolContext';
 import { createTestFolders, operationsIn } from '../operations/support';
 

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model/model';
 import { temporaryFolder } from '../../programs/folders';
-import { startDcosMockCluster, startUpsunMockCluster } from '../../sandbox/mockClusters';
-import type { MockCluster } from '../../sandbox/mockClusters';
+import {
+  type MockCluster,
+  startDcosMockCluster,
+  startUpsunMockCluster,
+} from '../../sandbox/mockClusters';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 interface Listed {

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { Verification } from '../../../src/core/model/model';
@@ -12,8 +11,7 @@ import type { RunContext } from '../../../src/core/ports';
 import { CREATED, smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { membersOf } from '../../support/snapshots/swarmDamage';
 import { asVersion1 } from '../../support/snapshots/swarmVersion1';
-import { createTestFolders, silentLog } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import { createTestFolders, silentLog, type TestFolders } from '../operations/support';
 
 describe('swarm backups in the operations', function () {
   this.timeout(300_000);

@@ -12,8 +12,12 @@ import { engineRequest } from '../../support/swarm/engineApi';
 import { untilRunning } from '../../support/swarm/services';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
-import { SimpleSwarm, startEngineProxy } from './support/simpleSwarm';
-import type { EngineProxy, SimpleState } from './support/simpleSwarm';
+import {
+  type EngineProxy,
+  type SimpleState,
+  SimpleSwarm,
+  startEngineProxy,
+} from './support/simpleSwarm';
 import { changeRandomly, modelUndo } from './support/undoModel';
 import { sharedSwarm } from './support/sharedSwarm';
 import { wipeEngine } from './support/swarmFixture';

@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import type { Manifest, Verification } from '../../../src/core/model/model';
 import type { RunContext, SnapshotReport } from '../../../src/core/ports';
@@ -17,8 +16,7 @@ import { smallCluster, swarmArchive, tarWith } from '../../support/snapshots/swa
 import { ucpArchive, ucpMembers } from '../../support/snapshots/ucp';
 import { encryptBytes, passphrase } from '../../unit/openpgp/fixtures';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { createTestFolders, silentLog } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import { createTestFolders, silentLog, type TestFolders } from '../operations/support';
 
 const exec = promisify(execFile);
 

@@ -3,16 +3,20 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { ucpConnectionSchema } from '../../../src/systems/ucp/definition';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations } from '../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../src/runtime/operations';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import type { ConnectedCluster, EncryptionRequest, WholeAdapter } from '../../../src/core/ports';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';
-import { containersOf, installUcp, removeUcp, setFault, volumesOf } from '../../mocks/ucp/image';
-import type { UcpInstallation } from '../../mocks/ucp/image';
-import { createTestFolders } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import {
+  containersOf,
+  installUcp,
+  removeUcp,
+  setFault,
+  type UcpInstallation,
+  volumesOf,
+} from '../../mocks/ucp/image';
+import { createTestFolders, type TestFolders } from '../operations/support';
 
 /** The last installation on each engine. */
 const installed = new WeakMap<RunningEngine, string>();

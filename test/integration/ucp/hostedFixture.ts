@@ -2,10 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
-import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import {
+  createOperations,
+  type Operations,
+  type OperationsOptions,
+} from '../../../src/runtime/operations';
+import { resolveCluster, type ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
 /** A folder with a backup folder and an activity log, and the operations as callers use them. */

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../programs/docker/swarm';
-import type { RunningSwarm } from '../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../programs/docker/swarm';
 import { waitFor } from '../../programs/wait';
 import { installUcp, setFault } from '../../mocks/ucp/image';
 import { testContext } from '../../unit/systems/shared/context';

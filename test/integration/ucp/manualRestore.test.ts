@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../programs/docker/engine';
-import type { RunningEngine } from '../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
 import { importUcp, isUcpInstalled } from '../../mocks/ucp/image';

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RunningEngine } from '../../programs/docker/engine';
-import { startSwarm } from '../../programs/docker/swarm';
-import type { RunningSwarm } from '../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../programs/docker/swarm';
 import { waitFor } from '../../programs/wait';
 import { installUcp, isUcpInstalled, setFault } from '../../mocks/ucp/image';
 import { lineOf, RestoreSite, volumeChecksums } from '../../support/ucp/restoreSite';
-import { createTestFolders } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import { createTestFolders, type TestFolders } from '../operations/support';
 import { expectFilePlan } from '../../support/expectResult';
 import type { Recovery, RecoveryStep } from '../../../src/core/ports';
 

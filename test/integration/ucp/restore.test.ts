@@ -5,9 +5,10 @@ import {
   blockersOf,
   leftoverContainers,
   lineOf,
+  type RestoreSite,
+  type StoredBackup,
   volumeChecksums,
 } from '../../support/ucp/restoreSite';
-import type { RestoreSite, StoredBackup } from '../../support/ucp/restoreSite';
 import { inVolume } from '../swarm/support/adapterFixture';
 import { startBackedUpUcp, UNINSTALL } from './backedUpUcp';
 

@@ -2,21 +2,19 @@ import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
-import { isClusterBackupError } from '../../../src/core/errors';
-import type { ClusterBackupError } from '../../../src/core/errors';
-import { startEngine } from '../../programs/docker/engine';
-import type { RunningEngine } from '../../programs/docker/engine';
+import { type ClusterBackupError, isClusterBackupError } from '../../../src/core/errors';
+import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
 import { importUcp, isUcpInstalled, removeUcp, setFault } from '../../mocks/ucp/image';
 import {
   blockersOf,
+  leftoverContainers,
   lineOf,
   RestoreSite,
-  leftoverContainers,
+  type StoredBackup,
   volumeChecksums,
 } from '../../support/ucp/restoreSite';
-import type { StoredBackup } from '../../support/ucp/restoreSite';
 import { inVolume } from '../swarm/support/adapterFixture';
 import type { TestFolders } from '../operations/support';
 import { startBackedUpUcp, UNINSTALL, VERSION } from './backedUpUcp';

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../programs/docker/swarm';
-import type { RunningSwarm } from '../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../programs/docker/swarm';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { importUcp, installUcp } from '../../mocks/ucp/image';
 import { blockersOf, lineOf, RestoreSite } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
-import { createTestFolders } from '../operations/support';
-import type { TestFolders } from '../operations/support';
+import { createTestFolders, type TestFolders } from '../operations/support';
 import { UcpFixture, expectError } from './fixture';
 import { expectStored } from '../../support/expectResult';
 

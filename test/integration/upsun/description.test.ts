@@ -4,11 +4,11 @@ import { operationFacts } from '../../mocks/upsun/openapi/operationFacts';
 import { NOT_IN_VENDOR_SPEC } from '../../mocks/upsun/openapi/schemaBuilders';
 import { createValidators } from '../../mocks/upsun/openapi/validation';
 import {
+  type OpenApi,
   prepareVendorDescription,
-  VENDORS_FILE,
   readVendorDescription,
+  VENDORS_FILE,
 } from '../../mocks/upsun/openapi/vendorDescription';
-import type { OpenApi } from '../../mocks/upsun/openapi/vendorDescription';
 
 const own = description as unknown as OpenApi;
 const vendors = readVendorDescription();

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { createUpsunAdapter } from '../../../src/systems/upsun/adapter';
 import { waitFor } from '../../programs/wait';
-import { UpsunFixture } from './fixture';
-import type { RecordingContext } from './fixture';
+import { type RecordingContext, UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';
 
 const CREATE = /^POST \/projects\/.*\/backup$/;

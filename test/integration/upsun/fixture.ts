@@ -3,13 +3,14 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
-import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import {
+  createOperations,
+  type Operations,
+  type OperationsOptions,
+} from '../../../src/runtime/operations';
+import { resolveCluster, type ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
-import { isClusterBackupError } from '../../../src/core/errors';
-import type { ClusterBackupError } from '../../../src/core/errors';
+import { type ClusterBackupError, isClusterBackupError } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model/model';
 import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
 import { startUpsunMock } from '../../mocks/upsun/server';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { createUpsunAdapter } from '../../../src/systems/upsun/adapter';
 import { expectError } from '../../support/expectError';
-import { startProxy } from '../../support/httpProxy';
-import type { TestProxy } from '../../support/httpProxy';
+import { startProxy, type TestProxy } from '../../support/httpProxy';
 import { UpsunFixture } from './fixture';
 
 describe('Upsun behind a proxy', function () {

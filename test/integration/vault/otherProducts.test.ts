@@ -14,8 +14,8 @@ import {
   isRaftProduct,
   PRODUCT_TITLES,
   RAFT_PRODUCTS,
+  type RaftProduct,
 } from '../../../src/systems/shared/raft/product';
-import type { RaftProduct } from '../../../src/systems/shared/raft/product';
 import { startConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { startNomad } from '../../programs/nomad/server';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { ScreenPage } from '../../support/pages/screenPage';
-import { quorumRecoverySheet } from '../../../src/sheets/recovery';
-import type { RecoveryState } from '../../../src/sheets/recovery';
+import { quorumRecoverySheet, type RecoveryState } from '../../../src/sheets/recovery';
 import type { Recovery, RecoveryStep } from '../../../src/core/ports';
 import type { SheetRequest } from '../../../src/vscode/ui/webviewPage';
 

@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import type { BackupService } from './backupService';
-import { ServiceRefusal } from './backupService';
+import { type BackupService, ServiceRefusal } from './backupService';
 import type { DcosSettings, MarathonGroup } from './contract';
 import type { Iam, Permission } from './iam';
 import { renderGroups } from './marathon';

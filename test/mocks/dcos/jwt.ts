@@ -1,5 +1,4 @@
-import { sign, verify } from 'node:crypto';
-import type { KeyLike } from 'node:crypto';
+import { type KeyLike, sign, verify } from 'node:crypto';
 
 type Claims = Record<string, unknown>;
 

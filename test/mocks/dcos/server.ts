@@ -1,14 +1,16 @@
 import { readFile } from 'node:fs/promises';
-import { createServer as createPlainServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  createServer as createPlainServer,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeEngineCertificates } from '../../programs/docker/certificates';
 import { temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
-import { createAdminRouter } from './adminRouter';
-import type { Reply } from './adminRouter';
+import { createAdminRouter, type Reply } from './adminRouter';
 import type { DcosRequest, DcosSettings, DcosMock, DcosMockOptions } from './contract';
 import { BackupService } from './backupService';
 import { Faults } from './faults';

@@ -1,6 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import type { Activity, Backup, Capabilities, Environment, Organization } from './model';
-import type { Project, Settings } from './model';
+import type {
+  Activity,
+  Backup,
+  Capabilities,
+  Environment,
+  Organization,
+  Project,
+  Settings,
+} from './model';
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';

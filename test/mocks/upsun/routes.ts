@@ -1,13 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { UpsunMockOptions } from './contract';
 import type { Activity, Organization, ProjectState } from './model';
-import { orNotFound, type BranchInput } from './platform';
-import type { Platform, RestoreInput } from './platform';
+import { type BranchInput, orNotFound, type Platform, type RestoreInput } from './platform';
 import { Refusal } from './refusal';
-import { filterActivities } from './replies';
-import type { Replies } from './replies';
-import { mergeRetention } from './retention';
-import type { RetentionPatch } from './retention';
+import { filterActivities, type Replies } from './replies';
+import { mergeRetention, type RetentionPatch } from './retention';
 import { variableRoutes } from './variables';
 
 export interface RouteRequest {

@@ -1,5 +1,13 @@
-import { makeActivity, makeBackup, makeCapabilities, makeEnvironment } from './factories';
-import { makeOrganization, makeProject, makeSettings, platformTimestamp } from './factories';
+import {
+  makeActivity,
+  makeBackup,
+  makeCapabilities,
+  makeEnvironment,
+  makeOrganization,
+  makeProject,
+  makeSettings,
+  platformTimestamp,
+} from './factories';
 import type { Organization, ProjectState } from './model';
 
 const HOUR = 3_600_000;

@@ -9,12 +9,10 @@ import { platformTimestamp } from './factories';
 import { orNotFound, Platform } from './platform';
 import { Refusal } from './refusal';
 import { Replies } from './replies';
-import { createRoutes } from './routes';
-import type { Reply } from './routes';
+import { createRoutes, type Reply } from './routes';
 import { sampleAccount } from './sample';
 import { AccessTokens } from './tokens';
-import { sharedValidators } from './openapi/validation';
-import type { ReceivedRequest } from './openapi/validation';
+import { type ReceivedRequest, sharedValidators } from './openapi/validation';
 
 const TOKEN_LINE = 'POST /oauth2/token';
 const CERTIFICATE_LINE = 'POST /ssh';

@@ -6,8 +6,7 @@ import { temporaryFolder } from '../folders';
 import { ensureEtcd } from '../kubernetes/programs';
 import { noLog } from '../log';
 import { freePorts } from '../ports';
-import { run, startProcess } from '../processes';
-import type { RunningProcess } from '../processes';
+import { run, type RunningProcess, startProcess } from '../processes';
 import { waitFor } from '../wait';
 
 export const ETCD_VERSIONS = ['3.4', '3.5'] as const;

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { ensureFromCondaForge } from '../condaForge';
 import { freePort } from '../ports';
 import { plainEnvironment, run } from '../processes';
-import { ADMIN_KEYS, startS3Server } from './s3Server';
-import type { RunningS3, S3Keys } from './s3Server';
+import { ADMIN_KEYS, type RunningS3, type S3Keys, startS3Server } from './s3Server';
 
 export interface RunningMinio extends RunningS3 {
   /** Runs MinIO's client as the administrator. The server's alias is `minio`: `mc('mb', 'minio/more')`. */

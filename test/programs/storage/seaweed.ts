@@ -2,8 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFromCondaForge } from '../condaForge';
 import { freePorts } from '../ports';
-import { ADMIN_KEYS, startS3Server } from './s3Server';
-import type { RunningS3 } from './s3Server';
+import { ADMIN_KEYS, type RunningS3, startS3Server } from './s3Server';
 
 const SERVICES = ['s3', 'master', 'volume', 'filer'];
 

@@ -1,5 +1,4 @@
-import { createOperations } from '../../../src/runtime/operations';
-import type { OperationsOptions } from '../../../src/runtime/operations';
+import { createOperations, type OperationsOptions } from '../../../src/runtime/operations';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 
 /** Downloads a backup from a manager, and kills itself partway through. */

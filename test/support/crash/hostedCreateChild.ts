@@ -1,5 +1,4 @@
-import { createOperations } from '../../../src/runtime/operations';
-import type { OperationsOptions } from '../../../src/runtime/operations';
+import { createOperations, type OperationsOptions } from '../../../src/runtime/operations';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 
 /** Starts a backup on a platform, and kills itself at the first progress report. */

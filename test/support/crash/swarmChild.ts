@@ -1,5 +1,4 @@
-import { createServer, request } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { createDockerAdapter } from '../../../src/systems/docker/adapter';
 import { swarmConnectionSchema } from '../../../src/systems/docker/config/schema';

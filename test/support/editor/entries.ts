@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ClusterEntry } from '../../../src/runtime/cluster/clusterEntry';
-import { backupOfFile } from '../../../src/core/backups/backup';
-import type { StoredBackup } from '../../../src/core/backups/backup';
+import { backupOfFile, type StoredBackup } from '../../../src/core/backups/backup';
 import type { ClusterConfig } from '../../../src/core/config/parse';
 import type { BackupFile, Manifest } from '../../../src/core/model/model';
 import { systemById } from '../../../src/systems/registry';

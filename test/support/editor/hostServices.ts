@@ -6,10 +6,8 @@ import { openActivityFolder } from '../../../src/host/state/activityFolder';
 import { removeFolder } from '../../programs/folders';
 import type { Services } from '../../../src/vscode/services';
 import { applicableEntries, factsWithValues, noticeText } from '../../../src/core/model/sheet';
-import { hasDetails } from '../../../src/vscode/ui/messages/message';
-import type { Message } from '../../../src/vscode/ui/messages/message';
-import type { BACK } from '../../../src/vscode/ui/ui';
-import type { Ui } from '../../../src/vscode/ui/ui';
+import { hasDetails, type Message } from '../../../src/vscode/ui/messages/message';
+import type { BACK, Ui } from '../../../src/vscode/ui/ui';
 import type { DialogText } from '../../../src/vscode/ui/messages/dialog';
 import { dialogBreach, notificationBreach, recordBreach } from './textRules';
 

@@ -1,7 +1,10 @@
-import type { Resource } from '../../../src/systems/kubernetes/objects/resource';
-import { groupOf } from '../../../src/systems/kubernetes/objects/resource';
-import { FORMAT_NAME } from '../../../src/systems/kubernetes/archive/layout';
-import type { Gap, Header, Summary } from '../../../src/systems/kubernetes/archive/layout';
+import { groupOf, type Resource } from '../../../src/systems/kubernetes/objects/resource';
+import {
+  FORMAT_NAME,
+  type Gap,
+  type Header,
+  type Summary,
+} from '../../../src/systems/kubernetes/archive/layout';
 import { ArchiveReader } from '../../../src/systems/kubernetes/archive/reader';
 import type { StoredObject } from '../../../src/systems/kubernetes/objects/walkedObject';
 import { writeArchive } from '../../../src/systems/kubernetes/archive/writer';

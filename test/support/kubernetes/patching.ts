@@ -5,8 +5,7 @@ import type { KubernetesObject } from '../../../src/systems/kubernetes/objects/o
 import { pathOf } from '../../../src/systems/kubernetes/objects/paths';
 import { Patches } from '../../../src/systems/kubernetes/restore/patch/patches';
 import type { Step } from '../../../src/systems/kubernetes/restore/step';
-import { objectOf, resourceOf } from './archives';
-import type { TestObject } from './archives';
+import { objectOf, resourceOf, type TestObject } from './archives';
 
 export const podTemplate = (image: string) => ({
   metadata: { labels: { app: 'web' } },

@@ -1,5 +1,4 @@
-import { objectOf } from './archives';
-import type { TestObject } from './archives';
+import { objectOf, type TestObject } from './archives';
 
 export const SECRET_VALUE = 'never-shown-value';
 

@@ -1,7 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { exitCode } from '../../../src/core/errors';
-import type { ErrorTable } from '../../../src/core/errors';
+import { type ErrorTable, exitCode } from '../../../src/core/errors';
 import { repositoryRoot } from '../../programs/folders';
 import { BLOCKERS } from './blockers';
 import { contents, prose } from './markdown';

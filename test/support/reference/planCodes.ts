@@ -1,10 +1,10 @@
-import type { PlanTables } from '../../../src/core/model/planCodes';
 import {
-  corePlanCodes,
-  configPlanCodes,
-  snapshotPlanCodes,
-  policyPlanCodes,
   backupFolderPlanCodes,
+  configPlanCodes,
+  corePlanCodes,
+  type PlanTables,
+  policyPlanCodes,
+  snapshotPlanCodes,
 } from '../../../src/core/model/planCodes';
 import { databasePlanCodes, passwordPlanCodes } from '../../../src/databases/planCodes';
 import { consulPlanCodes } from '../../../src/systems/consul/planCodes';

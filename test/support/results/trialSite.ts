@@ -1,10 +1,8 @@
-import { parseSelector } from '../../../src/core/model/model';
-import type { RestoreChoices } from '../../../src/core/model/model';
+import { parseSelector, type RestoreChoices } from '../../../src/core/model/model';
 import type { AnyRestorePlan } from '../../../src/core/model/plan';
 import type { RunContext, SystemDefinition } from '../../../src/core/ports';
 import { temporaryFolder } from '../../programs/folders';
-import { ClusterSite } from '../clusterSite';
-import type { SiteBackup } from '../clusterSite';
+import { ClusterSite, type SiteBackup } from '../clusterSite';
 
 export const NAMES = ['trial-a', 'trial-b', 'trial-c'] as const;
 

@@ -5,8 +5,7 @@ import { revertOf } from '../../../src/core/operations/restore/revert';
 import { changeResultsOf } from '../../../src/core/operations/undo/undoResult';
 import type { SiteBackup } from '../clusterSite';
 import { startResponseTrap } from './responseTrap';
-import { NAMES, TrialSite } from './trialSite';
-import type { TrialSubject } from './trialSite';
+import { NAMES, TrialSite, type TrialSubject } from './trialSite';
 
 const [FIRST, SECOND] = NAMES;
 

@@ -1,6 +1,5 @@
 import type { KeysQuery } from '../../../src/core/ports';
-import type { RecordChecker } from '../../../src/systems/consul/snapshot/checker';
-import { RaftChecker } from '../../../src/systems/consul/snapshot/checker';
+import { RaftChecker, type RecordChecker } from '../../../src/systems/consul/snapshot/checker';
 import type { Inspection } from '../../../src/systems/consul/snapshot/inspectOutput';
 import { KeyStats } from '../../../src/systems/consul/snapshot/keyStats';
 

@@ -1,10 +1,15 @@
 import { buffer } from 'node:stream/consumers';
-import { pack } from 'tar-stream';
-import type { Pack } from 'tar-stream';
-import { createSwarmArchive } from '../../../src/systems/docker/archive/archiveWriter';
-import type { SwarmArchiveWriter } from '../../../src/systems/docker/archive/archiveWriter';
-import { FORMAT_VERSION, volumeFolder } from '../../../src/systems/docker/archive/layout';
-import type { Definition, SwarmManifest } from '../../../src/systems/docker/archive/layout';
+import { pack, type Pack } from 'tar-stream';
+import {
+  createSwarmArchive,
+  type SwarmArchiveWriter,
+} from '../../../src/systems/docker/archive/archiveWriter';
+import {
+  type Definition,
+  FORMAT_VERSION,
+  type SwarmManifest,
+  volumeFolder,
+} from '../../../src/systems/docker/archive/layout';
 
 export const CREATED = '2026-02-03T04:05:06Z';
 

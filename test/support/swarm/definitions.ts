@@ -1,5 +1,9 @@
-import { definitionId, STACK_LABEL } from '../../../src/systems/docker/archive/layout';
-import type { Definition, DefinitionKind } from '../../../src/systems/docker/archive/layout';
+import {
+  type Definition,
+  definitionId,
+  type DefinitionKind,
+  STACK_LABEL,
+} from '../../../src/systems/docker/archive/layout';
 
 type Value = Record<string, unknown>;
 /** The unmodified results of the engine's list calls. */

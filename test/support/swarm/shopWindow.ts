@@ -1,8 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RunningEngine } from '../../programs/docker/engine';
-import { startSwarm } from '../../programs/docker/swarm';
-import type { RunningSwarm } from '../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../programs/docker/swarm';
 import { waitFor } from '../../programs/wait';
 
 const COMPOSE = `

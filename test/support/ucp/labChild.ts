@@ -1,7 +1,9 @@
-import { createOperations } from '../../../src/runtime/operations';
-import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
-import { toErrorInfo } from '../../../src/core/errors';
-import type { ErrorInfo } from '../../../src/core/errors';
+import {
+  createOperations,
+  type Operations,
+  type OperationsOptions,
+} from '../../../src/runtime/operations';
+import { type ErrorInfo, toErrorInfo } from '../../../src/core/errors';
 import type { RunContext } from '../../../src/core/ports';
 
 /* A child process that runs operations for its parent, in the network namespace where it was started. */

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import { resolveCluster, type ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
-import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import type { RestoreResult } from '../../../src/core/operations/restore/itemisedRestore';
@@ -13,8 +12,7 @@ import { run } from '../../programs/processes';
 import { UCP_VOLUMES } from '../../../src/systems/ucp/archive/layout';
 import type { TestFolders } from '../../integration/operations/support';
 import { containersOf } from '../../mocks/ucp/image';
-import { LabOperations } from './lab';
-import type { CallReport } from './lab';
+import { type CallReport, LabOperations } from './lab';
 import { expectFilePlan, expectStored } from '../expectResult';
 
 export const PASSPHRASE = 'correct horse battery';

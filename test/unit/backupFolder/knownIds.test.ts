@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
-import type { LocalBackupFolder } from '../../../src/backupFolder/backupFolder';
+import { type LocalBackupFolder, openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { BackupFile } from '../../../src/core/model/model';
 import { clock, temporaryBackupFolder, writeBackup } from './fixtures';
 

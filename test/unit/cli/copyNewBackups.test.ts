@@ -3,8 +3,7 @@ import type { Operations } from '../../../src/runtime/operations';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { Activity } from '../../../src/core/operations/activity';
 import { copyErrors } from '../../../src/backupFolder/copies/errors';
-import { backup, cluster, ID, NOW, run } from './mocks';
-import type { CliScenario } from './mocks';
+import { backup, type CliScenario, cluster, ID, NOW, run } from './mocks';
 
 const DISK = '/mnt/usb';
 const BUCKET = 's3://box?region=eu-1';

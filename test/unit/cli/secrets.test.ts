@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../../src/core/config/parse';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import { paramsOfCall, backup, cluster, ID, plan, run } from './mocks';
-import type { CliScenario } from './mocks';
+import { backup, type CliScenario, cluster, ID, paramsOfCall, plan, run } from './mocks';
 
 const TOKEN = 'a-token-nobody-may-see';
 

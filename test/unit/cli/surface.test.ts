@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { COMMAND_GROUPS } from '../../../src/cli/commandGroups';
-import { backup, cluster, ID, paramsOfCall, run } from './mocks';
-import type { CliScenario } from './mocks';
+import { backup, type CliScenario, cluster, ID, paramsOfCall, run } from './mocks';
 
 const call = (line: string, world: CliScenario = {}) =>
   run(line.split(' '), { backups: [backup()], ...world });

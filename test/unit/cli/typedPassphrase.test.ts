@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import type { PassphraseTestResult } from '../../../src/runtime/calls/passphraseOperations';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { consul } from '../../../src/systems/consul/definition';
-import { paramsOfCall, backup, cluster, ID, run } from './mocks';
-import type { CliScenario } from './mocks';
+import { backup, type CliScenario, cluster, ID, paramsOfCall, run } from './mocks';
 
 const tried = (opens: PassphraseTestResult['opens']): PassphraseTestResult => ({
   id: ID,

@@ -5,12 +5,13 @@ import type { ClusterStatus } from '../../../src/core/model/model';
 import type { PolicyStatusLine } from '../../../src/core/policy/policyStatus';
 import {
   clusterState,
+  type ClusterState,
+  type Findings,
   hasFailed,
   otherProblemLabels,
   sortWorstFirst,
   verdictDisplay,
 } from '../../../src/sheets/clusterState';
-import type { ClusterState, Findings } from '../../../src/sheets/clusterState';
 import { sampleVerdict } from '../../support/editor/verdicts';
 
 const AT = new Date('2026-05-03T10:00:00Z');

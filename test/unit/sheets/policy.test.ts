@@ -3,15 +3,16 @@ import { applicableEntries } from '../../../src/core/model/sheet';
 import { policyFormSheet, withPolicyNotices } from '../../../src/sheets/policy';
 import { forecastPolicy, policyChangeText, prunedTable } from '../../../src/sheets/policyForecast';
 import {
-  PRESETS,
   fieldLabel,
-  validateDraft,
-  toDraft,
   isUnchanged,
+  type PolicyDraft,
+  type PolicySubject,
+  PRESETS,
+  toDraft,
+  validateDraft,
   valueSourceText,
   withPreset,
 } from '../../../src/webview/policy/draft';
-import type { PolicyDraft, PolicySubject } from '../../../src/webview/policy/draft';
 import { spansFor } from '../../../src/webview/policy/spans';
 import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/model/sheet';
 import {
   quorumRecoverySheet,
+  type RecoveryState,
   recoveryStepNotices,
   stepQuestions,
 } from '../../../src/sheets/recovery';
-import type { RecoveryState } from '../../../src/sheets/recovery';
 import type { Recovery, RecoveryStep } from '../../../src/core/ports';
 
 const step = (change: Partial<RecoveryStep>): RecoveryStep => ({

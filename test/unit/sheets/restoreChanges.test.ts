@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import {
-  DEFAULT_CHANGES_VIEW,
-  changeSections,
-  groupChanges,
   acceptNotices,
+  canChooseConflictPolicy,
+  canChooseNewName,
+  changeSections,
+  type ChangesView,
   changeTitle,
+  DEFAULT_CHANGES_VIEW,
+  groupChanges,
   statusCountsText,
   withPlannedActions,
   withResults,
-  canChooseNewName,
-  canChooseConflictPolicy,
 } from '../../../src/sheets/restoreChanges';
-import type { ChangesView } from '../../../src/sheets/restoreChanges';
 import { restoreVerdict as verdict } from '../../../src/sheets/restore';
 import { change, itemisedPlan } from '../../support/pages/samplePlans';
 

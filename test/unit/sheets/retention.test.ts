@@ -7,19 +7,20 @@ import {
   forecastSummaryText,
 } from '../../../src/sheets/retention';
 import {
-  validateDraft,
-  toDraft,
   isUnchanged,
+  type PolicyDraft,
+  type PolicySubject,
+  type ScheduleRow,
+  toDraft,
+  validateDraft,
   withNextSchedule,
 } from '../../../src/webview/policy/draft';
-import type { PolicyDraft, ScheduleRow, PolicySubject } from '../../../src/webview/policy/draft';
 import {
   forecastMarks,
   forecastRange,
   ruleCountsText,
 } from '../../../src/webview/policy/forecastMarks';
-import { SPANS, timeRangeOf } from '../../../src/webview/policy/spans';
-import type { Span } from '../../../src/webview/policy/spans';
+import { type Span, SPANS, timeRangeOf } from '../../../src/webview/policy/spans';
 import { shownRetention } from '../../support/pages/sampleRetention';
 import type { RetentionPolicy } from '../../../src/core/ports';
 

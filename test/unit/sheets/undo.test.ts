@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
-import { changeResultsOf, revertOfUndo } from '../../../src/core/operations/undo/undoResult';
-import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
+import {
+  changeResultsOf,
+  revertOfUndo,
+  type UndoResult,
+} from '../../../src/core/operations/undo/undoResult';
 import type { UndoChange, UndoPlan } from '../../../src/core/model/plan';
 import { applicableEntries, factsWithValues } from '../../../src/core/model/sheet';
 import { restoreConfirmation } from '../../../src/sheets/restore';

@@ -6,8 +6,17 @@ import type { Manifest } from '../../../core/model/model';
 import { sha256Of } from '../../../core/operations/streams';
 import type { CopyStore, FileVersion } from '../../../core/ports';
 import { currentOf, isStoredVersion, type StoredVersion } from '../copyVersions';
-import { MAX_LIST_BYTES, checksumOf, isList, kindOf, listPrefix } from './fileLists';
-import { namedFile, parseList, snapshotsOf, type DataFile } from './fileLists';
+import {
+  checksumOf,
+  type DataFile,
+  isList,
+  kindOf,
+  listPrefix,
+  MAX_LIST_BYTES,
+  namedFile,
+  parseList,
+  snapshotsOf,
+} from './fileLists';
 
 /** The errors of a file that is gone, or longer than it was listed. */
 export const NOT_THE_FILE = /^(copies\.notThere|verify\.)/;

@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream';
-import { GetObjectCommand } from '@aws-sdk/client-s3';
-import type { S3Client } from '@aws-sdk/client-s3';
+import { GetObjectCommand, type S3Client } from '@aws-sdk/client-s3';
 import { throwIfCancelled } from '../../../core/errors';
 import type { S3Requests } from './requests';
 

@@ -1,15 +1,15 @@
 import {
+  type DefaultRetention,
   GetObjectLockConfigurationCommand,
   GetObjectRetentionCommand,
+  type ObjectLockMode,
   PutObjectRetentionCommand,
+  type S3Client,
 } from '@aws-sdk/client-s3';
-import type { DefaultRetention, ObjectLockMode, S3Client } from '@aws-sdk/client-s3';
-import { lockFrom } from '../../../core/model/copyLock';
-import type { CopyLock, LockSetting } from '../../../core/model/copyLock';
+import { type CopyLock, lockFrom, type LockSetting } from '../../../core/model/copyLock';
 import { throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import { copyErrors } from '../errors';
-import { isRefusedByService } from './requests';
-import type { S3Requests } from './requests';
+import { isRefusedByService, type S3Requests } from './requests';
 
 interface LockFields {
   ObjectLockMode?: ObjectLockMode;

@@ -7,8 +7,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { defined } from '../../../core/util/defined';
 import type { CopyAddress } from '../../../core/copies/copyAddress';
-import { lockFrom } from '../../../core/model/copyLock';
-import type { LockSetting } from '../../../core/model/copyLock';
+import { lockFrom, type LockSetting } from '../../../core/model/copyLock';
 import type { CopyStore } from '../../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from '../errors';

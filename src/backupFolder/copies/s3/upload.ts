@@ -1,21 +1,23 @@
 import { createHash } from 'node:crypto';
 import {
   AbortMultipartUploadCommand,
+  type CompletedPart,
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
   ListMultipartUploadsCommand,
   ListPartsCommand,
+  type MultipartUpload,
+  type Part,
   PutObjectCommand,
+  type S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/client-s3';
 import { defined } from '../../../core/util/defined';
 import { toErrorInfo } from '../../../core/errors';
 import type { CopyCheck, CopyStore, LocalFile, RunContext } from '../../../core/ports';
 import { copyErrors } from '../errors';
 import { readVerifiedChunks, verifyByReadingBack } from '../verifiedReads';
-import { isRefusedByService } from './requests';
-import type { S3Requests } from './requests';
+import { isRefusedByService, type S3Requests } from './requests';
 
 /** The smallest part size. S3 accepts at most 10,000 parts, and only the last may be below 5 MB. */
 const MIN_PART_BYTES = 8 << 20;

@@ -2,14 +2,13 @@ import {
   DeleteObjectCommand,
   GetObjectRetentionCommand,
   ListObjectVersionsCommand,
+  type S3Client,
 } from '@aws-sdk/client-s3';
-import type { S3Client } from '@aws-sdk/client-s3';
 import { hasCode } from '../../../core/errors';
 import type { FileVersion } from '../../../core/ports';
 import { copyErrors } from '../errors';
 import { FileList, listTooLongError } from '../fileList';
-import { isRefusedByService } from './requests';
-import type { S3Requests } from './requests';
+import { isRefusedByService, type S3Requests } from './requests';
 
 const MAX_PAGES = 10_000;
 

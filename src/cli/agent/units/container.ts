@@ -3,8 +3,7 @@ import { basename, join } from 'node:path';
 import { parseConfig } from '../../../core/config/parse';
 import { commentText, shellWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
-import { agentRequirements, isAmongSecrets } from './requirements';
-import type { AgentRequirements } from './requirements';
+import { agentRequirements, type AgentRequirements, isAmongSecrets } from './requirements';
 import { requireConfigText } from './userSetup';
 import { RESTIC_IMAGE } from '../../../core/incremental/settings';
 

@@ -1,10 +1,8 @@
 import { agentArguments } from '../../../host/environment/installedAgent';
 import { commentText, cronWord } from '../../../text/escape';
 import { cliErrors } from '../../cliErrors';
-import { environmentFileSecrets } from './requirements';
-import type { RequiredSecret } from './requirements';
-import { hasProxyLogin, proxySecrets, storeSecretsCommand } from './systemd';
-import type { SystemdOptions } from './systemd';
+import { environmentFileSecrets, type RequiredSecret } from './requirements';
+import { hasProxyLogin, proxySecrets, storeSecretsCommand, type SystemdOptions } from './systemd';
 
 export type CronOptions = Pick<
   SystemdOptions,

@@ -1,14 +1,14 @@
 import {
   AGENT_ARGUMENTS,
-  containerEnvironment,
-  mountedFiles,
+  clusterCommentLines,
   configHash,
   CONTAINER,
+  containerEnvironment,
+  type ContainerOptions,
+  mountedFiles,
   persistentFolders,
-  clusterCommentLines,
   STOP_GRACE_SECONDS,
 } from './container';
-import type { ContainerOptions } from './container';
 import { metadataYaml, roleDocuments } from './podAccount';
 import { AGENT_FILES_NAME, AGENT_NAME as NAME } from '../../../core/agent/agentName';
 import { commentText, shellWord, yamlBlock, yamlText } from '../../../text/escape';

@@ -1,15 +1,13 @@
 import { dirname, resolve } from 'node:path';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
-import type { CopyAddress } from '../../../core/copies/copyAddress';
+import { type CopyAddress, locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
 import { secretVariable } from '../../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../../core/config/secretNeeds';
 import type { PodRole, SystemDefinition } from '../../../core/ports';
 import { hasScheduledWork } from '../../../core/schedule/scheduledWork';
 import { isLoopback } from '../../../host/network/loopback';
 import { listText } from '../../../text/figures';
-import { shellVariablesOf } from './shellVariables';
-import type { ShellVariables } from './shellVariables';
+import { type ShellVariables, shellVariablesOf } from './shellVariables';
 import { incrementalSettingsIn } from '../../../core/incremental/settings';
 import { storageAddressesOf } from '../../../core/recovery/repositorySteps';
 import type { Environment } from '../../../core/util/environment';

@@ -1,14 +1,14 @@
 import {
   AGENT_ARGUMENTS,
-  containerEnvironment,
-  mountedFiles,
+  clusterCommentLines,
   configHash,
   CONTAINER,
+  containerEnvironment,
+  type ContainerOptions,
+  mountedFiles,
   persistentFolders,
-  clusterCommentLines,
   STOP_GRACE_SECONDS,
 } from './container';
-import type { ContainerOptions } from './container';
 import { commentText, shellWord, yamlText } from '../../../text/escape';
 
 export interface SwarmOptions extends ContainerOptions {

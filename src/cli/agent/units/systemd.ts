@@ -1,10 +1,8 @@
 import { SERVICE_NAME } from '../../../host/environment/schedulerFiles';
 import { systemdSecretsFolder } from '../../../host/environment/userFolders';
 import { commentText, shellWord, systemdArgument, systemdWord } from '../../../text/escape';
-import { environmentFileSecrets, isAmongSecrets } from './requirements';
-import type { RequiredSecret } from './requirements';
-import { restrictionLines } from './systemdRestrictions';
-import type { RestrictionOptions } from './systemdRestrictions';
+import { environmentFileSecrets, isAmongSecrets, type RequiredSecret } from './requirements';
+import { restrictionLines, type RestrictionOptions } from './systemdRestrictions';
 
 export interface SystemdOptions extends RestrictionOptions {
   /** The `host:port` for metrics and health, or undefined for no server. */

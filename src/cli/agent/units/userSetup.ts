@@ -5,8 +5,7 @@ import { promisify } from 'node:util';
 import { readConfigText } from '../../../runtime/setup/configFiles';
 import { userFolders } from '../../../host/environment/userFolders';
 import { configErrors } from '../../../core/config/configErrors';
-import { parseConfig } from '../../../core/config/parse';
-import type { ClusterConfig } from '../../../core/config/parse';
+import { type ClusterConfig, parseConfig } from '../../../core/config/parse';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 

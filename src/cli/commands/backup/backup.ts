@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { needsBackupPlan, canChooseServer } from '../../../core/backups/backupQuestions';
 import { defined } from '../../../core/util/defined';
 import { shellWord } from '../../../text/escape';
@@ -9,8 +8,11 @@ import { assertValidLabel } from '../../../core/operations/backup/backup';
 import { noCopiesReason, impliedMode } from '../../../core/backups/hostedPolicy';
 import type { BackupModeInfo, SystemDefinition } from '../../../core/ports';
 import { confirmBackup, type BackupPlanner } from '../../../flows/backup/confirmBackup';
-import { exportsUnencrypted, makeBackup } from '../../../flows/backup/makeBackup';
-import type { ConfirmedChanges } from '../../../flows/backup/makeBackup';
+import {
+  type ConfirmedChanges,
+  exportsUnencrypted,
+  makeBackup,
+} from '../../../flows/backup/makeBackup';
 import { listText } from '../../../text/figures';
 import { collectScopes } from '../../options/paths';
 import { noteHowToRun } from '../../terminal/commandLine';
@@ -21,8 +23,7 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, invalidConfigError } from '../../configuration';
 import { containerBackupFolderWarning } from '../../doctor/containerBackupFolder';
-import { cancelledAfterBackupsError } from '../../copyNewBackups';
-import type { NewBackup } from '../../copyNewBackups';
+import { cancelledAfterBackupsError, type NewBackup } from '../../copyNewBackups';
 import { gpgNotes } from '../../passphraseAdvice';
 import { requireSystem, resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';

@@ -6,13 +6,14 @@ import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { resolveClusterSecrets } from '../../secrets';
 import {
+  type DecryptionOptions,
+  type ResolvedSource,
   resolveSource,
   resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { ResolvedSource, DecryptionOptions } from '../../lookup/source';
 import { BackupArgument } from '../../options/atOption';
 import { programCall } from '../../terminal/programCall';
 

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { DATABASE_KIND, lostTables } from '../../../core/contents/databaseChanges';
 import { STDIN } from '../../../runtime/storage/stdinSource';
-import { countByKind } from '../../../core/contents/compare';
-import type { Comparison, Difference } from '../../../core/contents/compare';
+import { type Comparison, countByKind, type Difference } from '../../../core/contents/compare';
 import { pathsOf } from '../../../core/contents/sharePaths';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
@@ -15,17 +14,18 @@ import { notComparedTexts } from '../../../sheets/search';
 import type { ComparedSide, StoredSide } from '../../../runtime/indexing/tableOf';
 import { resolveClusterSecrets } from '../../secrets';
 import {
-  resolveSource,
+  type DecryptionOptions,
+  type ResolvedSource,
   resolveIndexDecryption,
-  sourceDocument,
+  resolveSource,
   SOURCE_HELP,
+  sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
 import { collectValues } from '../../options/restoreChoices';
 import { liveScopeOf, selectDifferences } from './diffSelection';
 import { withPathHelp } from '../../lookup/missingPath';
 import { isClusterName } from '../../lookup/backupArguments';
-import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { BackupArgument } from '../../options/atOption';
 
 interface Options extends DecryptionOptions {

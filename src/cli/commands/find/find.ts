@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { comparePaths } from '../../../core/contents/pathIndex';
 import { isRawPath } from '../../../core/contents/rawRecords';
 import { notSearchedText, RAW_HINT } from '../../../sheets/search';
@@ -7,8 +6,7 @@ import { counted, skippedFilesText, truncatedListText } from '../../../text/figu
 import { readAllPages, openContents, unlockSource } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
-import { findInAllBackups } from './findAll';
-import type { FindOptions } from './findAll';
+import { findInAllBackups, type FindOptions } from './findAll';
 import { BackupArgument } from '../../options/atOption';
 import { programCall } from '../../terminal/programCall';
 

@@ -4,11 +4,13 @@ import type { ClusterConfig } from '../../../core/config/parse';
 import { comparePaths } from '../../../core/contents/pathIndex';
 import { isRawPath } from '../../../core/contents/rawRecords';
 import type { SearchMatch } from '../../../core/search/search';
-import { unreadPart } from '../../../core/search/searchResults';
-import type { HistoryMatch, NotSearched } from '../../../core/search/searchResults';
+import {
+  type HistoryMatch,
+  type NotSearched,
+  unreadPart,
+} from '../../../core/search/searchResults';
 import { locationsOf } from '../../../core/copies/copyAddress';
-import { toErrorInfo, unlessCancelled } from '../../../core/errors';
-import type { ErrorInfo } from '../../../core/errors';
+import { type ErrorInfo, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/model/sheet';
 import { untilCancelled } from '../../../core/util/untilCancelled';
@@ -18,11 +20,14 @@ import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
 import { importWaitingFiles } from '../../lookup/clusterBackups';
-import { backupSource, resolveIndexDecryption } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
+import { backupSource, type DecryptionOptions, resolveIndexDecryption } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
-import { backupTimeText, noteHowToGetBack, printNotSearched } from '../../terminal/searchOutput';
-import type { DeletedObject } from '../../terminal/searchOutput';
+import {
+  backupTimeText,
+  type DeletedObject,
+  noteHowToGetBack,
+  printNotSearched,
+} from '../../terminal/searchOutput';
 import type { DatedBackup } from '../../../core/backups/datedBackup';
 
 export interface FindOptions extends DecryptionOptions {

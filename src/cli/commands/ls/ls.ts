@@ -8,13 +8,13 @@ import { bytesText, counted } from '../../../text/figures';
 import { withPathHelp } from '../../lookup/missingPath';
 import type { WithCli } from '../../cli';
 import {
-  resolveSource,
+  type DecryptionOptions,
   resolveIndexDecryption,
-  sourceDocument,
+  resolveSource,
   SOURCE_HELP,
+  sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
 import { BackupArgument } from '../../options/atOption';
 
 export function lsCommand(program: Command, withCli: WithCli): void {

@@ -1,5 +1,4 @@
-import { Argument } from 'commander';
-import type { Command, Option } from 'commander';
+import { Argument, type Command, type Option } from 'commander';
 import { newerFirst } from '../../../core/backups/backup';
 import { listBackupFolders } from '../../lookup/allBackups';
 import type { Cli, WithCli } from '../../cli';

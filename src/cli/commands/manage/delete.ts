@@ -3,25 +3,23 @@ import { filesInFolder } from '../../../core/backups/backup';
 import { locationText } from '../../../core/copies/copyAddress';
 import { assertRemovable, locationsWithCopies } from '../../../core/operations/prune/deleteBackup';
 import { defined } from '../../../core/util/defined';
-import { confirmAndDelete } from '../../../flows/delete/confirmAndDelete';
-import type {
-  DeleteDialog,
-  DeleteQuestion,
-  Selection,
+import {
+  confirmAndDelete,
+  type DeleteDialog,
+  type DeleteQuestion,
+  type Selection,
 } from '../../../flows/delete/confirmAndDelete';
 import { findAnyBackup, onlyCopyError } from '../../lookup/folderBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../lookup/backupOutput';
 import type { Cli, WithCli } from '../../cli';
-import { hostedRefOf } from '../../lookup/hostedBackups';
-import type { FoundHosted } from '../../lookup/hostedBackups';
+import { type FoundHosted, hostedRefOf } from '../../lookup/hostedBackups';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { backupDisplayName } from '../../../sheets/backup';
 import { listText } from '../../../text/figures';
 import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
 import { resolveDecryptionSecrets } from '../../secrets';
-import { findOnNamedPlatform, withPlatformOptions } from '../onPlatform';
-import type { PlatformOptions } from '../onPlatform';
+import { findOnNamedPlatform, type PlatformOptions, withPlatformOptions } from '../onPlatform';
 import { BackupArgument } from '../../options/atOption';
 
 interface Options extends PlatformOptions {

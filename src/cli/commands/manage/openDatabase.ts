@@ -3,8 +3,12 @@ import { STDIN } from '../../../runtime/storage/stdinSource';
 import type { WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { startingCluster } from '../../lookup/startingCluster';
-import { resolveSource, resolveSourceDecryption, withDecryptionOptions } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
+import {
+  type DecryptionOptions,
+  resolveSource,
+  resolveSourceDecryption,
+  withDecryptionOptions,
+} from '../../lookup/source';
 import { attachTerminal } from '../../terminal/attachTerminal';
 import { BackupArgument } from '../../options/atOption';
 

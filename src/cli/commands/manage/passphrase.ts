@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { PassphraseTestResult } from '../../../runtime/calls/passphraseOperations';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
@@ -11,8 +10,12 @@ import {
 import type { ClusterConfig } from '../../../core/config/parse';
 import { coreErrors } from '../../../core/errors';
 import type { Cli, WithCli } from '../../cli';
-import { encryptFiles, reportEncryption, withPreviousSecrets } from '../../encryptFiles';
-import type { EncryptOptions } from '../../encryptFiles';
+import {
+  encryptFiles,
+  type EncryptOptions,
+  reportEncryption,
+  withPreviousSecrets,
+} from '../../encryptFiles';
 import { configOption, requireCluster } from '../../configuration';
 import { programCall } from '../../terminal/programCall';
 import { gpgNotes, passphraseVariable } from '../../passphraseAdvice';

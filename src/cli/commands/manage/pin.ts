@@ -2,8 +2,7 @@ import type { Command } from 'commander';
 import { changeFiles, findAnyBackup } from '../../lookup/folderBackups';
 import type { FoundHosted } from '../../lookup/hostedBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
-import { backupDocument } from '../../lookup/backupOutput';
-import type { BackupDocument } from '../../lookup/backupOutput';
+import { backupDocument, type BackupDocument } from '../../lookup/backupOutput';
 import type { WithCli } from '../../cli';
 import { BackupArgument } from '../../options/atOption';
 

@@ -19,14 +19,14 @@ import {
 import { counted } from '../../../text/figures';
 import { indentLines } from '../../../text/terminal';
 import {
+  applyPolicyOptions,
   CLUSTER_HELP,
   findRetentionKind,
-  applyPolicyOptions,
-  resolveRetentionCluster,
   hasPolicyOptions,
+  type PolicyOptions,
+  resolveRetentionCluster,
   withPolicyOptions,
 } from '../../options/policyOptions';
-import type { PolicyOptions } from '../../options/policyOptions';
 import type { RetainedBackup } from '../../../core/ports';
 
 /** Adds `retention`, for a platform's own settings of how long it keeps backups. */

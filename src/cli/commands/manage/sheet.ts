@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { recoverySheet } from '../../../core/recovery/recoverySheet';
-import type { RecoverySheetCluster } from '../../../core/recovery/recoverySheet';
+import { recoverySheet, type RecoverySheetCluster } from '../../../core/recovery/recoverySheet';
 import { unreadWarning } from '../../../core/recovery/sheetAdvice';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import type { WithCli } from '../../cli';

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { collectPairs } from '../../options/restoreChoices';
-import { withKeyOptions, withKeys } from '../../options/keys';
-import type { KeyOptions } from '../../options/keys';
+import { type KeyOptions, withKeyOptions, withKeys } from '../../options/keys';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';

@@ -11,11 +11,12 @@ import { cliErrors } from '../../cliErrors';
 import { tryFindBackup, listedBackup } from '../../lookup/folderBackups';
 import {
   backupSource,
+  type DecryptionOptions,
+  type ResolvedSource,
   resolveSource,
   resolveSourceDecryption,
   sourceDocument,
 } from '../../lookup/source';
-import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { readSecretValues, type SecretValueOptions } from '../../options/secretValues';
 import { runRestore, type RestoreOptions } from '../restore/runRestore';
 import { programCall } from '../../terminal/programCall';

@@ -12,8 +12,7 @@ import {
   toRestoreChoices,
   withChoiceOptions,
 } from '../../options/restoreChoices';
-import { withKeyOptions, withKeys } from '../../options/keys';
-import type { KeyOptions } from '../../options/keys';
+import { type KeyOptions, withKeyOptions, withKeys } from '../../options/keys';
 import type { Cli, GlobalOptions, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -21,8 +20,11 @@ import { copyNewBackups } from '../../copyNewBackups';
 import { assertCanConfirm } from '../../terminal/prompt';
 import { backupIdOf } from '../../lookup/backupArguments';
 import { findHostedInCluster } from '../../lookup/hostedBackups';
-import { readSecretValues, withSecretValueOptions } from '../../options/secretValues';
-import type { SecretValueOptions } from '../../options/secretValues';
+import {
+  readSecretValues,
+  type SecretValueOptions,
+  withSecretValueOptions,
+} from '../../options/secretValues';
 import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
 import {
   findClusterOfSource,

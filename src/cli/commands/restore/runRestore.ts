@@ -27,8 +27,11 @@ import { UNFINISHED_RESTORE_CODE } from '../../../core/operations/replace/waysOu
 import type { Cli } from '../../cli';
 import { hostedRefOf, type FoundHosted } from '../../lookup/hostedBackups';
 import type { SourceDocument } from '../../lookup/source';
-import { assertChoicesMatchPlan, toRestoreChoices } from '../../options/restoreChoices';
-import type { ChoiceOptions } from '../../options/restoreChoices';
+import {
+  assertChoicesMatchPlan,
+  type ChoiceOptions,
+  toRestoreChoices,
+} from '../../options/restoreChoices';
 import { absolutePathError, withPathHelp } from '../../lookup/missingPath';
 import { withAcceptingCommand } from '../../terminal/blockedPlan';
 import { noteHowToRun } from '../../terminal/commandLine';

@@ -1,5 +1,4 @@
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { fromErrorInfo, toErrorInfo } from '../../../core/errors';
 import type { InspectedFile, KeysQuery } from '../../../core/ports';
 import type { Sheet } from '../../../core/model/sheet';
@@ -7,13 +6,13 @@ import { fileSheet } from '../../../sheets/backup';
 import { cliErrors } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
 import {
+  type DecryptionOptions,
   resolveSource,
   resolveSourceDecryption,
   SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { DecryptionOptions } from '../../lookup/source';
 import { BackupArgument } from '../../options/atOption';
 
 export interface InspectOptions extends DecryptionOptions {

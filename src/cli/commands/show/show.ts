@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { filesInFolder } from '../../../core/backups/backup';
 import { isRemote } from '../../../core/copies/copyAddress';
 import { STDIN } from '../../../runtime/storage/stdinSource';
@@ -20,11 +19,14 @@ import {
   SOURCE_HELP,
 } from '../../lookup/source';
 import type { Cli, WithCli } from '../../cli';
-import { inspect, withInspectOptions } from './inspect';
-import type { InspectOptions } from './inspect';
+import { inspect, type InspectOptions, withInspectOptions } from './inspect';
 import { printHostedBackup } from '../hosted';
-import { findOnNamedPlatform, PLATFORM_HELP, withPlatformOptions } from '../onPlatform';
-import type { PlatformOptions } from '../onPlatform';
+import {
+  findOnNamedPlatform,
+  PLATFORM_HELP,
+  type PlatformOptions,
+  withPlatformOptions,
+} from '../onPlatform';
 import { BackupArgument } from '../../options/atOption';
 import { programCall } from '../../terminal/programCall';
 

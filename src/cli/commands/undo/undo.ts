@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
 import { NOW } from '../../../core/operations/undo/undoResult';
@@ -14,17 +13,23 @@ import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
 import {
+  type DecryptionOptions,
   findClusterOfSource,
+  type ResolvedSource,
   resolveSource,
   resolveSourceDecryption,
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import { conflictOption } from '../../options/conflictOption';
-import { toUndoChoices, undoDecisions, withKnownPaths, withUsualSpellings } from './undoChoices';
-import type { UndoOptions } from './undoChoices';
+import {
+  toUndoChoices,
+  undoDecisions,
+  type UndoOptions,
+  withKnownPaths,
+  withUsualSpellings,
+} from './undoChoices';
 import type { Decisions } from '../../terminal/blockedPlan';
 import { askPlanDecisions } from '../../terminal/planDecisions';
 import { resolveClusterSecrets } from '../../secrets';

@@ -10,15 +10,14 @@ import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../looku
 import { startedText } from '../../../sheets/databases';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import {
-  resolveSource,
   findClusterOfSource,
+  type ResolvedSource,
+  resolveSource,
   resolveSourceDecryption,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { ResolvedSource } from '../../lookup/source';
 import { assertRestorePossible } from '../restore/runRestore';
-import { withRehearseOptions } from './rehearseOptions';
-import type { RehearseOptions } from './rehearseOptions';
+import { type RehearseOptions, withRehearseOptions } from './rehearseOptions';
 import { planForms } from '../../../sheets/printedPlan';
 import { BackupArgument } from '../../options/atOption';
 import { programCall } from '../../terminal/programCall';

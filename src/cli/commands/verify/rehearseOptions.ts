@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { DecryptionOptions } from '../../lookup/source';
-import { withKeyOptions } from '../../options/keys';
-import type { KeyOptions } from '../../options/keys';
+import { type KeyOptions, withKeyOptions } from '../../options/keys';
 
 export interface RehearseOptions extends DecryptionOptions, KeyOptions {
   /** Absent under the released name of the command. */

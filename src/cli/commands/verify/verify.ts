@@ -1,16 +1,14 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../../core/errors';
-import type { ErrorInfo } from '../../../core/errors';
+import { type Command, Option } from 'commander';
+import { coreErrors, type ErrorInfo, fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { toPolicyBackup } from '../../../core/backups/policyBackup';
 import { isUnwritable } from '../../../core/operations/optionalWrite';
 import {
   DEFAULT_MB_PER_SECOND,
   nextToVerify,
+  type VerifySchedule,
   verifyScheduleOf,
 } from '../../../core/schedule/verificationDue';
-import type { VerifySchedule } from '../../../core/schedule/verificationDue';
 import type { Verification } from '../../../core/model/model';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
@@ -28,8 +26,7 @@ import { warningsOf } from '../../../sheets/row';
 import { failureOfCopies, verifyAllCopies, verifyCopiesOf } from './verifyCopies';
 import { listBackupsOf } from '../../lookup/clusterBackups';
 import { availableDecryption } from '../../options/keys';
-import { withRehearseOptions } from './rehearseOptions';
-import type { RehearseOptions } from './rehearseOptions';
+import { type RehearseOptions, withRehearseOptions } from './rehearseOptions';
 import { BackupArgument } from '../../options/atOption';
 
 interface Options extends RehearseOptions {

@@ -1,7 +1,6 @@
 import type { ClusterConfig } from '../../../core/config/parse';
 import { locationText } from '../../../core/copies/copyAddress';
-import { fromErrorInfo } from '../../../core/errors';
-import type { ErrorInfo } from '../../../core/errors';
+import { type ErrorInfo, fromErrorInfo } from '../../../core/errors';
 import { sharedProgress } from '../../../core/operations/copy/copyBackups';
 import type {
   CopyResult,

@@ -1,8 +1,7 @@
 import { locationText } from '../../copies/copyAddress';
 import { fromErrorInfo } from '../../errors';
 import type { CopyResult, CopyVerificationReport } from '../../operations/verify/verifyCopies';
-import { copyScheduleOf } from '../../schedule/copyVerificationDue';
-import type { CopySchedule } from '../../schedule/copyVerificationDue';
+import { type CopySchedule, copyScheduleOf } from '../../schedule/copyVerificationDue';
 import type { BackgroundJob } from '../backgroundQueue';
 import type { Failure } from '../clusterNotifier';
 import type { ClusterRunner } from '../clusterRunner';

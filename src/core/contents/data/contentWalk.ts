@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto';
 import type { DataEntry, WalkedContent } from '../../ports';
 import { pathName } from '../pathName';
-import { fileMetadata } from '../storedFile';
-import type { FileRecord } from '../storedFile';
+import { fileMetadata, type FileRecord } from '../storedFile';
 import type { DataRecord } from './dataObject';
 
 const EMPTY_CHECKSUM = hash('sha256', '', 'base64');

@@ -14,8 +14,7 @@ import { contentsErrors } from '../errors';
 import { PathIndex } from '../pathIndex';
 import type { FileRecord } from '../storedFile';
 import { objectPathOf } from './contentWalk';
-import { dataObject } from './dataObject';
-import type { DataRecord } from './dataObject';
+import { dataObject, type DataRecord } from './dataObject';
 import { DumpPlan } from './dumpPlan';
 import { SnapshotFiles } from './snapshotFiles';
 

@@ -3,16 +3,15 @@ import { encryptionAdvice } from '../../advice';
 import type { DatabaseEntry } from '../../model/inventory';
 import { selectorOfId } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
-import { coreErrors, throwIfCancelled } from '../../errors';
-import type { ErrorOccurrence } from '../../errors';
+import { coreErrors, type ErrorOccurrence, throwIfCancelled } from '../../errors';
 import { readManifests } from '../../mountedFolders/knownFolders';
-import { labelProblem } from '../../model/model';
-import type {
-  BackupFile,
-  BackupScope,
-  Manifest,
-  MadeBackup,
-  BackupChoices,
+import {
+  type BackupChoices,
+  type BackupFile,
+  type BackupScope,
+  labelProblem,
+  type MadeBackup,
+  type Manifest,
 } from '../../model/model';
 import { prepareIndexUpdate, NO_INDEX_UPDATE } from '../../index/updateIndex';
 import { isHostedMode } from '../../backups/hostedPolicy';
@@ -32,8 +31,7 @@ import { hostedAction, hostedBackupsOf, listHosted } from '../backupStorage';
 import { recordNewBackup } from '../platformRecord';
 import { recordRun } from '../prune/runTimes';
 import { lockAfterScheduled } from '../afterScheduled';
-import { confirmNewCluster, guardClusterChange } from './clusterCheck';
-import type { ClusterCheckOptions } from './clusterCheck';
+import { type ClusterCheckOptions, confirmNewCluster, guardClusterChange } from './clusterCheck';
 import {
   assertPassphraseFollowsRule,
   assertPassphraseOpensNewest,

@@ -1,8 +1,13 @@
 import { defined } from '../../util/defined';
 import { coreErrors } from '../../errors';
 import { knownFoldersOf } from '../../mountedFolders/knownFolders';
-import type { ClusterDependencies, ListedDatabase, RunContext } from '../../ports';
-import type { Capabilities, SystemDefinition } from '../../ports';
+import type {
+  Capabilities,
+  ClusterDependencies,
+  ListedDatabase,
+  RunContext,
+  SystemDefinition,
+} from '../../ports';
 import { SQLITE } from '../../protection/databaseFiles';
 import { isCompared } from '../../protection/nextInventory';
 

@@ -4,15 +4,15 @@ import { BackgroundSha256 } from '../../util/backgroundSha256';
 import { defined } from '../../util/defined';
 import { coreErrors, hasCode, rewordError, throwIfCancelled } from '../../errors';
 import type { IndexUpdate } from '../../index/updateIndex';
-import { AS_STORED } from '../../ports';
-import type {
-  BackupSource,
-  ProgressUpdate,
-  RunContext,
-  SnapshotChecker,
-  SnapshotReport,
-  BackupFolderWriter,
-  ClusterDependencies,
+import {
+  AS_STORED,
+  type BackupFolderWriter,
+  type BackupSource,
+  type ClusterDependencies,
+  type ProgressUpdate,
+  type RunContext,
+  type SnapshotChecker,
+  type SnapshotReport,
 } from '../../ports';
 import { pipeToWriter, readAhead } from '../streams';
 

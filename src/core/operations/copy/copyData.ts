@@ -1,8 +1,7 @@
 import type { RunContext, StoredCopy } from '../../ports';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
 import type { CopyDefect, CopyReport, OpenLocation } from './copyTypes';
-import { readLocation } from './locationState';
-import type { LocatedBackup, LocationState } from './locationState';
+import { type LocatedBackup, type LocationState, readLocation } from './locationState';
 import { forEachItem } from './runSteps';
 
 const hasData = ({ backup }: StoredCopy) => backup.manifest.incremental !== undefined;

@@ -4,8 +4,7 @@ import type { Manifest } from '../../model/model';
 import type { RunContext } from '../../ports';
 import { isRefusal, isVisibleCopy, manifestOfCopy, writeCopyManifest } from './copyFiles';
 import type { OpenLocation } from './copyTypes';
-import { recordOf } from './locationState';
-import type { LocatedBackup } from './locationState';
+import { type LocatedBackup, recordOf } from './locationState';
 
 /** Gives a backup's copies its pin in the backup folder, or removes it, so that it outlasts the backup folder. */
 export async function updatePin(

@@ -1,5 +1,4 @@
-import { filesInFolder } from '../../backups/backup';
-import type { StoredBackup } from '../../backups/backup';
+import { filesInFolder, type StoredBackup } from '../../backups/backup';
 import { withPreviousIds } from '../../backups/reencrypted';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile, Manifest } from '../../model/model';

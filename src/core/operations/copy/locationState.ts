@@ -1,5 +1,11 @@
-import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../../backups/backup';
-import type { StoredBackup } from '../../backups/backup';
+import {
+  asCopyAt,
+  backupsOf,
+  filesInFolder,
+  isUsableFile,
+  stateKeys,
+  type StoredBackup,
+} from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { clusterOfCopy, knownRenames, previousNamesOf } from '../../backups/renamedClusters';
 import { copyFolders, copyName } from '../../copies/copyNames';

@@ -1,5 +1,4 @@
-import { lockFrom, weakerLock } from '../../model/copyLock';
-import type { CopyLock, LockSetting } from '../../model/copyLock';
+import { type CopyLock, lockFrom, type LockSetting, weakerLock } from '../../model/copyLock';
 import { hasCode } from '../../errors';
 import type { RunContext } from '../../ports';
 import { MANIFEST_SUFFIX, isVisibleCopy } from './copyFiles';

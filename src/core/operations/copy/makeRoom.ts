@@ -1,11 +1,9 @@
-import { newestRestorable } from '../../backups/restorable';
-import type { Requirement } from '../../backups/restorable';
+import { newestRestorable, type Requirement } from '../../backups/restorable';
 import type { RunContext } from '../../ports';
 import { hasChecksum, isIntactCopy, isVisibleCopy } from './copyFiles';
 import { recordCopy } from './copyRecords';
 import type { CopyReport, OpenLocation } from './copyTypes';
-import { hasIntactCopy } from './locationState';
-import type { LocatedBackup } from './locationState';
+import { hasIntactCopy, type LocatedBackup } from './locationState';
 import { deletableBackups, removeExpired } from './removeExpired';
 
 /**

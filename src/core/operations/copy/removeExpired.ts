@@ -3,8 +3,7 @@ import type { RunContext } from '../../ports';
 import { isIntactCopy, isManifestOnly, isRefusal, removeCopy } from './copyFiles';
 import { forgetCopies } from './copyRecords';
 import type { CopyReport, OpenLocation } from './copyTypes';
-import { hasIntactCopy } from './locationState';
-import type { LocatedBackup } from './locationState';
+import { hasIntactCopy, type LocatedBackup } from './locationState';
 import { forEachItem, MAX_SAME_FAILURES } from './runSteps';
 
 /**

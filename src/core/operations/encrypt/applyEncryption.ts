@@ -15,8 +15,13 @@ import type {
 import { leftFile } from './leftFiles';
 import { forEachLocation, isIndexOutdated } from './planEncryption';
 import { replaceAtLocation, replaceInFolder } from './replaceFiles';
-import { keptVersions, surveyFolder, surveyLocation } from './survey';
-import type { Survey, SurveyedBackup } from './survey';
+import {
+  keptVersions,
+  type Survey,
+  type SurveyedBackup,
+  surveyFolder,
+  surveyLocation,
+} from './survey';
 import { removePreviousPasswords } from './previousPasswords';
 
 /**

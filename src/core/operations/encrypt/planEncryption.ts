@@ -17,8 +17,7 @@ import type {
 } from './encryptionTypes';
 import { leftFile } from './leftFiles';
 import { hasCurrentSource, readableFiles } from './replaceFiles';
-import { keptVersions, surveyFolder, surveyLocation } from './survey';
-import type { SurveyedBackup } from './survey';
+import { keptVersions, type SurveyedBackup, surveyFolder, surveyLocation } from './survey';
 
 /**
  * Finds the files of a cluster that lack its configured encryption. It changes nothing.

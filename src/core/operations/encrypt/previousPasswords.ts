@@ -3,8 +3,7 @@ import type { RunContext } from '../../ports';
 import type { OpenLocation } from '../copy/copyTypes';
 import type { EncryptionDependencies, Replacements } from './encryptionTypes';
 import { leftFile } from './leftFiles';
-import { repositoriesOf } from './survey';
-import type { Survey, SurveyedBackup } from './survey';
+import { repositoriesOf, type Survey, type SurveyedBackup } from './survey';
 
 /**
  * Deletes the password files for previous passphrases from the repositories whose backups were all re-encrypted.

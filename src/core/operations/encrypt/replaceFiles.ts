@@ -12,8 +12,12 @@ import { recordDamage } from '../verify/recordDamage';
 import { isDamageCode, verifyErrors } from '../verifySource';
 import type { EncryptionTester } from './encryptionTester';
 import type { EncryptionDependencies } from './encryptionTypes';
-import type { SurveyedBackup, SurveyedCopies, SurveyedFile } from './survey';
-import { repositoriesOf } from './survey';
+import {
+  repositoriesOf,
+  type SurveyedBackup,
+  type SurveyedCopies,
+  type SurveyedFile,
+} from './survey';
 
 /** A way to get a file with the configured encryption. Undefined if it does not apply. */
 type Way<T> = () => Promise<T | undefined>;

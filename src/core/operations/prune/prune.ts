@@ -1,25 +1,22 @@
 import type { FolderRetention } from '../../config/policy';
 import { defined } from '../../util/defined';
-import type { ClusterBackupError } from '../../errors';
 import {
+  type ClusterBackupError,
   coreErrors,
-  isCancellation,
   fromErrorInfo,
+  isCancellation,
+  rewordError,
   throwIfCancelled,
   toErrorInfo,
-  rewordError,
 } from '../../errors';
 import type { BackupFile, HostedRef } from '../../model/model';
-import { backupsOf } from '../../backups/backup';
-import type { StoredBackup } from '../../backups/backup';
+import { backupsOf, type StoredBackup } from '../../backups/backup';
 import { newestRestorable } from '../../backups/restorable';
-import { takenAtOf, toPolicyBackup } from '../../backups/policyBackup';
-import type { PolicyBackup } from '../../backups/policyBackup';
+import { type PolicyBackup, takenAtOf, toPolicyBackup } from '../../backups/policyBackup';
 import type { RunContext, BackupFolder, BackupFolderLock, ClusterDependencies } from '../../ports';
 import { decideDeletions } from '../../retention/decideDeletions';
 import type { RetentionStop } from '../../retention/guards';
-import type { BackupStorage } from '../backupStorage';
-import { listHosted } from '../backupStorage';
+import { type BackupStorage, listHosted } from '../backupStorage';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
 import { readTrustedTime, recordRun } from './runTimes';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';

@@ -1,9 +1,7 @@
-import { toPolicyBackup } from '../../backups/policyBackup';
-import type { PolicyBackup } from '../../backups/policyBackup';
+import { type PolicyBackup, toPolicyBackup } from '../../backups/policyBackup';
 import type { BackupFolder, RunContext } from '../../ports';
 import type { RunTimes } from '../../ports/backupFolder';
-import { runTimesFromBackups, trustedTime } from '../../retention/trustedTime';
-import type { Run } from '../../retention/trustedTime';
+import { type Run, runTimesFromBackups, trustedTime } from '../../retention/trustedTime';
 import { warnIfUnsaved } from '../optionalWrite';
 
 interface ClusterFolder {

@@ -1,18 +1,23 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { advise, commandPart } from '../../advice';
-import { filesInFolder } from '../../backups/backup';
-import type { StoredBackup } from '../../backups/backup';
+import { filesInFolder, type StoredBackup } from '../../backups/backup';
 import { locationText } from '../../copies/copyAddress';
-import { coreErrors, throwIfCancelled, toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { coreErrors, type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile, Manifest, Verification } from '../../model/model';
 import type { BackupFolder, RunContext } from '../../ports';
 import { runWithLock } from '../optionalWrite';
 import { folderSource } from '../storedSource';
 import { findStoredDamage, isDamageCode, verifyErrors } from '../verifySource';
-import { dataStateOf, intactCopiesOf, refillBytes, replacementsOf } from './refillPlan';
-import type { Copy, RefillData, RefillPlan } from './refillPlan';
+import {
+  type Copy,
+  dataStateOf,
+  intactCopiesOf,
+  refillBytes,
+  type RefillData,
+  type RefillPlan,
+  replacementsOf,
+} from './refillPlan';
 
 export interface RefillDependencies {
   backupFolder: BackupFolder;

@@ -1,6 +1,5 @@
 import { counted } from '../../../text/figures';
-import { filesInFolder, isUsableFile, replacesFile } from '../../backups/backup';
-import type { StoredBackup } from '../../backups/backup';
+import { filesInFolder, isUsableFile, replacesFile, type StoredBackup } from '../../backups/backup';
 import { hiddenTexts } from '../copy/copyText';
 import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../../errors';
 import { isDataDamage } from '../../incremental/dataDamage';

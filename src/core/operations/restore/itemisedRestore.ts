@@ -4,9 +4,10 @@ import { defined } from '../../util/defined';
 import { runTogether, together } from '../../util/together';
 import {
   coreErrors,
+  type ErrorInfo,
   isCancellation,
-  rewordError,
   isClusterBackupError,
+  rewordError,
   toErrorInfo,
 } from '../../errors';
 import type { ChangeResult, HostedBackup } from '../../model/model';
@@ -43,7 +44,6 @@ import type { Replaced } from './replaced';
 import { overwrittenObjects } from './revert';
 import { checkUnplanned, withUnplanned } from './unplannedChanges';
 import { recordWrittenPlaces } from './writtenPlaces';
-import type { ErrorInfo } from '../../errors';
 
 /** A backup's bytes. The stream ends only after they are verified. */
 export interface VerifiedStream {

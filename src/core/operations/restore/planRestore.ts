@@ -15,20 +15,20 @@ import type {
   FileListings,
 } from '../../model/plan';
 import { NO_SAFETY_BACKUP_CODE, warning, blocker, info, unlistedCode } from '../../model/planLines';
-import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type {
-  ItemisedPlan,
-  RunContext,
-  SnapshotReport,
-  SystemDefinition,
-  WholeRestorePlan,
-  ClusterDependencies,
+import {
+  type ClusterDependencies,
+  isItemised,
+  type ItemisedPlan,
+  restoresFromBackupFolder,
+  type RunContext,
+  type SnapshotReport,
+  type SystemDefinition,
+  type WholeRestorePlan,
 } from '../../ports';
 import { isPossible } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';
-import { openPlain } from '../storedSource';
-import type { StoredSource } from '../storedSource';
+import { openPlain, type StoredSource } from '../storedSource';
 import { isOtherFileCode } from '../../backups/otherFiles';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';

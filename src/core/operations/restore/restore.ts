@@ -1,34 +1,42 @@
 import { Readable } from 'node:stream';
 import { adviceOf, advise, perCaller } from '../../advice';
 import { defined } from '../../util/defined';
-import { type ClusterBackupError, isCancellation } from '../../errors';
-import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../../errors';
-import { missingObjectsText } from '../../model/model';
-import type { BackupFile, HostedRef, MadeBackup } from '../../model/model';
-import { isHostedPlan } from '../../model/plan';
-import type { RestorePlan } from '../../model/plan';
-import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type {
-  RunContext,
-  BackupFolder,
-  WholeAdapter,
-  WholeRestoreRequest,
-  Progress,
-  ClusterDependencies,
+import {
+  type ClusterBackupError,
+  coreErrors,
+  isCancellation,
+  rewordError,
+  throwIfCancelled,
+  toErrorInfo,
+} from '../../errors';
+import {
+  type BackupFile,
+  type HostedRef,
+  type MadeBackup,
+  missingObjectsText,
+} from '../../model/model';
+import { isHostedPlan, type RestorePlan } from '../../model/plan';
+import {
+  type BackupFolder,
+  type ClusterDependencies,
+  isItemised,
+  type Progress,
+  restoresFromBackupFolder,
+  type RunContext,
+  type WholeAdapter,
+  type WholeRestoreRequest,
 } from '../../ports';
 import { backUpLocked, type BackupOptions } from '../backup/backup';
 import { liveEntryDifferences } from './entryDifferences';
 import { prepareHostedRestore } from './hostedRestore';
 import {
-  prepareItemisedRestore,
   type MakeSafetyBackup,
+  type PreparedRestore,
+  prepareItemisedRestore,
+  type RestoreOptions,
+  type RestoreResult,
   type SafetyBackup,
-} from './itemisedRestore';
-import type {
-  VerifiedStream,
-  PreparedRestore,
-  RestoreOptions,
-  RestoreResult,
+  type VerifiedStream,
 } from './itemisedRestore';
 import {
   assertRestorable,
@@ -38,8 +46,7 @@ import {
 } from '../planGuards';
 import { notRestorableFromBackupFolderError, planFingerprint } from './planRestore';
 import { withClusterLock } from '../interruptedRuns';
-import { openPlain } from '../storedSource';
-import type { StoredSource } from '../storedSource';
+import { openPlain, type StoredSource } from '../storedSource';
 import { hashStored } from '../verifySource';
 import { writeIfPossible } from '../optionalWrite';
 import { type CompareWithSource, summarize, unplannedLosses } from './replaced';

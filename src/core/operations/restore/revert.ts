@@ -1,8 +1,7 @@
 import { isSingleDatabase } from '../../model/dumpId';
 import type { ErrorInfo } from '../../errors';
 import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model/model';
-import { isHostedPlan } from '../../model/plan';
-import type { AnyRestorePlan, PlannedChange } from '../../model/plan';
+import { type AnyRestorePlan, isHostedPlan, type PlannedChange } from '../../model/plan';
 import type { Capabilities, Place } from '../../ports';
 import {
   destructiveLines,

@@ -1,5 +1,4 @@
-import { toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { type ErrorInfo, toErrorInfo } from '../../errors';
 import type { UndoPlan } from '../../model/plan';
 import type {
   PreparedUndo,

@@ -20,8 +20,7 @@ import { isPossible } from '../planGuards';
 import { otherClusterWarning, unwritableBackupFolderWarning } from '../restore/planRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
-import { decideChanges, versionsOf } from './threeVersions';
-import type { Comparison } from './threeVersions';
+import { type Comparison, decideChanges, versionsOf } from './threeVersions';
 import { DATA_BACKUP_LABEL, NOW } from './undoResult';
 import { safetyEncryptionWarnings } from '../restore/safetyEncryption';
 

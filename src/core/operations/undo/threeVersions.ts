@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { compareContents, isCovered } from '../../contents/compare';
-import type { Difference } from '../../contents/compare';
+import { compareContents, type Difference, isCovered } from '../../contents/compare';
 import { isSameVersion } from '../../contents/fingerprint';
 import { throwIfCancelled } from '../../errors';
 import type { UndoChange, UndoChoices, UndoVersion } from '../../model/plan';

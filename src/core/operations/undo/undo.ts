@@ -1,6 +1,5 @@
 import { counted, countText, truncatedListText } from '../../../text/figures';
-import { coreErrors, toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { coreErrors, type ErrorInfo, toErrorInfo } from '../../errors';
 import type { UndoChange, UndoChoices, UndoPlan } from '../../model/plan';
 import type {
   PreparedUndo,
@@ -15,11 +14,9 @@ import { delayedAbortSignal } from '../../util/timeLimit';
 import { withClusterLock } from '../interruptedRuns';
 import { assertNotBlocked, assertPlanUnchanged, assertSameClusterId } from '../planGuards';
 import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
-import { compareWithCluster, prepareWrites, undoFingerprint } from './planUndo';
-import type { UndoSources } from './planUndo';
+import { compareWithCluster, prepareWrites, undoFingerprint, type UndoSources } from './planUndo';
 import { selectExactly } from './selection';
-import { allDifferences, areSame, versionOf } from './threeVersions';
-import type { Comparison } from './threeVersions';
+import { allDifferences, areSame, type Comparison, versionOf } from './threeVersions';
 import type { UndoResult } from './undoResult';
 import { withDeletedDataSaved } from './deletedData';
 

@@ -1,12 +1,14 @@
 import { bytesText, counted, truncatedListText } from '../../../text/figures';
 import { formatIntervalText } from '../../time/interval';
 import {
-  LIMIT_DAYS,
+  type CopyChecks,
+  type CopySchedule,
   isLasting,
+  type KnownCopy,
+  LIMIT_DAYS,
   limitOf,
   planCopyVerification,
 } from '../../schedule/copyVerificationDue';
-import type { CopyChecks, CopySchedule, KnownCopy } from '../../schedule/copyVerificationDue';
 import { locationText } from '../../copies/copyAddress';
 
 /** Why copies at a location are not verified as the policy asks. */

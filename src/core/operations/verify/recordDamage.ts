@@ -1,5 +1,4 @@
-import { hasCode, toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { type ErrorInfo, hasCode, toErrorInfo } from '../../errors';
 import type { BackupFile, Verification } from '../../model/model';
 import type { BackupFolder, RunContext } from '../../ports';
 import { VERSION } from '../../version';

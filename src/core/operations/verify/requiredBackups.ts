@@ -1,14 +1,12 @@
 import type { Requirement } from '../../backups/restorable';
-import { toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { type ErrorInfo, toErrorInfo } from '../../errors';
 import type { Manifest } from '../../model/model';
-import type { PolicyBackup } from '../../backups/policyBackup';
 import type { RunContext, BackupFolder } from '../../ports';
 import { lastGoodBackups } from '../../retention/alwaysKept';
 import { VERSION } from '../../version';
 import { folderSource } from '../storedSource';
 import { damagedVerification, findStoredDamage } from '../verifySource';
-import { isDatedBy } from '../../backups/policyBackup';
+import { isDatedBy, type PolicyBackup } from '../../backups/policyBackup';
 import { lastGoodOfPlaces } from '../../protection/lastGood';
 
 /** The maximum age of a verification that a prune may rely on. */

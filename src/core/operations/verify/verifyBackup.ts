@@ -1,5 +1,4 @@
-import { fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { type ErrorInfo, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
 import type { BackupFile, Manifest, Verification } from '../../model/model';
 import type {
   DecryptionSecrets,
@@ -13,8 +12,12 @@ import { importFile } from '../import/importFile';
 import { filesToImport } from '../import/renamedFiles';
 import type { StoredSource } from '../storedSource';
 import { isUnwritable } from '../optionalWrite';
-import type { VerifyResult } from '../verifySource';
-import { verifySource, findStoredDamage, damagedVerification } from '../verifySource';
+import {
+  damagedVerification,
+  findStoredDamage,
+  type VerifyResult,
+  verifySource,
+} from '../verifySource';
 import { defined } from '../../util/defined';
 import { withVerifiedData, type DataVerifier } from './dataResult';
 import { listedDatabases } from '../../model/manifest';

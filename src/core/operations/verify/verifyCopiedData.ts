@@ -1,9 +1,13 @@
 import type { Readable } from 'node:stream';
 import { hasCode, toErrorInfo, type ErrorInfo } from '../../errors';
 import type { RunContext } from '../../ports';
-import { leftOfLimit } from '../../schedule/copyVerificationDue';
-import type { CopyChecks, CopySchedule } from '../../schedule/copyVerificationDue';
-import type { KnownCopy, KnownRepository } from '../../schedule/copyVerificationDue';
+import {
+  type CopyChecks,
+  type CopySchedule,
+  type KnownCopy,
+  type KnownRepository,
+  leftOfLimit,
+} from '../../schedule/copyVerificationDue';
 import { sha256Of, throttleSource } from '../streams';
 import { verifyErrors } from '../verifySource';
 

@@ -1,26 +1,25 @@
 import type { Readable } from 'node:stream';
 import { isUsableFile } from '../../backups/backup';
 import { locationText } from '../../copies/copyAddress';
-import { copyCheckRemarks, copyFileText, repairText } from './copyCheckText';
-import type { CopyCheckRemark } from './copyCheckText';
+import { type CopyCheckRemark, copyCheckRemarks, copyFileText, repairText } from './copyCheckText';
 import { copyName } from '../../copies/copyNames';
-import { hasCode, throwIfCancelled, toErrorInfo } from '../../errors';
-import type { ErrorInfo } from '../../errors';
+import { type ErrorInfo, hasCode, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile, Verification } from '../../model/model';
 import type { BackupFolder, BackupFolderProblem, RunContext } from '../../ports';
 import {
+  type CopyChecks,
+  type CopySchedule,
   isLasting,
+  type KnownCopy,
   leftOfLimit,
   planCopyVerification,
   withDownload,
 } from '../../schedule/copyVerificationDue';
-import type { CopyChecks, CopySchedule, KnownCopy } from '../../schedule/copyVerificationDue';
 import { defined } from '../../util/defined';
 import { VERSION } from '../../version';
 import { lockIfPossible, runWithLock, writeIfPossible } from '../optionalWrite';
 import { throttleSource } from '../streams';
-import { knownCopyOf, matchCopies } from './knownCopies';
-import type { ListedCopy } from './knownCopies';
+import { knownCopyOf, type ListedCopy, matchCopies } from './knownCopies';
 import { verificationOfDamage } from './recordDamage';
 import { DataVerification, type NeededData } from './verifyCopiedData';
 import { findStoredDamage } from '../verifySource';

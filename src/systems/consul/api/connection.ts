@@ -1,22 +1,20 @@
 import type { ConnectedCluster } from '../../../core/ports';
 import type { TlsFields } from '../../shared/http/fields';
-import { parseGoBool } from '../../shared/http/settings';
-import type { Environment, HttpSettings } from '../../shared/http/settings';
+import { type Environment, type HttpSettings, parseGoBool } from '../../shared/http/settings';
 import { ConnectionFiles, tlsWithEnvironment } from '../../shared/http/tlsFiles';
 import {
   applicableEnvironment,
   assertCompleteKeyPair,
   loadServerSettings,
 } from '../../shared/raft/connection';
-import { addressText, DEFAULT_ADDRESS, parseAddress } from './address';
-import type { ConsulAddress } from './address';
+import { addressText, type ConsulAddress, DEFAULT_ADDRESS, parseAddress } from './address';
 import {
   configuredAddresses,
   connectionWarnings,
+  type ConsulConnection,
   consulConnectionSchema,
   TLS_VARIABLES,
 } from '../definition';
-import type { ConsulConnection } from '../definition';
 import { consulErrors } from '../errors';
 import { clusterTitle } from '../../../core/model/clusterTitle';
 

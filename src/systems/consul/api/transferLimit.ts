@@ -1,5 +1,4 @@
-import { PassThrough } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { PassThrough, type Readable } from 'node:stream';
 import { adviceOf, advise } from '../../../core/advice';
 import { hasCode, rewordError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';

@@ -3,8 +3,13 @@ import { coreErrors } from '../../../core/errors';
 import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
 import { MASK } from '../../../core/util/redact';
 import { decodeRecord, keyOfPath, keyPath } from './records';
-import { decodeMsgpack, fieldsOf, recordValueText } from '../../shared/raft/msgpack';
-import type { RecordFields, RecordValue } from '../../shared/raft/msgpack';
+import {
+  decodeMsgpack,
+  fieldsOf,
+  type RecordFields,
+  type RecordValue,
+  recordValueText,
+} from '../../shared/raft/msgpack';
 import { SECRET_PATH } from '../../shared/secretNames';
 
 const EMPTY = Buffer.alloc(0);

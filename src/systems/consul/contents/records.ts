@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import { pathBytes, pathName, pathPart } from '../../../core/contents/pathName';
-import { decodeMsgpack, fieldsOf, recordValueText } from '../../shared/raft/msgpack';
-import type { RecordFields, RecordValue } from '../../shared/raft/msgpack';
+import {
+  decodeMsgpack,
+  fieldsOf,
+  type RecordFields,
+  type RecordValue,
+  recordValueText,
+} from '../../shared/raft/msgpack';
 
 export const KV_FOLDER = 'kv/';
 

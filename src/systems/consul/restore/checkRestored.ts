@@ -3,12 +3,10 @@ import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/por
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
-import { countClusterObjects, readTokenAccess, assertTokenValid } from '../inventory';
-import type { Counts } from '../inventory';
+import { assertTokenValid, countClusterObjects, type Counts, readTokenAccess } from '../inventory';
 import { checkMeshCa, checkWrite, TRANSIENT } from './checkWorking';
 import type { KeyValueDigests } from './keyValueDigests';
-import { readStatus } from '../status';
-import type { ConsulStatus } from '../status';
+import { type ConsulStatus, readStatus } from '../status';
 
 /** How long to wait for a leader, and then for the counts to match. */
 const LEADER_TIMEOUT_MS = 120_000;

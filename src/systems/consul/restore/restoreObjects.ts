@@ -30,10 +30,8 @@ import { consulWalker } from '../contents/walker';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import { DENIED_CODE, NOT_UTF8_REASON, objectPlanLines } from './objectChecks';
-import { withoutLegacyFields, IntentionRestore } from './intentions';
-import type { LiveObjectState } from './intentions';
-import { ObjectWriter } from './objectWriter';
-import type { KeyValue } from './objectWriter';
+import { IntentionRestore, type LiveObjectState, withoutLegacyFields } from './intentions';
+import { type KeyValue, ObjectWriter } from './objectWriter';
 
 /** Any record other than a key, as the JSON of Consul's API. */
 interface RecordEntry {

@@ -2,8 +2,7 @@ import { hasCode } from '../../../core/errors';
 import type { ContentsObject, UndoOutcome, UndoWrite } from '../../../core/ports';
 import { failureOf, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
 import { keyOfPath } from '../contents/records';
-import { setKeyStep } from './objectWriter';
-import type { KeyValue, ObjectWriter } from './objectWriter';
+import { type KeyValue, type ObjectWriter, setKeyStep } from './objectWriter';
 
 /** Consul's limits for a transaction are 64 steps and 512 KiB. Values are a third larger in it. */
 const MAX_STEPS = 64;

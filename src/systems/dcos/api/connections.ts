@@ -1,15 +1,12 @@
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readSecret } from '../../../core/config/secrets';
-import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../../core/ports';
 import { readSmallFile, unreadableReasonText } from '../../../host/fs/smallFile';
 import { GO_PROXY_RULES } from '../../../host/network/proxy';
-import { httpSettings } from '../../shared/http/settings';
-import type { Environment } from '../../shared/http/settings';
+import { type Environment, httpSettings } from '../../shared/http/settings';
 import { readTls } from '../../shared/http/tlsFiles';
 import { DcosApi } from './dcosApi';
-import { dcosConnectionSchema } from '../definition';
-import type { DcosConnection } from '../definition';
+import { type DcosConnection, dcosConnectionSchema } from '../definition';
 import { dcosErrors } from '../errors';
 import type { DcosLogin, DcosTarget } from './login';
 import { clusterTitle } from '../../../core/model/clusterTitle';

@@ -2,15 +2,17 @@ import type * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { hasCode, unlessCancelled, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
-import { hasHttpStatus, JsonApi } from '../../shared/http/jsonApi';
-import type { ApiCommand, ApiErrors } from '../../shared/http/jsonApi';
-import { PlatformTask } from '../../shared/platformTask';
-import type { Platform } from '../../shared/platformTask';
+import { type ApiCommand, type ApiErrors, hasHttpStatus, JsonApi } from '../../shared/http/jsonApi';
+import { type Platform, PlatformTask } from '../../shared/platformTask';
 import { dcosErrors } from '../errors';
-import type { DcosTarget } from './login';
-import { tokenExpiryOf, dcosTokenKeeper } from './login';
-import { commandResponseSchema, backupsSchema, dcosErrorText, versionSchema } from './apiSchemas';
-import type { ApiBackup } from './apiSchemas';
+import { type DcosTarget, dcosTokenKeeper, tokenExpiryOf } from './login';
+import {
+  type ApiBackup,
+  backupsSchema,
+  commandResponseSchema,
+  dcosErrorText,
+  versionSchema,
+} from './apiSchemas';
 
 const BACKUP_API_PATH = '/system/v1/backup/v1';
 const BUSY_MESSAGE = /currently busy|lock is already held/i;

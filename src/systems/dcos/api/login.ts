@@ -3,10 +3,8 @@ import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { parseJson } from '../../../core/util/parseJson';
 import type { HttpSettings } from '../../shared/http/client';
-import { postLogin } from '../../shared/http/jsonApi';
-import type { ApiErrors } from '../../shared/http/jsonApi';
-import { sharedTokenCache, TokenCache } from '../../shared/http/tokenCache';
-import type { Token } from '../../shared/http/tokenCache';
+import { type ApiErrors, postLogin } from '../../shared/http/jsonApi';
+import { sharedTokenCache, type Token, TokenCache } from '../../shared/http/tokenCache';
 import { dcosErrors } from '../errors';
 import { dcosErrorText } from './apiSchemas';
 

@@ -1,5 +1,4 @@
-import { isCancellation, messageOf, rewordError } from '../../../core/errors';
-import type { ErrorOccurrence } from '../../../core/errors';
+import { type ErrorOccurrence, isCancellation, messageOf, rewordError } from '../../../core/errors';
 import type {
   HostedBackup,
   HostedListing,

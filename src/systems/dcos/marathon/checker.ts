@@ -3,8 +3,13 @@ import { scanJson } from '../../../core/util/scanJson';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotReport, AllFormats } from '../../../core/ports';
 import { assertKnownVersion, snapshotErrors } from '../../../archives/snapshotErrors';
-import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION, marathonExportSchema } from './layout';
-import type { MarathonExport } from './layout';
+import {
+  MARATHON_FORMAT,
+  MARATHON_KINDS,
+  MARATHON_VERSION,
+  type MarathonExport,
+  marathonExportSchema,
+} from './layout';
 import { walkTree, groupsChecksum, canonicalJson } from './tree';
 import { isTooDeep, MAX_DEPTH } from '../api/nesting';
 

@@ -5,8 +5,12 @@ import type { BackupSource, RunContext } from '../../../core/ports';
 import { counted } from '../../../text/figures';
 import type { DcosConnections } from '../api/connections';
 import { readGroups, readGroupsWithCounts } from './readGroups';
-import { MARATHON_KINDS } from './layout';
-import type { MarathonKind, MarathonObject, MarathonTree } from './layout';
+import {
+  MARATHON_KINDS,
+  type MarathonKind,
+  type MarathonObject,
+  type MarathonTree,
+} from './layout';
 import { exportText, objectText } from './tree';
 import { readMarathonInfo } from './readStatus';
 import { readRelease } from '../status';

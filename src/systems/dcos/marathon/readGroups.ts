@@ -1,7 +1,6 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
-import { treeSchema } from './layout';
-import type { MarathonObject, MarathonTree } from './layout';
+import { type MarathonObject, type MarathonTree, treeSchema } from './layout';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
 import type { DcosApi } from '../api/dcosApi';
 import { dcosErrors } from '../errors';

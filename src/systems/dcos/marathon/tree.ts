@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { defined } from '../../../core/util/defined';
-import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION } from './layout';
-import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from './layout';
+import {
+  MARATHON_FORMAT,
+  MARATHON_KINDS,
+  MARATHON_VERSION,
+  type MarathonExport,
+  type MarathonKind,
+  type MarathonObject,
+  type MarathonTree,
+} from './layout';
 
 /** A group, an app or a pod of a tree. */
 export interface TreeEntry {

@@ -1,6 +1,12 @@
 import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
-import { definitionId, type Definition, type SwarmManifest } from '../archive/layout';
+import {
+  type Definition,
+  definitionId,
+  type LeftOut,
+  type LeftOutObject,
+  type SwarmManifest,
+} from '../archive/layout';
 import type { ReachedEngines } from '../cluster/engines';
 import { engineNodeName, type ClusterDefinitions } from '../inventory/readDefinitions';
 import type { SwarmConnection } from '../config/schema';
@@ -17,7 +23,6 @@ import {
   findUnreachedVolumes,
 } from '../inventory/volumes';
 import type { SwarmService } from '../engine/apiSchemas';
-import type { LeftOutObject, LeftOut } from '../archive/layout';
 import { isExcluded } from '../inventory/existingPlaces';
 
 /** Lists the requested volumes that could not be read. */

@@ -8,12 +8,13 @@ import type { ReachedEngines } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter, ContentWriter } from '../archive/archiveWriter';
 import {
-  dumpFolder,
-  imageFolder,
   type Definition,
-  type SwarmManifest,
-  imageId,
+  dumpFolder,
   dumpId,
+  imageFolder,
+  imageId,
+  type LeftOut,
+  type SwarmManifest,
 } from '../archive/layout';
 import {
   dumpCommands,
@@ -23,7 +24,6 @@ import {
 } from '../data/dumps/dumpCommands';
 import { findLocalImages, localImageNotes, type LocalImage } from '../images/localImages';
 import { containerTasks, listRunningTasks, type RunningTask } from '../inventory/runningTasks';
-import type { LeftOut } from '../archive/layout';
 import type { BackupPart } from '../inventory/scope';
 import { readMountedSecrets } from './readMountedSecrets';
 import { isMountedFile } from '../objects/mountedFiles';

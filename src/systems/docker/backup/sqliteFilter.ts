@@ -1,7 +1,10 @@
 import type { Readable } from 'node:stream';
 import { mainFileOf, relatedFiles } from '../../../core/operations/replace/relatedFiles';
-import { plainPath, SQLITE_HEADER } from '../../../databases/files/noticedDatabases';
-import type { NoticedDatabase } from '../../../databases/files/noticedDatabases';
+import {
+  type NoticedDatabase,
+  plainPath,
+  SQLITE_HEADER,
+} from '../../../databases/files/noticedDatabases';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import { decodeRawName, type TarEntry } from '../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../archives/tar/tarReader';

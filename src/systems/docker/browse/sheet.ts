@@ -3,8 +3,16 @@ import { pathName } from '../../../core/contents/pathName';
 import { defined } from '../../../core/util/defined';
 import { missingObjectsText } from '../../../core/model/model';
 import type { Description, ReadBackup } from '../../../core/ports';
-import { applicableEntries } from '../../../core/model/sheet';
-import type { Action, Cell, Fact, Notice, Row, Sheet, Table } from '../../../core/model/sheet';
+import {
+  type Action,
+  applicableEntries,
+  type Cell,
+  type Fact,
+  type Notice,
+  type Row,
+  type Sheet,
+  type Table,
+} from '../../../core/model/sheet';
 import { FACT } from '../../../core/model/backupFacts';
 import { counted } from '../../../text/figures';
 import {
@@ -20,8 +28,11 @@ import {
 import { readNotes } from '../archive/notes';
 import { INCOMPLETE_CODE, refusalsOf, refusalText } from '../archive/refusals';
 import type { SwarmChecker } from '../archive/checker';
-import { listDefinitions } from '../objects/definitionFacts';
-import type { ListedDefinition, ServiceFacts } from '../objects/definitionFacts';
+import {
+  listDefinitions,
+  type ListedDefinition,
+  type ServiceFacts,
+} from '../objects/definitionFacts';
 import {
   type ContentSummary,
   isServiceList,

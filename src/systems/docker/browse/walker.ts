@@ -22,22 +22,22 @@ import { isSingleFile } from '../objects/folders/folder';
 import { walkedDataOf } from './walkedData';
 import { SwarmState } from '../restore/undo/swarmState';
 import type { ArchiveReader } from '../archive/archiveReader';
-import { omitKeys, textAt, toJson } from '../../shared/jsonValues';
-import type { Json } from '../../shared/jsonValues';
+import { type Json, omitKeys, textAt, toJson } from '../../shared/jsonValues';
 import {
+  type ContentSummary,
+  type Definition,
   definitionId,
   isPlainContent,
   MANIFEST_MEMBER,
   PER_NODE_KINDS,
   RAFT_FOLDER,
-  SUMMARY_MEMBER,
   serversWithContents,
   sharesOf,
-  type ContentSummary,
+  SUMMARY_MEMBER,
+  type SwarmManifest,
+  type SwarmSummary,
 } from '../archive/layout';
-import type { Definition, SwarmManifest, SwarmSummary } from '../archive/layout';
-import { portable, portableText, readableText } from '../objects/portable';
-import type { NameMap } from '../objects/portable';
+import { type NameMap, portable, portableText, readableText } from '../objects/portable';
 
 /** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
 const SECRET_VARIABLE =

@@ -1,11 +1,13 @@
-import type { JsonObject } from '../../shared/jsonValues';
-import { cloneJson } from '../../shared/jsonValues';
+import { cloneJson, type JsonObject } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
-import { differingPaths, portable } from '../objects/portable';
-import type { NameMap, PortableDefinition } from '../objects/portable';
+import {
+  differingPaths,
+  type NameMap,
+  portable,
+  type PortableDefinition,
+} from '../objects/portable';
 import type { ReferenceKind } from '../objects/references';
-import { answeredYes } from './model';
-import type { Planning } from './model';
+import { answeredYes, type Planning } from './model';
 import {
   buildCreateRequest,
   type UnresolvedReference,

@@ -11,8 +11,14 @@ import { chooseStreams } from '../../../databases/load/loadPlan';
 import { isLog, isLogOf } from '../../../databases/record';
 import { textAt } from '../../shared/jsonValues';
 import { type Definition, serversOf, type DatabaseDump, databaseDumpsOf } from '../archive/layout';
-import { BLOCKER_CODES, cannotRestore } from './model';
-import type { Decision, PlanInput, Planning, RestoreSource } from './model';
+import {
+  BLOCKER_CODES,
+  cannotRestore,
+  type Decision,
+  type PlanInput,
+  type Planning,
+  type RestoreSource,
+} from './model';
 import { hostnameLines } from './hostnames';
 import { lostKeysLines } from './keysInMemory';
 import { serverEffectLines } from './serverEffects';

@@ -6,11 +6,10 @@ import type { PlannedChange } from '../../../core/model/plan';
 import { conflictPolicyOf } from '../../../core/model/restoreChoices';
 import type { RestoreRecord } from '../../../core/model/restoreRecord';
 import type { AnswerName } from '../../../core/model/planCodes';
-import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
+import type { DatabaseDump, Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../objects/portable';
 import type { ImageLocation } from './images/imageLocation';
 import type { SparseFiles } from '../../../archives/tar/holes';
-import type { DatabaseDump } from '../archive/layout';
 import type { Storage } from '../objects/storage';
 
 /** The backup that is restored: its manifest and objects. */

@@ -7,15 +7,14 @@ import type { SwarmHead } from '../archive/headReader';
 import {
   type ContentSummary,
   type DatabaseDump,
-  type SwarmManifest,
+  databaseDumpsOf,
   dataOf,
   streamsOf,
+  type SwarmManifest,
 } from '../archive/layout';
 import { nameMapOf } from '../objects/portable';
-import type { RestoreSource, SourceContent } from './model';
 import { isInMemoryVolume } from '../objects/volumeStorage';
-import { databaseDumpsOf } from '../archive/layout';
-import { answeredYes } from './model';
+import { answeredYes, type RestoreSource, type SourceContent } from './model';
 import { WITHOUT_CONTAINERS } from './rehearsal';
 import type { RestoreChoices } from '../../../core/model/model';
 

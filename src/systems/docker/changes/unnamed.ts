@@ -1,12 +1,10 @@
 import { listAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { placeOf } from '../../../core/protection/movedServices';
-import type { MountedBy } from '../inventory/unnamedVolumes';
-import type { RestoreSource } from './model';
 import type { PlannedChange } from '../../../core/model/plan';
 import { isActiveChange } from '../../../core/model/restoreChoices';
-import { isUnnamedVolume } from '../inventory/unnamedVolumes';
-import { BLOCKER_CODES } from './model';
+import { isUnnamedVolume, type MountedBy } from '../inventory/unnamedVolumes';
+import { BLOCKER_CODES, type RestoreSource } from './model';
 import { containerVolumes } from '../objects/containers/references';
 
 /** The answer that restores unnamed volumes under their old names, even though no service mounts them. */

@@ -1,5 +1,4 @@
-import { isClusterBackupError } from '../../../core/errors';
-import type { ClusterBackupError } from '../../../core/errors';
+import { type ClusterBackupError, isClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { EngineStatusError, isForbidden } from '../engine/errors';

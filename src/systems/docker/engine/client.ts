@@ -1,15 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { Readable } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { type Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { ConnectionPool } from '../../shared/http/connectionPool';
 import { exchange } from '../../shared/http/exchange';
 import type { ConnectionErrorContext } from '../../shared/http/httpErrors';
 import { Link } from '../../shared/http/link';
-import { toReply } from '../../shared/http/reply';
-import type { HttpReply } from '../../shared/http/reply';
+import { type HttpReply, toReply } from '../../shared/http/reply';
 import { withRetries } from '../../shared/http/retryPolicy';
 import { parseExact, stringifyExact } from '../../shared/exactJson';
 import { parseEngineMessage, isOlderApiVersion, withQuery } from './apiText';

@@ -2,17 +2,22 @@ import {
   cloneJson,
   deleteKey,
   isObject,
+  type Json,
+  type JsonObject,
   listAt,
   objectAt,
   pickKeys,
   textAt,
 } from '../../shared/jsonValues';
-import type { Json, JsonObject } from '../../shared/jsonValues';
-import { RESTORED_LABEL } from '../archive/layout';
-import type { Definition } from '../archive/layout';
+import { type Definition, RESTORED_LABEL } from '../archive/layout';
 import type { NameMap } from './portable';
-import { NETWORK_SETTINGS, REFERENCE_FIELDS, VXLAN_IDS, mapReferences } from './references';
-import type { ReferenceKind } from './references';
+import {
+  mapReferences,
+  NETWORK_SETTINGS,
+  REFERENCE_FIELDS,
+  type ReferenceKind,
+  VXLAN_IDS,
+} from './references';
 
 /** The object on the target cluster that corresponds to a name in the backup. */
 interface TargetId {

@@ -1,8 +1,7 @@
 import { defined } from '../../../core/util/defined';
 import { counted } from '../../../text/figures';
 import { containerFacts, type ContainerFacts } from './containers/facts';
-import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { Json } from '../../shared/jsonValues';
+import { type Json, listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 import type { Definition, DefinitionKind } from '../archive/layout';
 
 /** A short description of a service. */

@@ -1,5 +1,11 @@
-import { cloneJson, isObject, listAt, objectAt, textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import {
+  cloneJson,
+  isObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from '../../shared/jsonValues';
 
 /** The option with an overlay network's VNI, which the allocator assigns. */
 export const VXLAN_IDS = 'com.docker.network.driver.overlay.vxlanid_list';

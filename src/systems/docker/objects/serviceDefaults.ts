@@ -1,5 +1,13 @@
-import { deleteKey, isObject, listAt, objectAt, sortedBy, textAt } from '../../shared/jsonValues';
-import type { Json, JsonObject } from '../../shared/jsonValues';
+import {
+  deleteKey,
+  isObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  sortedBy,
+  textAt,
+} from '../../shared/jsonValues';
 
 const NANOS_PER_SECOND = 1_000_000_000;
 /** The engine's defaults, from swarmkit `api/defaults/service.go`. */

@@ -13,12 +13,12 @@ import {
   RUN_LABEL,
 } from '../helperContainers/helperContainers';
 import {
+  type EngineInfo,
   infoSchema,
   labelledSchema,
   labelledVolumesSchema,
   nodesSchema,
 } from '../engine/apiSchemas';
-import type { EngineInfo } from '../engine/apiSchemas';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';

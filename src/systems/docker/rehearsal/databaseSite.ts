@@ -6,6 +6,7 @@ import { databasesField, serverSettingsOf } from '../../../databases/field';
 import { isLogOf } from '../../../databases/record';
 import type {
   DatabaseSite,
+  LeftOutTest,
   SavedDatabase,
   ScratchContainer,
 } from '../../../databases/rehearse/site';
@@ -38,7 +39,6 @@ import { sshVariablesOf } from './configuredEngine';
 import { normalizeEntryPath } from '../../../archives/tar/entryStates';
 import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { defined } from '../../../core/util/defined';
-import type { LeftOutTest } from '../../../databases/rehearse/site';
 import { unpackOnNode } from './unpackOnNode';
 
 type Saved = SavedDatabase & {

@@ -4,8 +4,12 @@ import { shellScript } from '../../../text/script';
 import { swarmErrors } from '../errors';
 import { openEngine } from '../engine/client';
 import { resolveEngineTarget } from '../engine/target';
-import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
-import type { IsolatedServer } from '../../shared/isolatedProgram';
+import {
+  checkIsolation,
+  type IsolatedServer,
+  isolatedSocket,
+  startIsolated,
+} from '../../shared/isolatedProgram';
 import { waitOrExplainFailure } from '../../shared/rehearsalProgram';
 import { swarmConnectionSchema } from '../config/schema';
 import { startOnConfiguredEngine } from './configuredEngine';

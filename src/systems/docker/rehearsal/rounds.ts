@@ -1,7 +1,6 @@
 import type { RestoreChoices } from '../../../core/model/model';
 import type { Contents, RehearsalSystem } from '../../../core/ports';
-import { isObject, objectAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { isObject, type JsonObject, objectAt } from '../../shared/jsonValues';
 import { ON_NODES } from '../objects/portable';
 import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
 import { BLOCKER_CODES } from '../changes/model';

@@ -4,7 +4,6 @@ import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { mapTogether } from '../../../core/util/together';
 import { sharesOf, streamsOf } from '../archive/layout';
-import type { RestoreSource } from '../changes/model';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import type { RunHelpers } from '../helperContainers/runHelpers';
 import type { DockerConnections } from '../cluster/connections';
@@ -24,7 +23,7 @@ import { tryWriting } from './volumes/tryWriting';
 import { keepsVolume } from './apply/targetVolume';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
-import { BLOCKER_CODES } from '../changes/model';
+import { BLOCKER_CODES, type RestoreSource } from '../changes/model';
 
 type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
 

@@ -4,8 +4,7 @@ import type { ConnectedCluster } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import type { Environment } from '../../shared/http/settings';
 import { etcdErrors } from '../errors';
-import { loadConnection } from './connection';
-import type { Connection } from './connection';
+import { type Connection, loadConnection } from './connection';
 import { GrpcClient } from './grpc';
 import { Message } from '../database/protobuf';
 

@@ -1,8 +1,12 @@
 import type { ConnectedCluster } from '../../../core/ports';
 import { GO_PROXY_RULES } from '../../../host/network/proxy';
 import { addressProblem, endpointOf } from '../../shared/http/address';
-import { httpSettings, parseGoBool } from '../../shared/http/settings';
-import type { Environment, HttpSettings } from '../../shared/http/settings';
+import {
+  type Environment,
+  httpSettings,
+  type HttpSettings,
+  parseGoBool,
+} from '../../shared/http/settings';
 import { readTls, tlsWithEnvironment } from '../../shared/http/tlsFiles';
 import { assertCompleteKeyPair } from '../../shared/raft/connection';
 import { etcdErrors } from '../errors';

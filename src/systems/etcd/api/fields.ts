@@ -1,8 +1,12 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../../core/config/secrets';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
-import { nonEmptyText, timeoutsField, tlsFields } from '../../shared/http/fields';
-import type { TlsVariables } from '../../shared/http/fields';
+import {
+  nonEmptyText,
+  timeoutsField,
+  tlsFields,
+  type TlsVariables,
+} from '../../shared/http/fields';
 import type { Environment } from '../../shared/http/settings';
 
 export const TLS_VARIABLES: TlsVariables = {

@@ -1,5 +1,4 @@
-import { connect } from 'node:http2';
-import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { unescape } from 'node:querystring';
 import { hasCode } from '../../../core/errors';
 import { tryParse } from '../../../core/util/catchErrors';

@@ -1,6 +1,5 @@
 // Field numbers follow etcd-io/etcd api/etcdserverpb/rpc.proto.
-import { parseKeyValue } from '../database/keyValue';
-import type { KeyValue } from '../database/keyValue';
+import { type KeyValue, parseKeyValue } from '../database/keyValue';
 import { encodeMessage } from '../database/protobuf';
 import type { GrpcClient } from './grpc';
 

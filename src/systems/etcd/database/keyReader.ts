@@ -3,10 +3,8 @@ import { setImmediate as pause } from 'node:timers/promises';
 import type { EncryptedTempFile } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
-import { parseKeyValue } from './keyValue';
-import type { KeyValue } from './keyValue';
-import { SnapshotReader } from './snapshotReader';
-import type { Snapshot } from './snapshotReader';
+import { type KeyValue, parseKeyValue } from './keyValue';
+import { type Snapshot, SnapshotReader } from './snapshotReader';
 
 /** So that a cancellation is noticed. */
 const KEYS_BETWEEN_PAUSES = 1000;

@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { Gunzip } from '../../shared/gunzip';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
 import { PageScanner } from './bolt/pageScanner';
-import { readDatabase, sumUpEntry } from './database';
-import type { Database } from './database';
+import { type Database, readDatabase, sumUpEntry } from './database';
 import { isGzip, isZip, Unzip, zipDataStart } from './zip';
 
 const HASH_BYTES = 32;

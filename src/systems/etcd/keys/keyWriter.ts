@@ -1,6 +1,5 @@
 import type { SnapshotReport, UndoOutcome } from '../../../core/ports';
-import { keyOfPath } from '../database/keyValue';
-import type { KeyValue } from '../database/keyValue';
+import { keyOfPath, type KeyValue } from '../database/keyValue';
 import { WriteAttempts } from '../../shared/objects/outcomes';
 import type { EtcdCluster, Member } from '../api/cluster';
 import { isLeaseAlive, readRange, writeKey } from '../api/keys';

@@ -1,5 +1,11 @@
-import { isObject, listAt, objectAt, omitKeys, pickKeys } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import {
+  isObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  omitKeys,
+  pickKeys,
+} from '../../shared/jsonValues';
 
 /** Applies what the API server changes between its storage and its responses, apart from defaults. */
 export function asServed(object: JsonObject): JsonObject {

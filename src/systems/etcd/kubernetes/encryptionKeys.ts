@@ -1,6 +1,5 @@
 // The formats follow k8s.io/apiserver pkg/storage/value/encrypt.
-import { createDecipheriv } from 'node:crypto';
-import type { CipherGCMTypes } from 'node:crypto';
+import { type CipherGCMTypes, createDecipheriv } from 'node:crypto';
 import { delimiter } from 'node:path';
 import nacl from 'tweetnacl';
 import { parse } from 'yaml';

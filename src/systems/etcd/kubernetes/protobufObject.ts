@@ -1,8 +1,6 @@
 import { parseExact } from '../../shared/exactJson';
-import { isObject } from '../../shared/jsonValues';
-import type { Json, JsonObject } from '../../shared/jsonValues';
-import { fieldsOf, Message } from '../database/protobuf';
-import type { FieldValue } from '../database/protobuf';
+import { isObject, type Json, type JsonObject } from '../../shared/jsonValues';
+import { fieldsOf, type FieldValue, Message } from '../database/protobuf';
 import { KINDS, MESSAGES } from './fieldTable';
 
 export const PROTOBUF_MAGIC = 'k8s\0';

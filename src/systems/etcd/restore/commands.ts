@@ -1,8 +1,7 @@
 // The shell lines of a complete restore. Each list stops at its first failure, and does not end the user's shell.
 import { applicableEntries } from '../../../core/model/sheet';
 import { shellWord } from '../../../text/escape';
-import { configuredAddresses, TLS_VARIABLES } from '../api/fields';
-import type { EtcdEntry } from '../api/fields';
+import { configuredAddresses, type EtcdEntry, TLS_VARIABLES } from '../api/fields';
 
 /** What is the same for all members. */
 export interface MemberRestore {

@@ -3,13 +3,11 @@ import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, blocker, warning, unlistedCode } from '../../../core/model/planLines';
 import type { WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { applicableEntries } from '../../../core/model/sheet';
-import { listMembers } from '../api/cluster';
-import type { EtcdCluster } from '../api/cluster';
+import { type EtcdCluster, listMembers } from '../api/cluster';
 import { etcdConnectionSchema } from '../api/fields';
 import { etcdErrors } from '../errors';
 import { BAD_FREELIST, NO_HASH } from '../snapshot/checker';
-import { etcdFactsOf } from '../snapshot/facts';
-import type { EtcdFacts } from '../snapshot/facts';
+import { type EtcdFacts, etcdFactsOf } from '../snapshot/facts';
 import { restoreSteps } from './steps';
 
 const FILE = 'snapshot.db';

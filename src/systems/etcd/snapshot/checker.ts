@@ -2,8 +2,7 @@ import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { joinedNeeds } from '../../../core/model/restoreNeeds';
 import { applicableEntries } from '../../../core/model/sheet';
 import { defined } from '../../../core/util/defined';
-import { SnapshotReader } from '../database/snapshotReader';
-import type { Snapshot } from '../database/snapshotReader';
+import { type Snapshot, SnapshotReader } from '../database/snapshotReader';
 import { needsOf } from '../needs';
 import type { EtcdFacts } from './facts';
 

@@ -12,10 +12,8 @@ import {
   tableOf,
   verifiedNotice,
 } from '../../shared/sheetParts';
-import { BAD_FREELIST, NO_HASH } from './checker';
-import type { EtcdChecker } from './checker';
-import { etcdFactsOf } from './facts';
-import type { EtcdFacts } from './facts';
+import { BAD_FREELIST, type EtcdChecker, NO_HASH } from './checker';
+import { type EtcdFacts, etcdFactsOf } from './facts';
 
 const MAX_PREFIXES = 200;
 

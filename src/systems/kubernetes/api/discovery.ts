@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { toErrorInfo } from '../../../core/errors';
 import type { KubernetesClient } from '../connection/client';
-import { groupOf, urlOfVersion } from '../objects/resource';
-import type { Resource } from '../objects/resource';
+import { groupOf, type Resource, urlOfVersion } from '../objects/resource';
 import { getJson } from './responses';
 
 export interface ServedResource extends Resource {

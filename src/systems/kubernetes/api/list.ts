@@ -4,13 +4,10 @@ import { backOffMs } from '../../../core/util/retry';
 import { parseJson } from '../../../core/util/parseJson';
 import type { ApiRequest, KubernetesClient } from '../connection/client';
 import { kubernetesErrors } from '../errors';
-import { MAX_OBJECT_BYTES, parseObject } from '../objects/object';
-import type { KubernetesObject } from '../objects/object';
+import { type KubernetesObject, MAX_OBJECT_BYTES, parseObject } from '../objects/object';
 import { ListSplitter } from './listSplitter';
-import { urlOf } from '../objects/resource';
-import type { Resource } from '../objects/resource';
-import { badResponseError } from './responses';
-import type { ApiResponse } from './responses';
+import { type Resource, urlOf } from '../objects/resource';
+import { type ApiResponse, badResponseError } from './responses';
 
 const PAGE_SIZE = 500;
 const MAX_PAGES = 20_000;

@@ -2,8 +2,7 @@ import type { Column, Table } from '../../../core/model/sheet';
 import { defined } from '../../../core/util/defined';
 import { isLog } from '../../../databases/record';
 import { browseAction, restoreOnlyAction, tableOf } from '../../shared/sheetParts';
-import { dumpId, volumeId, type DatabaseDump, loadsOf } from './storedData';
-import type { StoredData } from './storedData';
+import { type DatabaseDump, dumpId, loadsOf, type StoredData, volumeId } from './storedData';
 
 const SIZE: Column = { title: 'Size', figures: 'bytes' };
 const FILES: Column = { title: 'Files', figures: 'count', dropOrder: 1 };

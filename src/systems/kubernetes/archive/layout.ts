@@ -4,8 +4,7 @@ import { countedTablesSchema } from '../../../databases/record';
 import { identitySchema } from '../api/identity';
 import { storedDataSchema } from './storedData';
 import { resourceSchema } from '../objects/resource';
-import { folderOf } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
+import { folderOf, type ObjectRef } from '../objects/paths';
 
 /* A gzipped tar: the header, one JSON file for each object, and the summary. See docs/reference/kubernetes-format.md. */
 

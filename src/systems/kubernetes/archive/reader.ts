@@ -15,11 +15,12 @@ import {
   fileOf,
   FORMAT_NAME,
   FORMAT_VERSION,
+  type Header,
   headerSchema,
+  type Summary,
   SUMMARY_FILE,
   summarySchema,
 } from './layout';
-import type { Header, Summary } from './layout';
 
 const OBJECT_FILE = /^(?:cluster|namespace\/[^/]+)\/([^/]+)\/[^/]+\.json$/;
 

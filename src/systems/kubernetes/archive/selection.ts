@@ -4,8 +4,7 @@ import { defined } from '../../../core/util/defined';
 import type { ServedResource } from '../api/discovery';
 import type { Resource } from '../objects/resource';
 import type { Gap, Selection } from './layout';
-import { folderOf, parsePath } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
+import { folderOf, type ObjectRef, parsePath } from '../objects/paths';
 import type { Settings } from '../settings';
 import { matchesWildcard } from '../../../core/protection/selection';
 

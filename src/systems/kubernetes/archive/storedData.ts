@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { incrementalDataSchema } from '../../../core/model/incrementalData';
-import type { DataContent } from '../../../core/model/incrementalData';
+import { type DataContent, incrementalDataSchema } from '../../../core/model/incrementalData';
 import type { CoverageRule, WalkedData } from '../../../core/ports';
 import { dumpContentsSchema, storedDatabaseSchema } from '../../../databases/record';
 import { snapshotErrors } from '../../../archives/snapshotErrors';

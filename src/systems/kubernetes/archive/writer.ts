@@ -4,8 +4,7 @@ import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
 import type { ObjectRef } from '../objects/paths';
 import { HEADER_FILE } from './formatInfo';
-import { checksumLine, fileOf, SUMMARY_FILE } from './layout';
-import type { Header, Summary } from './layout';
+import { checksumLine, fileOf, type Header, type Summary, SUMMARY_FILE } from './layout';
 
 /** Each write to zlib is a round trip to another thread. */
 const BATCH_BYTES = 256 * 1024;

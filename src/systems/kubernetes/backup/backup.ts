@@ -11,17 +11,20 @@ import { defined } from '../../../core/util/defined';
 import { listAt, valueAt } from '../../shared/jsonValues';
 import { isRestoreRecord } from '../objects/generated';
 import { stringifyExact } from '../../shared/exactJson';
-import { discover, isStored } from '../api/discovery';
-import type { Discovery } from '../api/discovery';
+import { discover, type Discovery, isStored } from '../api/discovery';
 import { readIdentity, readVersion } from '../api/identity';
 import { isSameCluster } from '../api/sameCluster';
 import type { TakeObject } from '../api/list';
-import { resourceSchema } from '../objects/resource';
-import type { Resource } from '../objects/resource';
-import { DATA_VERSION, FORMAT_NAME, FORMAT_VERSION, SELECTIVE_VERSION } from '../archive/layout';
-import type { Header, Selection } from '../archive/layout';
-import { writeArchive } from '../archive/writer';
-import type { AddObject } from '../archive/writer';
+import { type Resource, resourceSchema } from '../objects/resource';
+import {
+  DATA_VERSION,
+  FORMAT_NAME,
+  FORMAT_VERSION,
+  type Header,
+  type Selection,
+  SELECTIVE_VERSION,
+} from '../archive/layout';
+import { type AddObject, writeArchive } from '../archive/writer';
 import { kubernetesCapabilities } from '../capabilities';
 import type { KubernetesConnections } from '../connections';
 import type { KubernetesObject } from '../objects/object';
@@ -35,8 +38,7 @@ import { describeGaps, emptyError, gapId, momentNotes } from '../archive/gaps';
 import { MomentLostError, readObjects } from './readObjects';
 import { safetySettings } from './safety';
 import { coverageOf, isSelected, namedNamespaces, passes, selectionOf } from '../archive/selection';
-import { currentSelection, NAMESPACES, survey } from '../cluster/survey';
-import type { Survey } from '../cluster/survey';
+import { currentSelection, NAMESPACES, survey, type Survey } from '../cluster/survey';
 import { CLAIMS } from '../objects/known';
 import { asStarted, isHeld } from '../objects/marks';
 import { InventoryCollector } from './inventory';

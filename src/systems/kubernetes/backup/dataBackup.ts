@@ -32,11 +32,15 @@ import type { DataRun } from '../data/dataRun';
 import { afterOtherHelpers, exceedsQuota } from '../data/helper/withHelper';
 import { refusedError } from '../data/helper/helperPod';
 import { claimNameOf } from '../data/site/claimUsers';
-import { databaseDumpSchema, dumpId, volumeId } from '../archive/storedData';
-import type { StoredData, StoredDump } from '../archive/storedData';
+import {
+  databaseDumpSchema,
+  dumpId,
+  type StoredData,
+  type StoredDump,
+  volumeId,
+} from '../archive/storedData';
 import { canMount, isExclusive } from '../data/chosenClaims';
-import { annotatedOutput } from '../data/dumps';
-import type { Dump } from '../data/dumps';
+import { annotatedOutput, type Dump } from '../data/dumps';
 import type { PodServer } from './findDatabases';
 import { wasCut } from '../data/helper/exec';
 import { recordServers } from './recordServers';

@@ -1,10 +1,8 @@
 import type { DatabaseState } from '../../../core/model/inventory';
 import { databaseInventory } from '../../../databases/backup/databaseInventory';
-import { serverSettingsOf } from '../../../databases/field';
-import type { DatabasesField } from '../../../databases/field';
+import { type DatabasesField, serverSettingsOf } from '../../../databases/field';
 import { SQLITE, STORE } from '../../../databases/files/noticedDatabases';
-import { volumeId } from '../archive/storedData';
-import type { StoredData } from '../archive/storedData';
+import { type StoredData, volumeId } from '../archive/storedData';
 import { databaseKeysOf, dumpsOf } from '../data/dumps';
 import type { KubernetesObject } from '../objects/object';
 import { claimsOf, hasEnded, lastingNameOf, containersOf } from '../objects/pods';

@@ -4,15 +4,13 @@ import { mountWith } from '../../../databases/files/dataFiles';
 import { serverSettingsOf } from '../../../databases/field';
 import {
   findServers,
+  type FoundServer,
   type SearchedContainer,
   type UnaskedServer,
 } from '../../../databases/backup/findServers';
-import type { FoundServer } from '../../../databases/backup/findServers';
 import { ServerBackup } from '../../../databases/backup/serverBackup';
-import { listAt, textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
-import { dumpId, volumeId } from '../archive/storedData';
-import type { DatabaseDump, StoredDump } from '../archive/storedData';
+import { type JsonObject, listAt, textAt } from '../../shared/jsonValues';
+import { type DatabaseDump, dumpId, type StoredDump, volumeId } from '../archive/storedData';
 import { isBeingDeleted, orRefusal, Refusal } from '../cluster/cluster';
 import type { DataRun } from '../data/dataRun';
 import { databaseKeysOf } from '../data/dumps';

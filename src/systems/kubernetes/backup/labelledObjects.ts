@@ -5,8 +5,7 @@ import { NAMESPACES } from '../cluster/survey';
 import { CLAIMS, CRDS, VOLUMES } from '../objects/known';
 import type { LabelSelector } from '../objects/labelSelector';
 import type { KubernetesObject } from '../objects/object';
-import { pathOf } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
+import { type ObjectRef, pathOf } from '../objects/paths';
 import { claimsOf } from '../objects/pods';
 import type { Resource } from '../objects/resource';
 

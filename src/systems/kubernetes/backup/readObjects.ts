@@ -3,17 +3,13 @@ import pLimit from 'p-limit';
 import { defined } from '../../../core/util/defined';
 import { HOLLOW } from '../archive/gaps';
 import { isCustom } from '../objects/known';
-import type { KubernetesObject } from '../objects/object';
-import { listObjects } from '../api/list';
-import type { TakeObject } from '../api/list';
-import { groupOf, urlOf } from '../objects/resource';
-import type { Resource } from '../objects/resource';
+import { listObjects, type TakeObject } from '../api/list';
+import { groupOf, type Resource, urlOf } from '../objects/resource';
 import { reasonOf } from '../api/responses';
 import type { Gap } from '../archive/layout';
 import type { KubernetesClient } from '../connection/client';
-import { parseObject } from '../objects/object';
-import { gapOf, NAMESPACES, PARALLEL_LISTS } from '../cluster/survey';
-import type { Survey } from '../cluster/survey';
+import { type KubernetesObject, parseObject } from '../objects/object';
+import { gapOf, NAMESPACES, PARALLEL_LISTS, type Survey } from '../cluster/survey';
 
 /** The cluster no longer has the state that the backup was reading. */
 export class MomentLostError extends Error {

@@ -11,15 +11,13 @@ import { CLAIMS } from '../objects/known';
 import type { Settings } from '../settings';
 import { DataRun } from '../data/dataRun';
 import { hasEnded, PODS } from '../objects/pods';
-import { dumpId, volumeId, loadsOf } from '../archive/storedData';
-import type { StoredData } from '../archive/storedData';
+import { dumpId, loadsOf, type StoredData, volumeId } from '../archive/storedData';
 import { claimNameOf } from '../data/site/claimUsers';
 import { wantsData } from '../data/chosenClaims';
 import { DataBackup } from './dataBackup';
 import { findDatabases } from './findDatabases';
 import type { SeenDatabases } from './databaseStates';
-import { dumpsOf } from '../data/dumps';
-import type { Dump } from '../data/dumps';
+import { type Dump, dumpsOf } from '../data/dumps';
 import { isHalfFilled } from '../objects/marks';
 
 /** The notes are in the manifest, whose size is limited. */

@@ -1,10 +1,9 @@
 import { checkOutput } from '../../shared/checkOutput';
-import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 import { isBeingDeleted, uidOf } from './cluster';
 import type { KubernetesObject } from '../objects/object';
 import { claimsOf, controllerOf, hasEnded, isReady, PODS } from '../objects/pods';
 import { readinessOf } from '../objects/readiness';
-import type { JsonObject } from '../../shared/jsonValues';
 
 /** Why a workload or a claim is not ready. */
 export interface Cause {

@@ -6,12 +6,13 @@ import {
   appendPathKey,
   isEmpty,
   isObject,
+  type Json,
+  type JsonObject,
   objectAt,
   omitKeys,
   textAt,
   withSortedKeys,
 } from '../../shared/jsonValues';
-import type { Json, JsonObject } from '../../shared/jsonValues';
 import { maskedOf } from '../objects/masked';
 import type { KubernetesObject } from '../objects/object';
 import type { ObjectRef } from '../objects/paths';

@@ -2,8 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunContext } from '../../../core/ports';
 import { pollPauseMs } from '../../../core/util/pollPause';
 import { valueAt } from '../../shared/jsonValues';
-import { orRefusal, Refusal } from './cluster';
-import type { Cluster, Located } from './cluster';
+import { type Cluster, type Located, orRefusal, Refusal } from './cluster';
 import { CLAIMS, EVENTS } from '../objects/known';
 import type { KubernetesObject } from '../objects/object';
 import { pathOf } from '../objects/paths';
@@ -11,15 +10,16 @@ import { containersOf, isReady, PODS } from '../objects/pods';
 import { readinessOf } from '../objects/readiness';
 import { readAll } from './readAll';
 import {
+  type Cause,
   claimCause,
   operatorCause,
   podsOwnedBy,
-  workloadCause,
-  RETRY_SECONDS,
   restartCause,
+  RETRY_SECONDS,
   STEADY_MS,
+  type Surroundings,
+  workloadCause,
 } from './causes';
-import type { Cause, Surroundings } from './causes';
 import { NODES } from '../objects/nodes';
 
 export const START_SECONDS = 300;

@@ -1,6 +1,5 @@
 import type { KubernetesObject } from '../objects/object';
-import { isBeingDeleted, orRefusal, Refusal } from './cluster';
-import type { Cluster, Located } from './cluster';
+import { type Cluster, isBeingDeleted, type Located, orRefusal, Refusal } from './cluster';
 import { versionOf } from './differences';
 
 const ATTEMPTS = 8;

@@ -2,8 +2,7 @@ import pLimit from 'p-limit';
 import { groupBy } from '../../../core/util/groups';
 import type { KubernetesObject } from '../objects/object';
 import { folderOf, pathOf } from '../objects/paths';
-import { orRefusal, PARALLEL_REQUESTS, Refusal } from './cluster';
-import type { Cluster, Located } from './cluster';
+import { type Cluster, type Located, orRefusal, PARALLEL_REQUESTS, Refusal } from './cluster';
 
 /** From this many objects of a list on, the whole list is read. */
 const LIST_FROM = 10;

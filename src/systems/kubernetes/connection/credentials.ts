@@ -3,8 +3,7 @@ import { assertKeyPair, ConnectionFiles } from '../../shared/http/tlsFiles';
 import type { Token } from '../../shared/http/tokenCache';
 import { kubeconfigErrors } from './errors';
 import type { UserSettings } from './kubeconfigFile';
-import { runPlugin } from './plugin';
-import type { LoginContext } from './plugin';
+import { type LoginContext, runPlugin } from './plugin';
 
 /** As in kubectl. The kubelet replaces a pod's token well before it expires. */
 const TOKEN_FILE_MS = 60_000;

@@ -5,8 +5,12 @@ import { homeFolder } from '../../../core/util/home';
 import type { Environment } from '../../shared/http/settings';
 import { kubeconfigErrors } from './errors';
 import type { ConnectionEntry } from './fields';
-import { parseKubeconfig } from './kubeconfigFile';
-import type { ClusterSettings, ContextSettings, UserSettings } from './kubeconfigFile';
+import {
+  type ClusterSettings,
+  type ContextSettings,
+  parseKubeconfig,
+  type UserSettings,
+} from './kubeconfigFile';
 
 /** Enough for several hundred clusters with their certificates. */
 const MAX_KUBECONFIG_BYTES = 4 * 1024 ** 2;

@@ -14,8 +14,7 @@ import { timeoutText } from '../../shared/http/httpErrors';
 import { readResponseText } from '../../shared/http/readResponseText';
 import type { Environment, HttpSettings } from '../../shared/http/settings';
 import { kubeconfigErrors } from './errors';
-import { optionalText } from './kubeconfigFile';
-import type { ClusterSettings, PluginSettings } from './kubeconfigFile';
+import { type ClusterSettings, optionalText, type PluginSettings } from './kubeconfigFile';
 
 // The protocol follows k8s.io/client-go, plugin/pkg/client/auth/exec/exec.go.
 

@@ -1,13 +1,15 @@
 import { defined } from '../../../core/util/defined';
-import { GO_PROXY_RULES, parseProxy } from '../../../host/network/proxy';
-import type { ProxyRules } from '../../../host/network/proxy';
-import { httpSettings } from '../../shared/http/settings';
-import type { Environment, HttpSettings, TlsSettings } from '../../shared/http/settings';
+import { GO_PROXY_RULES, parseProxy, type ProxyRules } from '../../../host/network/proxy';
+import {
+  type Environment,
+  httpSettings,
+  type HttpSettings,
+  type TlsSettings,
+} from '../../shared/http/settings';
 import { assertKeyPair, ConnectionFiles, parseCa } from '../../shared/http/tlsFiles';
 import { kubeconfigErrors } from './errors';
 import type { ConnectionEntry } from './fields';
-import { serverOf } from './kubeconfig';
-import type { Target } from './kubeconfig';
+import { serverOf, type Target } from './kubeconfig';
 import type { UserSettings } from './kubeconfigFile';
 import { clusterTitle } from '../../../core/model/clusterTitle';
 

@@ -1,8 +1,7 @@
 import type { ConnectedCluster, SetupOption } from '../../../core/ports';
 import type { Environment } from '../../shared/http/settings';
 import { connectionSchema } from './fields';
-import { loadKubeconfig, serverOf } from './kubeconfig';
-import type { Kubeconfig } from './kubeconfig';
+import { type Kubeconfig, loadKubeconfig, serverOf } from './kubeconfig';
 
 /** Returns the options for a question of *Add Cluster*. It only reads the kubeconfig. */
 export async function setupOptions(

@@ -3,8 +3,7 @@ import type { KubernetesObject } from '../objects/object';
 import { matches } from '../archive/selection';
 import { kubernetesErrors } from '../errors';
 import { isBeingDeleted } from '../cluster/cluster';
-import { DATA_ANNOTATION } from '../settings';
-import type { Settings } from '../settings';
+import { DATA_ANNOTATION, type Settings } from '../settings';
 import { controllerOf } from '../objects/pods';
 import type { ClaimName } from './site/claimUsers';
 

@@ -8,8 +8,7 @@ import { isBeingDeleted } from '../cluster/cluster';
 import type { DataRun } from './dataRun';
 import { shellIn } from './helper/exec';
 import { isRunning, lastingNameOf, PODS } from '../objects/pods';
-import { dumpId } from '../archive/storedData';
-import type { StoredDump } from '../archive/storedData';
+import { dumpId, type StoredDump } from '../archive/storedData';
 
 const DUMP = /^cluster-backup\.dump(\.(\w.*))?$/;
 const STALL_MINUTES = 30;

@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import * as z from 'zod';
-import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 import type { KubernetesObject } from './object';
 import { claimUserOf, claimUserSchema, podSpecOf, statusOf } from './pods';
 

@@ -1,5 +1,4 @@
-import { textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, textAt } from '../../shared/jsonValues';
 import type { ObjectRef } from './paths';
 
 /** The Helm release that has installed an object, or whose history it stores. Its metadata is enough. */

@@ -1,5 +1,4 @@
-import { groupOf } from './resource';
-import type { Resource } from './resource';
+import { groupOf, type Resource } from './resource';
 
 export const CRDS = 'customresourcedefinitions.apiextensions.k8s.io';
 export const CLASSES = 'storageclasses.storage.k8s.io';

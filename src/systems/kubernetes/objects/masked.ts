@@ -1,6 +1,5 @@
 import { MASK, maskSharePasswords } from '../../../core/util/redact';
-import { isObject, objectAt } from '../../shared/jsonValues';
-import type { Json, JsonObject } from '../../shared/jsonValues';
+import { isObject, type Json, type JsonObject, objectAt } from '../../shared/jsonValues';
 import { isSecretName, SECRET_NAME } from '../../shared/secretNames';
 import { isReleaseRecord } from './helm';
 import type { ObjectRef } from './paths';

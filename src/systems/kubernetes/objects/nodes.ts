@@ -1,5 +1,4 @@
-import { listAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, textAt, valueAt } from '../../shared/jsonValues';
 import { selects } from './selectors';
 import type { ClaimUser } from './pods';
 

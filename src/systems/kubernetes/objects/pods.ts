@@ -1,7 +1,13 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
-import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  pickKeys,
+  textAt,
+  valueAt,
+} from '../../shared/jsonValues';
 import type { KubernetesObject } from './object';
 import { hasCondition } from './readiness';
 

@@ -1,6 +1,7 @@
 import {
   isEmpty,
   isObject,
+  type JsonObject,
   listAt,
   objectAt,
   omitKeys,
@@ -8,7 +9,6 @@ import {
   textAt,
   valueAt,
 } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
 import type { ObjectRef } from './paths';
 
 const CONTROLLERS_ANNOTATIONS = [

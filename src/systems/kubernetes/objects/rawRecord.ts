@@ -1,8 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import type { RawRecord, WalkedObject } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
-import { objectAt, textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, objectAt, textAt } from '../../shared/jsonValues';
 
 const MAX_RELEASE_BYTES = 32 << 20;
 /** The start of a gzip file in Base64. Helm stores a release like this, with its values (pkg/storage/driver/util.go). */

@@ -1,5 +1,4 @@
-import { listAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, textAt, valueAt } from '../../shared/jsonValues';
 import type { Collection } from './paths';
 
 export interface Readiness {

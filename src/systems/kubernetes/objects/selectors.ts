@@ -1,5 +1,4 @@
-import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 
 /** @param selector as in an object's spec, with `matchLabels` and `matchExpressions` */
 export function selects(selector: unknown, object: JsonObject): boolean {

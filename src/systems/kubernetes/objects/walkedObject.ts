@@ -2,18 +2,16 @@ import { isUtf8 } from 'node:buffer';
 import { generatedKind } from '../../../core/contents/compare';
 import type { WalkedObject } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
-import { listAt, objectAt, omitKeys, textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, omitKeys, textAt } from '../../shared/jsonValues';
 import { isGenerated } from './generated';
 import { releaseOf } from './helm';
 import { maskedOf } from './masked';
-import { pathOf } from './paths';
+import { type ObjectRef, pathOf } from './paths';
 import { portableOf } from './portable';
 import { readinessOf } from './readiness';
 import { toYaml } from './yaml';
 import type { Resource } from './resource';
 import type { KubernetesObject } from './object';
-import type { ObjectRef } from './paths';
 
 export interface StoredObject {
   ref: ObjectRef;

@@ -1,6 +1,12 @@
 import { hasCode } from '../../../core/errors';
-import type { DatabaseSource, DataReader, RunContext } from '../../../core/ports';
-import type { ItemisedAdapter, LiveRestore, TemporaryDatabases } from '../../../core/ports';
+import type {
+  DatabaseSource,
+  DataReader,
+  ItemisedAdapter,
+  LiveRestore,
+  RunContext,
+  TemporaryDatabases,
+} from '../../../core/ports';
 import { resticErrors } from '../../../restic/errors';
 import { serverSettingsOf } from '../../../databases/field';
 import type { FindTargets } from '../../../databases/live/targets';
@@ -14,8 +20,13 @@ import type {
   ScratchContainer,
 } from '../../../databases/rehearse/site';
 import { temporaryDatabases } from '../../../databases/temporaryDatabases';
-import { contentOf, dumpId, serversOf } from '../archive/storedData';
-import type { DatabaseDump, StoredData } from '../archive/storedData';
+import {
+  contentOf,
+  type DatabaseDump,
+  dumpId,
+  serversOf,
+  type StoredData,
+} from '../archive/storedData';
 import type { KubernetesConnections } from '../connections';
 import { DataRun } from '../data/dataRun';
 import { databaseKeysOf, workloadNamesOf } from '../data/dumps';

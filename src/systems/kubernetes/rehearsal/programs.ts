@@ -1,6 +1,5 @@
 import type { Environment } from '../../shared/http/settings';
-import { checkIsolation } from '../../shared/isolatedProgram';
-import type { IsolatedServer } from '../../shared/isolatedProgram';
+import { checkIsolation, type IsolatedServer } from '../../shared/isolatedProgram';
 import { kubernetesErrors } from '../errors';
 
 export const CONTROL_PLANE: IsolatedServer = {

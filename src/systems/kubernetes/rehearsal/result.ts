@@ -10,8 +10,7 @@ import { isSame } from '../cluster/differences';
 import { isUnfinished } from '../restore/mark';
 import type { Found } from '../cluster/readAll';
 import { isCustom } from '../objects/known';
-import { isOpen } from '../restore/step';
-import type { SourceObject, Step } from '../restore/step';
+import { isOpen, type SourceObject, type Step } from '../restore/step';
 import { missingParents } from './needs';
 
 /** Why an object has not come back, or undefined if it has. */

@@ -1,5 +1,4 @@
-import { listAt, objectAt, pickKeys, textAt } from '../../shared/jsonValues';
-import type { JsonObject } from '../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, pickKeys, textAt } from '../../shared/jsonValues';
 import type { KubernetesObject } from '../objects/object';
 import { isNew, markField, markOf } from './mark';
 import { withJobSelector } from './resources/jobs';

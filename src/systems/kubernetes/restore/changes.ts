@@ -1,13 +1,10 @@
 import type { ChangeResult, ItemSelector } from '../../../core/model/model';
 import type { ChangeAction, PlannedChange } from '../../../core/model/plan';
-import { selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
-import type { Selectable } from '../../../core/model/restoreChoices';
+import { type Selectable, selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
-import { pathOf } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
+import { type ObjectRef, pathOf } from '../objects/paths';
 import { differencesOf, versionOf } from '../cluster/differences';
-import { isWritten } from './step';
-import type { Action, SourceObject, Step } from './step';
+import { type Action, isWritten, type SourceObject, type Step } from './step';
 
 const ACTIONS: Record<Action, ChangeAction> = {
   create: 'create',

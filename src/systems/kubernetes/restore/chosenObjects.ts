@@ -1,12 +1,9 @@
 import { coreErrors } from '../../../core/errors';
-import { parseSelector } from '../../../core/model/model';
-import type { ItemSelector } from '../../../core/model/model';
-import { selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
-import type { Selectable } from '../../../core/model/restoreChoices';
+import { type ItemSelector, parseSelector } from '../../../core/model/model';
+import { type Selectable, selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
 import { listAt, textAt } from '../../shared/jsonValues';
 import { isReleaseRecord, releaseOf } from '../objects/helm';
-import { pathOf } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
+import { type ObjectRef, pathOf } from '../objects/paths';
 import { namesOf } from './changes';
 import { uidOf } from '../cluster/cluster';
 import { CLAIMS, CRDS, VOLUMES, isCustom } from '../objects/known';

@@ -11,8 +11,7 @@ import { isReleaseRecord, releaseOf } from '../objects/helm';
 import type { KubernetesObject } from '../objects/object';
 import { uidOf } from '../cluster/cluster';
 import { readRecord, writeRecord } from './rename/helmRecord';
-import { isWritten, omit } from './step';
-import type { SourceObject, Step } from './step';
+import { isWritten, omit, type SourceObject, type Step } from './step';
 import { MARK } from '../objects/marks';
 
 interface History {

@@ -2,13 +2,10 @@ import type { RestoreChoices } from '../../../core/model/model';
 import type { Discovery } from '../api/discovery';
 import { groupOf } from '../objects/resource';
 import type { KubernetesObject } from '../objects/object';
-import { folderOf, pathOf } from '../objects/paths';
-import type { ObjectRef } from '../objects/paths';
-import { orRefusal, Refusal } from '../cluster/cluster';
-import type { Cluster, Located } from '../cluster/cluster';
+import { folderOf, type ObjectRef, pathOf } from '../objects/paths';
+import { type Cluster, type Located, orRefusal, Refusal } from '../cluster/cluster';
 import { readAll, type Found } from '../cluster/readAll';
-import { isOpen, refuse } from './step';
-import type { SourceObject, Step } from './step';
+import { isOpen, refuse, type SourceObject, type Step } from './step';
 import { asStarted } from '../objects/marks';
 
 /** A plan while it is made: its steps, and what it has read from the cluster. */

@@ -6,14 +6,17 @@ import { counted, truncatedListText } from '../../../text/figures';
 import { listAt, textAt } from '../../shared/jsonValues';
 import { isUnconfirmed } from '../../shared/objects/outcomes';
 import { NAMESPACES } from '../cluster/survey';
-import { isBeingDeleted, PARALLEL_REQUESTS, Refusal, uidOf } from '../cluster/cluster';
-import type { Cluster } from '../cluster/cluster';
-import { readAll } from '../cluster/readAll';
-import type { Found } from '../cluster/readAll';
+import {
+  type Cluster,
+  isBeingDeleted,
+  PARALLEL_REQUESTS,
+  Refusal,
+  uidOf,
+} from '../cluster/cluster';
+import { type Found, readAll } from '../cluster/readAll';
 import { CLAIMS, CRDS, isCustom, VOLUMES } from '../objects/known';
 import { lossesOf, readCascades } from './cascade';
-import { deletePlanned } from './planDeletions';
-import type { Deletion, PlannedDeletions } from './planDeletions';
+import { deletePlanned, type Deletion, type PlannedDeletions } from './planDeletions';
 import { isUnchanged } from './stored';
 
 const WAIT_SECONDS = 90;

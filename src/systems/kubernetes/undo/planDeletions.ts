@@ -3,14 +3,12 @@ import { listAt, textAt, valueAt } from '../../shared/jsonValues';
 import { findOwnAccess } from '../cluster/ownAccess';
 import { NAMESPACES } from '../cluster/survey';
 import { parsePath, pathOf } from '../objects/paths';
-import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster/cluster';
-import type { Cluster } from '../cluster/cluster';
+import { type Cluster, orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster/cluster';
 import { CLAIMS, CRDS, VOLUMES } from '../objects/known';
 import { claimOfVolume } from '../restore/resources/volumes';
 import type { SourceObject, Step } from '../restore/step';
 import { onPlannedVersion } from '../cluster/plannedVersion';
-import { lossesOf, readCascades } from './cascade';
-import type { Cascade } from './cascade';
+import { type Cascade, lossesOf, readCascades } from './cascade';
 
 const WITH_CONTENTS = [NAMESPACES.id, CRDS, CLAIMS, VOLUMES.id];
 

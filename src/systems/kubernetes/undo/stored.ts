@@ -1,8 +1,7 @@
 import { coreErrors } from '../../../core/errors';
 import type { Contents, ContentsObject } from '../../../core/ports';
 import type { Header } from '../archive/layout';
-import { parseObject } from '../objects/object';
-import type { KubernetesObject } from '../objects/object';
+import { type KubernetesObject, parseObject } from '../objects/object';
 import { parsePath } from '../objects/paths';
 import { versionOf } from '../cluster/differences';
 import type { SourceObject } from '../restore/step';

@@ -1,7 +1,6 @@
 import { toErrorInfo } from '../../../core/errors';
 import { countText, truncatedListText } from '../../../text/figures';
-import { listObjects, probeList } from '../api/list';
-import type { ListRequest } from '../api/list';
+import { listObjects, type ListRequest, probeList } from '../api/list';
 import { groupOf } from '../objects/resource';
 import type { KubernetesClient } from '../connection/client';
 import type { KubernetesObject } from '../objects/object';

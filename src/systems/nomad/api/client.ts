@@ -1,16 +1,19 @@
 import type * as z from 'zod';
-import { hasCode } from '../../../core/errors';
-import type { ClusterBackupError, ErrorFactory } from '../../../core/errors';
+import { type ClusterBackupError, type ErrorFactory, hasCode } from '../../../core/errors';
 import type { ConnectedCluster } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
 import { parseExact, stringifyExact } from '../../shared/exactJson';
-import { HttpClient, HttpStatusError } from '../../shared/http/client';
-import type { HttpReply, HttpRequest, HttpUpload } from '../../shared/http/client';
+import {
+  HttpClient,
+  type HttpReply,
+  type HttpRequest,
+  HttpStatusError,
+  type HttpUpload,
+} from '../../shared/http/client';
 import { ifNotFound } from '../../shared/http/jsonApi';
 import type { Environment } from '../../shared/http/settings';
 import { nomadErrors } from '../errors';
-import { loadHttpSettings, resolveTarget } from './connection';
-import type { NomadTarget } from './connection';
+import { loadHttpSettings, type NomadTarget, resolveTarget } from './connection';
 
 export const SNAPSHOT_PATH = '/v1/operator/snapshot';
 

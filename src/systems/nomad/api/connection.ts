@@ -1,6 +1,5 @@
 import type { ConnectedCluster } from '../../../core/ports';
-import { parseGoBool } from '../../shared/http/settings';
-import type { Environment, HttpSettings } from '../../shared/http/settings';
+import { type Environment, type HttpSettings, parseGoBool } from '../../shared/http/settings';
 import { tlsWithEnvironment } from '../../shared/http/tlsFiles';
 import {
   applicableEnvironment,
@@ -10,8 +9,7 @@ import {
 import { nomadErrors } from '../errors';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import { DEFAULT_ADDRESS } from './address';
-import { nomadConnectionSchema, TLS_VARIABLES } from './fields';
-import type { NomadConnection } from './fields';
+import { type NomadConnection, nomadConnectionSchema, TLS_VARIABLES } from './fields';
 import { clusterTitle } from '../../../core/model/clusterTitle';
 
 /** The connection settings merged with the environment, before any file is read. */

@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../../core/config/secrets';
 import {
+  addressField,
   nonEmptyText,
   seconds,
   timeoutsField,
   tlsFields,
+  type TlsVariables,
   unencryptedWarnings,
   UNVERIFIED_TLS_WARNING,
-  addressField,
 } from '../../shared/http/fields';
-import type { TlsVariables } from '../../shared/http/fields';
 import { addressProblem, endpointOf } from '../../shared/http/address';
 import { DEFAULT_ADDRESS } from './address';
 

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { ifNotFound } from '../../shared/http/jsonApi';
-import { ifDenied } from './client';
-import type { NomadClient } from './client';
+import { ifDenied, type NomadClient } from './client';
 
 export interface TokenInUse {
   /** `invalid` also if ACLs are enabled and no token is set. */

@@ -8,8 +8,7 @@ import { objectPath } from '../contents/paths';
 import { CLAIMS_OF_NEW_JOB, STICKY_CLAIMS } from '../needs';
 import { otherClusterLines } from '../restore/plan';
 import { readStatus } from '../status';
-import { MISSING } from './object';
-import type { Access, LiveObject, NomadObject } from './object';
+import { type Access, type LiveObject, MISSING, type NomadObject } from './object';
 
 export interface CheckedObject extends LiveObject {
   /** It has an obstacle that the user has not accepted. `reason` says which. */

@@ -14,8 +14,7 @@ import {
   jobPlanSchema,
   unplacedGroups,
 } from './jobPlan';
-import { MISSING } from './object';
-import type { Access, LiveObject, NomadObject, Obstacle } from './object';
+import { type Access, type LiveObject, MISSING, type NomadObject, type Obstacle } from './object';
 import { variablesReadBy } from './readers';
 
 const liveSchema = z.looseObject({

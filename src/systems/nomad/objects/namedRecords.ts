@@ -2,8 +2,7 @@ import * as z from 'zod';
 import { differingFields } from '../../shared/objects/differences';
 import { objectAt } from '../../shared/jsonValues';
 import { settingsOf } from '../contents/apiJson';
-import { MISSING } from './object';
-import type { Access, LiveObject, NomadObject } from './object';
+import { type Access, type LiveObject, MISSING, type NomadObject } from './object';
 
 export const recordSchema = z.looseObject({
   Name: z.string().regex(/^[\w-]+$/),

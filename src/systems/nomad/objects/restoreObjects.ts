@@ -13,11 +13,9 @@ import {
 import { Selection, walkObjects } from '../../shared/objects/selection';
 import type { NomadClient } from '../api/client';
 import { NomadWalker } from '../contents/walker';
-import { ObjectChecks } from './checks';
-import type { CheckedObject, PlannedWrite } from './checks';
+import { type CheckedObject, ObjectChecks, type PlannedWrite } from './checks';
 import { leaveReason, notAloneReason, parseObject, rankOf } from './kinds';
-import { MISSING } from './object';
-import type { NomadObject } from './object';
+import { MISSING, type NomadObject } from './object';
 import { variableLines } from './readers';
 import { ObjectWriter } from './writer';
 

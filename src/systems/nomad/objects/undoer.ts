@@ -8,11 +8,9 @@ import type {
 } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
 import type { NomadConnections } from '../adapter';
-import { ObjectChecks } from './checks';
-import type { CheckedObject, PlannedWrite } from './checks';
+import { type CheckedObject, ObjectChecks, type PlannedWrite } from './checks';
 import { leaveReason, notAloneReason, parseObject, rankOf } from './kinds';
-import { MISSING } from './object';
-import type { Access, NomadObject } from './object';
+import { type Access, MISSING, type NomadObject } from './object';
 import { ObjectWriter } from './writer';
 
 interface Step extends PlannedWrite, Pick<CheckedObject, 'missingNamespace'> {

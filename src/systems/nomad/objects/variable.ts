@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { MISSING } from './object';
-import type { Access, LiveObject, NomadObject } from './object';
+import { type Access, type LiveObject, MISSING, type NomadObject } from './object';
 
 export const variableSchema = z.object({
   Namespace: z.string().min(1),

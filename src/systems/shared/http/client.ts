@@ -1,21 +1,19 @@
 import { Readable, Transform } from 'node:stream';
-import pLimit from 'p-limit';
-import type { LimitFunction } from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { throwIfCancelled } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { ConnectionPool, forwardingProxy } from './connectionPool';
 import { exchange } from './exchange';
 import {
   connectionError,
+  type ConnectionErrorContext,
   httpErrors,
   namingProxy,
   proxyStatusError,
   timeoutText,
   tooLargeError,
 } from './httpErrors';
-import type { ConnectionErrorContext } from './httpErrors';
-import { toReply } from './reply';
-import type { HttpReply } from './reply';
+import { type HttpReply, toReply } from './reply';
 import { parseRetryAfter, retryIfInterrupted, withRetries } from './retryPolicy';
 import type { HttpSettings } from './settings';
 import { readResponseText } from './readResponseText';

@@ -1,10 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { finished } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { finished, type Readable } from 'node:stream';
 import { startDeadline } from './deadline';
-import { noResponseError, uploadStalledError } from './httpErrors';
-import type { ConnectionErrorContext } from './httpErrors';
+import { type ConnectionErrorContext, noResponseError, uploadStalledError } from './httpErrors';
 
 /**
  * Sends a request, and resolves when its response starts. The time limit for headers applies after the body was sent,

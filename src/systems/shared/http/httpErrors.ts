@@ -1,13 +1,12 @@
-import type { ClusterBackupError } from '../../../core/errors';
 import {
+  type ClusterBackupError,
   coreErrors,
   errorTable,
   isClusterBackupError,
-  rewordError,
   messageOf,
+  rewordError,
 } from '../../../core/errors';
-import { proxyText } from '../../../host/network/proxy';
-import type { HttpProxy } from '../../../host/network/proxy';
+import { type HttpProxy, proxyText } from '../../../host/network/proxy';
 
 /**
  * Errors of the connection to a cluster. Requests that change nothing are tried up to four times, with growing

@@ -2,8 +2,15 @@ import { setMaxListeners } from 'node:events';
 import type * as z from 'zod';
 import type { ErrorFactory } from '../../../core/errors';
 import { parseExact, stringifyExact } from '../exactJson';
-import { HttpClient, HttpStatusError, isHtml } from './client';
-import type { HttpReply, HttpRequest, HttpSettings, HttpUpload } from './client';
+import {
+  HttpClient,
+  type HttpReply,
+  type HttpRequest,
+  type HttpSettings,
+  HttpStatusError,
+  type HttpUpload,
+  isHtml,
+} from './client';
 import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { Tokens } from './tokenCache';
 

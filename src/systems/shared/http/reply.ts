@@ -1,8 +1,11 @@
 import type { IncomingMessage } from 'node:http';
-import { finished, Transform } from 'node:stream';
-import type { Readable } from 'node:stream';
-import { connectionError, stalledError, tooLargeError } from './httpErrors';
-import type { ConnectionErrorContext } from './httpErrors';
+import { finished, type Readable, Transform } from 'node:stream';
+import {
+  connectionError,
+  type ConnectionErrorContext,
+  stalledError,
+  tooLargeError,
+} from './httpErrors';
 import { StallDetector } from './stallDetector';
 
 /** A response whose headers have arrived. */

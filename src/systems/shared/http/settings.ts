@@ -1,7 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { defined } from '../../../core/util/defined';
-import { proxyFor } from '../../../host/network/proxy';
-import type { HttpProxy, ProxyRules } from '../../../host/network/proxy';
+import { type HttpProxy, proxyFor, type ProxyRules } from '../../../host/network/proxy';
 import { httpErrors } from './httpErrors';
 import type { Environment } from '../../../core/util/environment';
 

@@ -1,8 +1,6 @@
-import { isIPv4 } from 'node:net';
-import type { Socket } from 'node:net';
+import { isIPv4, type Socket } from 'node:net';
 import { finished } from 'node:stream';
-import { portOf, proxyText, withoutBrackets } from '../../../host/network/proxy';
-import type { HttpProxy } from '../../../host/network/proxy';
+import { type HttpProxy, portOf, proxyText, withoutBrackets } from '../../../host/network/proxy';
 import { decodeLeniently } from './basicAuth';
 import { httpErrors } from './httpErrors';
 import type { HttpSettings } from './settings';

@@ -3,8 +3,7 @@ import { opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { decodeText } from '../../../core/config/textFile';
-import { messageOf } from '../../../core/errors';
-import type { ErrorFactory } from '../../../core/errors';
+import { type ErrorFactory, messageOf } from '../../../core/errors';
 import {
   FileLimitError,
   MAX_SMALL_FILE_BYTES,

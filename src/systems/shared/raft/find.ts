@@ -6,11 +6,9 @@ import { GO_PROXY_RULES } from '../../../host/network/proxy';
 import { addressProblem, endpointOf, normalizeAddress } from '../http/address';
 import { HttpClient } from '../http/client';
 import type { TlsVariables } from '../http/fields';
-import { httpSettings } from '../http/settings';
-import type { Environment } from '../http/settings';
+import { type Environment, httpSettings } from '../http/settings';
 import { readTls, tlsWithEnvironment } from '../http/tlsFiles';
-import { PRODUCT_TITLES } from './product';
-import type { RaftProduct } from './product';
+import { PRODUCT_TITLES, type RaftProduct } from './product';
 import { respondsLike } from './serverProduct';
 import { defined } from '../../../core/util/defined';
 

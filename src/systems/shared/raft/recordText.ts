@@ -1,6 +1,5 @@
 import { tryParse } from '../../../core/util/catchErrors';
-import { decodeMsgpack, recordValueText } from './msgpack';
-import type { RecordValue } from './msgpack';
+import { decodeMsgpack, type RecordValue, recordValueText } from './msgpack';
 
 /** Shows a record with its type byte as JSON. Returns undefined for other bytes. */
 export function recordText(record: Buffer): string | undefined {

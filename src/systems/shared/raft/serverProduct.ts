@@ -2,8 +2,7 @@ import * as z from 'zod';
 import type { ErrorFactory } from '../../../core/errors';
 import { parseJson } from '../../../core/util/parseJson';
 import type { Probe } from '../http/settings';
-import { PRODUCT_TITLES, RAFT_PRODUCTS } from './product';
-import type { RaftProduct } from './product';
+import { PRODUCT_TITLES, RAFT_PRODUCTS, type RaftProduct } from './product';
 
 const names = z.array(z.string());
 

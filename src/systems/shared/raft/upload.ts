@@ -1,10 +1,13 @@
 import type { Readable } from 'node:stream';
-import { hasCode, isClusterBackupError, throwIfCancelled } from '../../../core/errors';
-import type { ErrorFactory } from '../../../core/errors';
+import {
+  type ErrorFactory,
+  hasCode,
+  isClusterBackupError,
+  throwIfCancelled,
+} from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
-import { HttpStatusError } from '../http/client';
-import type { HttpUpload } from '../http/client';
+import { HttpStatusError, type HttpUpload } from '../http/client';
 
 /** Matches errors for a snapshot that the server rejected before changing anything (snapshot/snapshot.go `Read`). */
 export const REJECTED_UNCHANGED =

@@ -2,8 +2,7 @@ import { errorTable } from '../../../core/errors';
 import { GO_PROXY_RULES } from '../../../host/network/proxy';
 import { readBundleHost, readEngineTls, findTlsFiles } from '../../docker/engine/dockerFiles';
 import { JsonApi, ifNotFound, postLogin } from '../../shared/http/jsonApi';
-import { httpSettings } from '../../shared/http/settings';
-import type { HttpSettings } from '../../shared/http/settings';
+import { httpSettings, type HttpSettings } from '../../shared/http/settings';
 import { TokenCache } from '../../shared/http/tokenCache';
 import {
   apiBackupSchema,

@@ -1,8 +1,15 @@
 import type { ErrorInfo } from '../../../core/errors';
 import type { Manifest } from '../../../core/model/model';
 import type { Description, ReadBackup } from '../../../core/ports';
-import { applicableEntries } from '../../../core/model/sheet';
-import type { Cell, Fact, Notice, Row, Sheet, Table } from '../../../core/model/sheet';
+import {
+  applicableEntries,
+  type Cell,
+  type Fact,
+  type Notice,
+  type Row,
+  type Sheet,
+  type Table,
+} from '../../../core/model/sheet';
 import { FACT } from '../../../core/model/backupFacts';
 import { ageText, counted, countText, spanText } from '../../../text/figures';
 import {
@@ -15,8 +22,15 @@ import {
   verifiedNotice,
 } from '../../shared/sheetParts';
 import type { UcpChecker } from './checker';
-import { expiryState, productTitle, fewEntriesWarning, SERVER_KEY } from './layout';
-import type { UcpCertificate, UcpRule, UcpVolume } from './layout';
+import {
+  expiryState,
+  fewEntriesWarning,
+  productTitle,
+  SERVER_KEY,
+  type UcpCertificate,
+  type UcpRule,
+  type UcpVolume,
+} from './layout';
 import { NO_REHEARSAL_ADVICE } from '../definition';
 
 /** What was found in an archive. */

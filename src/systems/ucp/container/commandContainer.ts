@@ -1,5 +1,4 @@
-import type { Duplex } from 'node:stream';
-import type { Readable } from 'node:stream';
+import type { Duplex, Readable } from 'node:stream';
 import { callEngine } from '../../docker/engine/callEngine';
 import { isOlderApiVersion } from '../../docker/engine/apiText';
 import { dockerErrors, isStatus } from '../../docker/engine/errors';

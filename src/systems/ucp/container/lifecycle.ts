@@ -14,8 +14,13 @@ import {
   readInterruptedUcpRuns,
   removeSecondPhase,
 } from './leftovers';
-import { UcpCommandContainer, busyText, findCommandContainer, runIdOf } from './commandContainer';
-import type { UcpCommand } from './commandContainer';
+import {
+  busyText,
+  findCommandContainer,
+  runIdOf,
+  type UcpCommand,
+  UcpCommandContainer,
+} from './commandContainer';
 
 /** The cleanups that are in progress in this process, by run ID. */
 const activeCleanups = new Map<string, Promise<void>>();

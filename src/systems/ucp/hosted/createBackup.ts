@@ -1,12 +1,10 @@
 import { hasCode, unlessCancelled } from '../../../core/errors';
-import { labelForFileName } from '../../../core/model/model';
-import type { HostedBackup } from '../../../core/model/model';
+import { type HostedBackup, labelForFileName } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { blocker, applicableLines, info, warning, blockerOf } from '../../../core/model/planLines';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import { FACT } from '../../../core/model/backupFacts';
-import type { Platform } from '../../shared/platformTask';
-import { PlatformTask } from '../../shared/platformTask';
+import { type Platform, PlatformTask } from '../../shared/platformTask';
 import { ucpApiErrors, type UcpApi } from '../api/ucpApi';
 import type { ApiBackup, ApiBackupRequest } from '../api/apiSchemas';
 import type { UcpConnections } from '../api/connections';

@@ -4,8 +4,7 @@ import { blocker, warning, info } from '../../../core/model/planLines';
 import { productName } from '../archive/layout';
 import { IF_INSTALLED } from '../capabilities';
 import { isInstalled } from '../installed';
-import { compareVersions, isAtLeast, parseVersion } from '../images';
-import type { UcpImage } from '../images';
+import { compareVersions, isAtLeast, parseVersion, type UcpImage } from '../images';
 import type { RestoreFacts } from './restoreFacts';
 
 /** The image for a restore, and the plan lines about it. */

@@ -1,7 +1,6 @@
 import type { AdapterFolders, ConnectedCluster } from '../../../core/ports';
 import { CURL_PROXY_RULES } from '../../../host/network/proxy';
-import { httpSettings } from '../../shared/http/settings';
-import type { Environment, HttpSettings } from '../../shared/http/settings';
+import { type Environment, httpSettings, type HttpSettings } from '../../shared/http/settings';
 import { readTls } from '../../shared/http/tlsFiles';
 import { UpsunApi } from './upsunApi';
 import { upsunConnectionSchema } from '../definition';

@@ -1,12 +1,10 @@
 import * as z from 'zod';
 import { parseJson } from '../../../core/util/parseJson';
 import { basicAuth } from '../../shared/http/basicAuth';
-import { HttpClient, HttpStatusError } from '../../shared/http/client';
-import type { HttpSettings } from '../../shared/http/client';
+import { HttpClient, type HttpSettings, HttpStatusError } from '../../shared/http/client';
 import { retryOnStatuses } from '../../shared/http/jsonApi';
 import { withRetries } from '../../shared/http/retryPolicy';
-import { sharedTokenCache, TokenCache } from '../../shared/http/tokenCache';
-import type { Token } from '../../shared/http/tokenCache';
+import { sharedTokenCache, type Token, TokenCache } from '../../shared/http/tokenCache';
 import { upsunErrors } from '../errors';
 import { tokenSchema } from './apiSchemas';
 

@@ -3,8 +3,7 @@ import { hasCode } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { HttpReply, HttpSettings } from '../../shared/http/client';
 import { JsonApi, ifNotFound } from '../../shared/http/jsonApi';
-import type { Platform } from '../../shared/platformTask';
-import { PlatformTask } from '../../shared/platformTask';
+import { type Platform, PlatformTask } from '../../shared/platformTask';
 import { explainMissingProject, upsunErrors } from '../errors';
 import { encodePath, linkToApiPath } from './links';
 import { upsunTokenKeeper, upsunErrorText } from './tokens';
@@ -16,21 +15,19 @@ import {
   backupsSchema,
   capabilitiesSchema,
   certificateSchema,
+  type Deployment,
   deploymentSchema,
-  variablesSchema,
+  type Environment,
   environmentSchema,
   environmentsSchema,
-  projectSettingsSchema,
+  type Project,
+  type ProjectCapabilities,
   projectSchema,
-} from './apiSchemas';
-import type {
-  Deployment,
-  Environment,
-  ProjectSettings,
-  Project,
-  ProjectCapabilities,
-  UpsunActivity,
-  UpsunBackup,
+  type ProjectSettings,
+  projectSettingsSchema,
+  type UpsunActivity,
+  type UpsunBackup,
+  variablesSchema,
 } from './apiSchemas';
 
 /** After these errors, the platform may still have started the work. */

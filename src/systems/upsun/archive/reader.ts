@@ -15,16 +15,18 @@ import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../archives/tar/tarReader';
 import { HEAD_MEMBER } from './formatInfo';
 import {
+  type Content,
   contentAt,
+  type ExportHead,
+  type ExportSummary,
+  failureMember,
   headSchema,
   MAX_JSON_BYTES,
   pieceMember,
   SUMMARY_MEMBER,
   summarySchema,
   SUMS_MEMBER,
-  failureMember,
 } from './layout';
-import type { Content, ExportHead, ExportSummary } from './layout';
 
 export interface ContentSink {
   push(bytes: Buffer, piece: GzipPiece): void;

@@ -13,8 +13,7 @@ import { toHostedBackup, checkRestorable } from '../hosted/backupState';
 import type { UpsunConnections } from '../api/connections';
 import { isActive, lacksBackupLink, readEnvironmentWithLinks } from '../environments/environments';
 import { upsunErrors } from '../errors';
-import { findUpsunBackup } from '../hosted/findBackup';
-import type { FoundBackup } from '../hosted/findBackup';
+import { findUpsunBackup, type FoundBackup } from '../hosted/findBackup';
 import { environmentStateLine } from '../environments/stateLine';
 import { encodePath } from '../api/links';
 import { RESTORE_ACTIVITY } from '../api/activityTypes';
@@ -22,13 +21,13 @@ import { BackupMarks, SAFETY_VARIABLE } from '../hosted/backupMarks';
 import { isProtected, limitsOf } from '../hosted/limits';
 import { forecastQuota, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
 import {
-  invalidAnswerLines,
   codeLines,
-  restoreBody,
-  targetLines,
+  invalidAnswerLines,
   resolveRestoreTarget,
+  restoreBody,
+  type RestoreTarget,
+  targetLines,
 } from './answers';
-import type { RestoreTarget } from './answers';
 import type { Environment, ProjectSettings } from '../api/apiSchemas';
 
 /**

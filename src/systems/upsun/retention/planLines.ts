@@ -1,7 +1,6 @@
 import type { PlanLine } from '../../../core/model/plan';
 import { blocker, warning, info } from '../../../core/model/planLines';
-import { earlierDeletions } from '../../../core/retention/forecast';
-import type { EarlierDeletion } from '../../../core/retention/forecast';
+import { type EarlierDeletion, earlierDeletions } from '../../../core/retention/forecast';
 import { policyProblems } from '../../../core/config/retentionPolicy';
 import { counted, truncatedListText } from '../../../text/figures';
 import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';

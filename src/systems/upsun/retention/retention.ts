@@ -18,14 +18,14 @@ import { upsunErrors } from '../errors';
 import { retentionPlanLines } from './planLines';
 import {
   applyRetentionChange,
-  findDifferences,
+  type DataRetention,
   environmentTypesOf,
+  findDifferences,
   policyOf,
   retentionSchema,
   retentionText,
   sortKeysDeep,
 } from './dataRetention';
-import type { DataRetention } from './dataRetention';
 import type { Environment } from '../api/apiSchemas';
 
 /** How long to wait for sent settings to appear, and the polling interval, in milliseconds. */

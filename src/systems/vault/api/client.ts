@@ -2,8 +2,13 @@ import * as z from 'zod';
 import { messageOf } from '../../../core/errors';
 import { parseJson } from '../../../core/util/parseJson';
 import type { HttpReply, HttpSettings, HttpUpload } from '../../shared/http/client';
-import { hasHttpStatus, JsonApi } from '../../shared/http/jsonApi';
-import type { ApiCommand, ApiErrors, ApiRequest } from '../../shared/http/jsonApi';
+import {
+  type ApiCommand,
+  type ApiErrors,
+  type ApiRequest,
+  hasHttpStatus,
+  JsonApi,
+} from '../../shared/http/jsonApi';
 import type { Tokens } from '../../shared/http/tokenCache';
 import { sealedAdvice, vaultErrors } from '../errors';
 

@@ -1,16 +1,14 @@
 import { hasCode, rewordError } from '../../../core/errors';
 import type { ConnectedCluster } from '../../../core/ports';
 import type { Environment, HttpSettings } from '../../shared/http/settings';
-import { TokenCache } from '../../shared/http/tokenCache';
-import type { Token, Tokens } from '../../shared/http/tokenCache';
+import { type Token, TokenCache, type Tokens } from '../../shared/http/tokenCache';
 import { loadServerSettings } from '../../shared/raft/connection';
 import { vaultErrors } from '../errors';
 import { normalizeAddress } from '../../shared/http/address';
 import { VaultClient } from './client';
 import { findLeader } from './leader';
 import { configuredToken, logIn, logOut } from './login';
-import { resolveTarget } from './target';
-import type { VaultTarget } from './target';
+import { resolveTarget, type VaultTarget } from './target';
 import { trustIn } from './trust';
 
 const TOKEN_MARGIN_MS = 10_000;

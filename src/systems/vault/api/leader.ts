@@ -10,8 +10,7 @@ import {
 import { sealedAdvice, vaultErrors } from '../errors';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import type { VaultClient } from './client';
-import { readSealStatus } from './sys';
-import type { SealStatus } from './sys';
+import { readSealStatus, type SealStatus } from './sys';
 
 interface Servers {
   configured(): VaultClient[];

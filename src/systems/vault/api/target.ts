@@ -1,14 +1,11 @@
 import type { ConnectedCluster } from '../../../core/ports';
 import type { TlsFields } from '../../shared/http/fields';
-import { parseGoBool } from '../../shared/http/settings';
-import type { Environment } from '../../shared/http/settings';
+import { type Environment, parseGoBool } from '../../shared/http/settings';
 import { tlsWithEnvironment } from '../../shared/http/tlsFiles';
 import { applicableEnvironment, assertCompleteKeyPair } from '../../shared/raft/connection';
 import { vaultErrors } from '../errors';
-import { vaultConnectionSchema } from '../fields';
-import type { VaultConnection } from '../fields';
-import { productOf, settingsFrom, TLS_SETTINGS } from '../products';
-import type { VaultProduct } from '../products';
+import { type VaultConnection, vaultConnectionSchema } from '../fields';
+import { productOf, settingsFrom, TLS_SETTINGS, type VaultProduct } from '../products';
 import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import { addressList, DEFAULT_ADDRESS } from './address';
 import { clusterTitle } from '../../../core/model/clusterTitle';

@@ -5,8 +5,7 @@ import { succeeds } from '../../../core/util/catchErrors';
 import type { VaultClient } from '../api/client';
 import { readSealStatus, SNAPSHOT_PATH } from '../api/sys';
 import { vaultErrors } from '../errors';
-import { STEP_TIMEOUT_MS } from './server';
-import type { TemporaryServer } from './server';
+import { STEP_TIMEOUT_MS, type TemporaryServer } from './server';
 
 const initSchema = z.object({ keys: z.array(z.string()), root_token: z.string() });
 /** A server seals itself after a failed restore too, so only its log tells the two apart. */

@@ -4,10 +4,17 @@ import { join } from 'node:path';
 import { succeeds } from '../../../core/util/catchErrors';
 import { shellScript } from '../../../text/script';
 import type { Environment } from '../../shared/http/settings';
-import { checkIsolation, isolatedSocket, startIsolated } from '../../shared/isolatedProgram';
-import type { IsolatedServer } from '../../shared/isolatedProgram';
-import { waitOrExplainFailure, licenceVariable } from '../../shared/rehearsalProgram';
-import type { LocalProgram } from '../../shared/rehearsalProgram';
+import {
+  checkIsolation,
+  type IsolatedServer,
+  isolatedSocket,
+  startIsolated,
+} from '../../shared/isolatedProgram';
+import {
+  licenceVariable,
+  type LocalProgram,
+  waitOrExplainFailure,
+} from '../../shared/rehearsalProgram';
 import type { VaultClient } from '../api/client';
 import { VaultCluster } from '../api/cluster';
 import { vaultErrors } from '../errors';

@@ -4,8 +4,7 @@ import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../cor
 import type { VaultCluster } from '../api/cluster';
 import { AUDIT_SETUP_ADVICE, vaultErrors } from '../errors';
 import type { VaultFacts } from '../snapshot/facts';
-import { needsKeys, serverText, watchServers } from '../unseal/servers';
-import type { ServerState } from '../unseal/servers';
+import { needsKeys, type ServerState, serverText, watchServers } from '../unseal/servers';
 import { unsealAdvice, Unsealer } from '../unseal/unsealer';
 import { checkWorking, untestedSetup } from './checkWorking';
 import { needsRestart, sourceFacts } from './keyLines';

@@ -3,8 +3,7 @@ import { applicableLines, blocker, info, warning } from '../../../core/model/pla
 import type { WholeRestoreRequest } from '../../../core/ports';
 import type { SealStatus } from '../api/sys';
 import { KEYS_NEED } from '../needs';
-import { vaultFactsOf } from '../snapshot/facts';
-import type { VaultFacts } from '../snapshot/facts';
+import { type VaultFacts, vaultFactsOf } from '../snapshot/facts';
 
 export const FORCE = 'hashicorpVault.force';
 const SHAMIR = 'shamir';

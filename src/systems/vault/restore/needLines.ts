@@ -6,8 +6,7 @@ import type { RunContext, WholeRestoreRequest } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
 import { readLiveFacts } from '../liveFacts';
 import { AUDIT_NEED, auditNamesAdvice, PLUGINS_NEED } from '../needs';
-import { vaultFactsOf } from '../snapshot/facts';
-import type { VaultFacts } from '../snapshot/facts';
+import { type VaultFacts, vaultFactsOf } from '../snapshot/facts';
 
 /** Compares audit devices and plugins with the cluster's. Its snapshot shows them without the "sudo" that their APIs need. */
 export async function checkedNeedLines(

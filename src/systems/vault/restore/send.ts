@@ -8,8 +8,7 @@ import { SNAPSHOT_PATH } from '../api/sys';
 import { KEY_SERVICE_ADVICE, vaultErrors } from '../errors';
 import { AUTO_UNSEAL_ADVICE, canForce, sourceFacts } from './keyLines';
 import { allowsForce, FORCE_PATH } from './plan';
-import { surveyServers } from './survey';
-import type { Survey } from './survey';
+import { type Survey, surveyServers } from './survey';
 
 export interface SentSnapshot extends Survey {
   wasForced: boolean;

@@ -1,7 +1,6 @@
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
-import { readMembers, readSealStatus } from '../api/sys';
-import type { SealStatus } from '../api/sys';
+import { readMembers, readSealStatus, type SealStatus } from '../api/sys';
 import { readServers, serverText } from '../unseal/servers';
 
 /** The servers before a restore. Afterwards, the token may no longer be able to list them. */

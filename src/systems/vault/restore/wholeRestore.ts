@@ -2,8 +2,7 @@ import type { WholeAdapter } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
 import { checkRestored } from './check';
 import { planRestore } from './plan';
-import { sendSnapshot } from './send';
-import type { SentSnapshot } from './send';
+import { sendSnapshot, type SentSnapshot } from './send';
 
 /** The adapter's part for whole snapshots. The check needs the servers that were found before the upload. */
 export function wholeRestore(

@@ -16,8 +16,7 @@ import { askSnapshotKeys } from '../rehearsal/keys';
 import { checkServerHost } from '../rehearsal/server';
 import { usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
 import { KvMount } from '../api/kv';
-import { differingParts, impossibleChange, planSecret } from './planSecret';
-import type { SecretStep } from './planSecret';
+import { differingParts, impossibleChange, planSecret, type SecretStep } from './planSecret';
 import { readSavedSecrets, splitVersion } from './savedSecrets';
 
 const AUTO_UNSEAL = blocker(

@@ -10,10 +10,8 @@ import type { VaultClient } from '../api/client';
 import { isClosedNamespace } from '../api/namespaces';
 import { loadSnapshot } from '../rehearsal/loadSnapshot';
 import { openSnapshot } from '../rehearsal/openSnapshot';
-import { TemporaryServer } from '../rehearsal/server';
-import type { ServerHost } from '../rehearsal/server';
-import { KvMount } from '../api/kv';
-import type { KvSecret } from '../api/kv';
+import { type ServerHost, TemporaryServer } from '../rehearsal/server';
+import { KvMount, type KvSecret } from '../api/kv';
 
 export interface SavedSecret extends KvSecret {
   /** For the plan, if the version is deleted in the backup. */

@@ -3,8 +3,14 @@ import type { RunContext, Recovery, RecoveryStep } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
 import { probeRequests, readMembers } from '../api/sys';
 import { AUDIT_SETUP_ADVICE, vaultErrors } from '../errors';
-import { needsKeys, readServers, serverText, stateText, watchServers } from './servers';
-import type { ServerState } from './servers';
+import {
+  needsKeys,
+  readServers,
+  type ServerState,
+  serverText,
+  stateText,
+  watchServers,
+} from './servers';
 import { SERVERS_FIELD, UNSEAL_STEP, unsealAdvice, Unsealer } from './unsealer';
 
 const ELECTION_SECONDS = 60;

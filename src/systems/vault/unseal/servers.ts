@@ -2,8 +2,7 @@ import * as z from 'zod';
 import { hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import type { VaultClient } from '../api/client';
-import { readSealStatus } from '../api/sys';
-import type { SealStatus } from '../api/sys';
+import { readSealStatus, type SealStatus } from '../api/sys';
 
 const POLL_MS = 250;
 

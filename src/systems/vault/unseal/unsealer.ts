@@ -7,8 +7,7 @@ import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { sealStatusSchema } from '../api/sys';
 import { vaultErrors } from '../errors';
-import { needsKeys, readServer } from './servers';
-import type { ServerState } from './servers';
+import { needsKeys, readServer, type ServerState } from './servers';
 
 export const UNSEAL_STEP = 'unseal';
 export const SERVERS_FIELD = 'servers';

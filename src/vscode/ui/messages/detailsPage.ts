@@ -1,9 +1,8 @@
 import * as vscode from 'vscode';
 import type { Sheet } from '../../../core/model/sheet';
 import { commands } from '../../../ids';
-import { openPage } from '../webviewPage';
+import { openPage, type SheetRequest } from '../webviewPage';
 import { DETAILS } from './message';
-import type { SheetRequest } from '../webviewPage';
 
 const EXTENSION_ID = 'cluster-backup.cluster-backup';
 

@@ -1,5 +1,4 @@
-import { applicableEntries } from '../../../core/model/sheet';
-import type { List } from '../../../core/model/sheet';
+import { applicableEntries, type List } from '../../../core/model/sheet';
 import { withLocalTimes } from '../../../text/localTime';
 
 export const MAX_DIALOG_LINES = 4;

@@ -1,8 +1,7 @@
 import { adviceOf } from '../../../core/advice';
 import type { Notice } from '../../../core/model/sheet';
 import type { ErrorInfo } from '../../../core/errors';
-import { messageFrom } from './message';
-import type { Message } from './message';
+import { type Message, messageFrom } from './message';
 import type { CommandButton } from './notify';
 import { errorReason, fixForCode } from '../../../core/errorFixes';
 import type { FixType } from '../../../core/fixAction';

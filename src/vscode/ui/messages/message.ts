@@ -1,5 +1,4 @@
-import { applicableEntries } from '../../../core/model/sheet';
-import type { Notice, Sheet, Tone } from '../../../core/model/sheet';
+import { applicableEntries, type Notice, type Sheet, type Tone } from '../../../core/model/sheet';
 
 export const DETAILS = 'Details';
 

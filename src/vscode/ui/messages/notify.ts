@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import { applicableEntries } from '../../../core/model/sheet';
-import type { List } from '../../../core/model/sheet';
+import { applicableEntries, type List } from '../../../core/model/sheet';
 import type { Ui } from '../ui';
 import type { Message } from './message';
 

@@ -1,10 +1,13 @@
-import { applicableEntries, factsWithValues, noticeText } from '../../../core/model/sheet';
-import type { Sheet } from '../../../core/model/sheet';
+import {
+  applicableEntries,
+  factsWithValues,
+  noticeText,
+  type Sheet,
+} from '../../../core/model/sheet';
 import { warningsOf } from '../../../sheets/row';
 import { bytesText, counted } from '../../../text/figures';
 import { editorAdvice } from './errorMessage';
-import { messageFrom } from './message';
-import type { Message } from './message';
+import { type Message, messageFrom } from './message';
 
 /** A result as a notification. Its sentence is the worst news; a plain success has no details. */
 export function resultMessage(sheet: Sheet): [level: 'info' | 'warn' | 'error', Message] {

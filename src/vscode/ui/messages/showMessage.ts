@@ -3,8 +3,7 @@ import { applicableEntries } from '../../../core/model/sheet';
 import { editorText, printable } from '../../../text/escape';
 import { withLocalTimes } from '../../../text/localTime';
 import type { Decision } from './dialog';
-import { DETAILS, detailsSheet, hasDetails } from './message';
-import type { Message } from './message';
+import { DETAILS, detailsSheet, hasDetails, type Message } from './message';
 
 /** VS Code cuts a message without buttons to one line of about this many characters. */
 const MAX_ONE_LINE_CHARS = 56;

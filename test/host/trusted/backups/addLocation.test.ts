@@ -6,18 +6,17 @@ import { locationsOf } from '../../../../src/core/copies/copyAddress';
 import { commands } from '../../../../src/ids';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
-import { startMockS3 } from '../../../mocks/s3';
-import type { MockS3 } from '../../../mocks/s3';
+import { type MockS3, startMockS3 } from '../../../mocks/s3';
 import { removeFolder } from '../../../programs/folders';
 import { freePort } from '../../../programs/ports';
 import {
   activatedServices,
+  type Answers,
   configure,
   scriptedUi,
   unconfigure,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
 
 describe('Add Location for Copies… @repeatable', function () {
   this.timeout(120_000);

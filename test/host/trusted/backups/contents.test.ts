@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
-import { startConsul } from '../../../programs/consul/server';
-import type { RunningConsul } from '../../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../../programs/consul/server';
 import { showObjectActions } from '../../../../src/vscode/contents/browseContents';
 import { compareBackup } from '../../../../src/vscode/contents/compareBackups';
 import { openObject } from '../../../../src/vscode/documents/objectDocuments';
@@ -29,12 +28,12 @@ import { editorUi } from '../../../../src/vscode/ui/ui';
 import { commands } from '../../../../src/ids';
 import {
   activatedServices,
-  scriptedUi,
+  type Answers,
   configure,
+  scriptedUi,
   unconfigure,
   until,
 } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
 import { overwrite, runPlan } from '../../../support/editor/planRequests';
 
 describe('Browsing a backup @repeatable', function () {

@@ -21,11 +21,11 @@ import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
 import type { Confirmation } from '../../../../src/vscode/ui/messages/dialog';
 import { editorUi } from '../../../../src/vscode/ui/ui';
-import type { Answers } from '../../../support/editor/hostServices';
 import {
   activatedServices,
-  scriptedUi,
+  type Answers,
   configure,
+  scriptedUi,
   unconfigure,
   until,
   workspaceFolder,

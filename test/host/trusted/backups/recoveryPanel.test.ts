@@ -5,8 +5,12 @@ import { coreErrors } from '../../../../src/core/errors';
 import { showRecovery } from '../../../../src/vscode/recovery/recoveryPanel';
 import type { Services } from '../../../../src/vscode/services';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
-import { activatedServices, scriptedUi, until } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
+import {
+  activatedServices,
+  type Answers,
+  scriptedUi,
+  until,
+} from '../../../support/editor/hostServices';
 import type { Recovery } from '../../../../src/core/ports';
 
 const KEY = 'SWMKEY-1-secret';

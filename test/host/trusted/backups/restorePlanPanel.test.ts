@@ -7,10 +7,10 @@ import type { RestorePlan } from '../../../../src/core/model/plan';
 import { askSecretValue } from '../../../../src/vscode/commands/askQuestion';
 import {
   handlePlanRequest,
-  showRestorePlan,
+  type PlanPageOptions,
   shownPlanOf,
+  showRestorePlan,
 } from '../../../../src/vscode/restore/restorePlanPanel';
-import type { PlanPageOptions } from '../../../../src/vscode/restore/restorePlanPanel';
 import { scriptedUi } from '../../../support/editor/hostServices';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 import { projectFolder } from '../../../support/snapshots/fixtures';

@@ -8,8 +8,7 @@ import { showRecovery } from '../../../../src/vscode/recovery/recoveryPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
-import { startVault } from '../../../programs/vault/server';
-import type { RunningVault } from '../../../programs/vault/server';
+import { type RunningVault, startVault } from '../../../programs/vault/server';
 import {
   activatedServices,
   configure,

@@ -5,13 +5,13 @@ import type { Services } from '../../../../src/vscode/services';
 import { ensureBackupFolderSurvivesRebuild } from '../../../../src/vscode/store/containerBackupFolder';
 import {
   activatedServices,
-  scriptedUi,
+  type Answers,
   configure,
+  scriptedUi,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
 describe('A cluster in a container with no backup folder configured @repeatable', () => {

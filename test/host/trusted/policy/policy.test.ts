@@ -15,8 +15,7 @@ import {
   workspaceFolder,
   activityLogOf,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/folderBackups';
-import type { SampleBackupOptions } from '../../../support/editor/folderBackups';
+import { type SampleBackupOptions, writeSampleBackup } from '../../../support/editor/folderBackups';
 
 const HOUR = 3_600_000;
 const schedule = { kind: 'schedule', schedule: '1h' } as const;

@@ -8,11 +8,12 @@ import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import type { DcosMock } from '../../../mocks/dcos/contract';
 import { startDcosMock } from '../../../mocks/dcos/server';
-import { type Answers, activityLogOf } from '../../../support/editor/hostServices';
 import {
   activatedServices,
-  scriptedUi,
+  activityLogOf,
+  type Answers,
   configure,
+  scriptedUi,
   unconfigure,
   until,
 } from '../../../support/editor/hostServices';

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { coreErrors } from '../../../../src/core/errors';
-import { showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
-import type { ClusterPanel } from '../../../../src/vscode/status/clusterPanel';
+import { type ClusterPanel, showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
 import type { Services } from '../../../../src/vscode/services';
 import {
   activatedServices,
-  scriptedUi,
+  type Answers,
   configure,
+  scriptedUi,
   unconfigure,
   until,
 } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
 import { retentionPlan, retentionSettings } from '../../../support/pages/sampleRetention';
 import type { RetentionPlan, RetentionSettings } from '../../../../src/core/ports';
 

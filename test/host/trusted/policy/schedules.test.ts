@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import { settings } from '../../../../src/ids';
-import { startConsul } from '../../../programs/consul/server';
-import type { RunningConsul } from '../../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../../programs/consul/server';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {

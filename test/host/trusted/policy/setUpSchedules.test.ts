@@ -16,13 +16,13 @@ import { editorUi } from '../../../../src/vscode/ui/ui';
 import { sampleBackup } from '../../../support/editor/entries';
 import {
   activatedServices,
+  type Answers,
   configure,
   scriptedUi,
   unconfigure,
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import type { Answers } from '../../../support/editor/hostServices';
 import { installLaunchctl } from '../../../support/machines/launchctl';
 
 const PASSPHRASE = 'horse ${env:HOME} \\n "battery" $1';

@@ -1,11 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { httpRequest } from '../../../programs/http';
 import { freePort } from '../../../programs/ports';
-import { startProcess } from '../../../programs/processes';
-import type { RunningProcess } from '../../../programs/processes';
+import { type RunningProcess, startProcess } from '../../../programs/processes';
 import { waitFor } from '../../../programs/wait';
-import { CLI } from '../../cli/support/cliWorkspace';
-import type { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { CLI, type CliWorkspace } from '../../cli/support/cliWorkspace';
 
 const HOOK_MS = 60_000;
 

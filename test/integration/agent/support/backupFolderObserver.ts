@@ -1,8 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BackupFile } from '../../../../src/core/model/model';
 import type { BackupFolder } from '../../../../src/core/ports';
-import { keptByReference } from './referenceRetention';
-import type { ScheduledBackup } from './referenceRetention';
+import { keptByReference, type ScheduledBackup } from './referenceRetention';
 
 /** Records every backup that appears in a backup folder, and detects deletions that the reference model forbids. */
 export class BackupFolderObserver {

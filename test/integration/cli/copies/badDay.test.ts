@@ -7,16 +7,13 @@ import {
   ListObjectVersionsCommand,
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
-import { startConsul } from '../../../programs/consul/server';
-import type { RunningConsul } from '../../../programs/consul/server';
+import { type RunningConsul, startConsul } from '../../../programs/consul/server';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { temporaryFolder } from '../../../programs/folders';
 import { noLog } from '../../../programs/log';
-import { startMinio } from '../../../programs/storage/minio';
-import type { RunningMinio } from '../../../programs/storage/minio';
+import { type RunningMinio, startMinio } from '../../../programs/storage/minio';
 import { keysEnvironment, s3ClientOf } from '../../../programs/storage/s3Server';
-import { setUpLockedBucket } from '../../../support/lockedBucket';
-import type { LockedBucket } from '../../../support/lockedBucket';
+import { type LockedBucket, setUpLockedBucket } from '../../../support/lockedBucket';
 import { followSheet, keyAnswers } from '../../../support/machines/followSheet';
 import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { CliWorkspace } from '../support/cliWorkspace';

@@ -13,8 +13,7 @@ import { temporaryFolder } from '../../../programs/folders';
 import { startMinio } from '../../../programs/storage/minio';
 import { ensureGpg } from '../../../programs/tools/gpg';
 import { CliWorkspace } from '../support/cliWorkspace';
-import { onTerminal } from '../support/onTerminal';
-import type { Answer } from '../support/onTerminal';
+import { type Answer, onTerminal } from '../support/onTerminal';
 import { ACCEPT, NO_SCHEDULE } from '../support/setupAnswers';
 
 const PASSPHRASE = 'correct horse battery';

@@ -17,12 +17,13 @@ import { parse } from 'jsonc-parser';
 import { z } from 'zod';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { temporaryFolder } from '../../../programs/folders';
-import { MINIO_KMS_KEY, startMinio } from '../../../programs/storage/minio';
-import type { RunningMinio } from '../../../programs/storage/minio';
-import { keysEnvironment, s3ClientOf } from '../../../programs/storage/s3Server';
-import type { S3Keys } from '../../../programs/storage/s3Server';
-import { letAgentSetLocks, setUpLockedBucket } from '../../../support/lockedBucket';
-import type { LockedBucket } from '../../../support/lockedBucket';
+import { MINIO_KMS_KEY, type RunningMinio, startMinio } from '../../../programs/storage/minio';
+import { keysEnvironment, s3ClientOf, type S3Keys } from '../../../programs/storage/s3Server';
+import {
+  letAgentSetLocks,
+  type LockedBucket,
+  setUpLockedBucket,
+} from '../../../support/lockedBucket';
 import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { keysContent } from '../../../support/snapshots/inBackupFolder';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';

@@ -8,12 +8,10 @@ import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
 import { sharedConsul } from '../../../programs/consul/shared';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
-import { allowAllBut, startMinio } from '../../../programs/storage/minio';
-import type { RunningMinio } from '../../../programs/storage/minio';
+import { allowAllBut, type RunningMinio, startMinio } from '../../../programs/storage/minio';
 import { waitFor } from '../../../programs/wait';
 import { startFaultProxy } from '../../../support/faultProxy';
-import { startPrograms } from '../../gpg/programs';
-import type { Programs } from '../../gpg/programs';
+import { type Programs, startPrograms } from '../../gpg/programs';
 import { CliWorkspace } from '../support/cliWorkspace';
 import { outputSchemas } from '../support/outputSchemas';
 

@@ -1,13 +1,16 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess, StdioOptions } from 'node:child_process';
+import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { repositoryRoot } from '../../../programs/folders';
 import { plainEnvironment } from '../../../programs/processes';
 import { testsAllCrashes } from '../../../support/crash/points';
-import { isCommandRunning, runInThisProcess, testEnvironment } from './inThisProcess';
-import type { CliResult } from './inThisProcess';
+import {
+  type CliResult,
+  isCommandRunning,
+  runInThisProcess,
+  testEnvironment,
+} from './inThisProcess';
 
 export type { CliResult };
 

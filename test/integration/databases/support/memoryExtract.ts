@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { overwrittenBy } from '../../../../src/databases/liveEngine';
-import type {
-  Extract,
-  LoadRequest,
-  ReadExtract,
-  Selection,
+import {
+  type Extract,
+  type LoadRequest,
+  overwrittenBy,
+  type ReadExtract,
+  type Selection,
 } from '../../../../src/databases/liveEngine';
 
 export async function memoryExtract(selection: Selection, readAll: ReadExtract): Promise<Extract> {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import {
+  type BackupRef,
   loadEncryptor,
   withClusterDependencies,
 } from '../../../../src/runtime/cluster/createClusterDependencies';
-import type { BackupRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { IncrementalData } from '../../../../src/core/model/incrementalData';
 import type { Manifest } from '../../../../src/core/model/model';
 import { backUp, type BackupOptions } from '../../../../src/core/operations/backup/backup';
@@ -14,8 +14,13 @@ import { startEngine, type RunningEngine } from '../../../programs/docker/engine
 import { run } from '../../../programs/processes';
 import { oneForAllTests } from '../../../programs/sharing';
 import { importResticImage } from '../../../programs/storage/restic';
-import { PASSPHRASE, SwarmFixture, wipeEngine } from '../../swarm/support/swarmFixture';
-import type { EngineHosts, RestoreTestOptions } from '../../swarm/support/swarmFixture';
+import {
+  type EngineHosts,
+  PASSPHRASE,
+  type RestoreTestOptions,
+  SwarmFixture,
+  wipeEngine,
+} from '../../swarm/support/swarmFixture';
 import type { ClusterDependencies } from '../../../../src/core/ports';
 
 export const NEVER = new AbortController().signal;

@@ -3,8 +3,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { runInNode } from '../../../programs/docker/labNode';
 import { repositoryRoot } from '../../../programs/folders';
-import { startKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
 import { NODE_ADDRESS, SERVICE_ADDRESS } from '../../../programs/kubernetes/credentials';
 import { ensureKubectl } from '../../../programs/kubernetes/programs';
 import { run } from '../../../programs/processes';
@@ -17,8 +16,16 @@ import { handlesOf, newWork, withConnection } from '../../../support/machines/co
 import { printedSection, withValues } from '../../../support/printedCommands';
 import { sectionOf } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
-import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
-import { untilReady, UNUSUAL_FILES, userOf } from '../support/disks';
+import {
+  addDisk,
+  claimOf,
+  filesIn,
+  importRestic,
+  inFolder,
+  untilReady,
+  UNUSUAL_FILES,
+  userOf,
+} from '../support/disks';
 import { REGISTRY, startImageBuilder } from '../support/imageBuilder';
 import { PASSPHRASE } from '../support/kubernetesSite';
 

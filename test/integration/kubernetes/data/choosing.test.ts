@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { startApiRelay } from '../support/apiRelay';
-import type { ApiRelay } from '../support/apiRelay';
+import { type ApiRelay, startApiRelay } from '../support/apiRelay';
 import { addBoundClaim } from '../support/boundClaim';
 import { importRestic, inFolder, lastWriterOf, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { carryOut, changeOf, only, planRestore, restore } from '../support/restoring';
 
 const NAME = 'choosing';

@@ -3,18 +3,20 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { runInNode } from '../../../programs/docker/labNode';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { importImage } from '../../../programs/kubernetes/kubelet';
 import { noLog } from '../../../programs/log';
 import { resticImageFiles, useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { addBoundClaim } from '../support/boundClaim';
 import { addDisk, claimOf, importRestic, inFolder, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
-import { startPodWebhook } from '../support/podWebhook';
-import type { PodPolicy } from '../support/podWebhook';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
+import { type PodPolicy, startPodWebhook } from '../support/podWebhook';
 import { carryOut, changeOf, only, planRestore, restore } from '../support/restoring';
 
 const NAME = 'policies';

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { inPhase, podSpec, urlsIn, workloadSpec } from '../restore/support/workloads';
 import { addDisk, claimOf, importRestic, inFolder } from '../support/disks';
-import { ENCRYPTED, KubernetesSite } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import { ENCRYPTED, KubernetesSite, type SiteBackup } from '../support/kubernetesSite';
 import {
   carryOut,
   changeOf,

@@ -2,18 +2,20 @@ import assert from 'node:assert/strict';
 import { watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { pickScenarios, testsAllCrashes } from '../../../support/crash/points';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { startApiRelay } from '../support/apiRelay';
-import type { ApiRelay } from '../support/apiRelay';
+import { type ApiRelay, startApiRelay } from '../support/apiRelay';
 import { addBoundClaim } from '../support/boundClaim';
 import { importRestic, inFolder, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 
 const NAME = 'killed-backup';
 const FIELDS = { ...ENCRYPTED, ...onlyNamespaces(NAME), incremental: true };

@@ -2,15 +2,18 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { valueAt } from '../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { run } from '../../../programs/processes';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { inPhase, urlsIn } from '../restore/support/workloads';
 import { addDisk, claimOf, importRestic, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import {
   carryOut,
   changeOf,

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { exists } from '../../../programs/folders';
-import { startKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
 import { NODE_ADDRESS } from '../../../programs/kubernetes/credentials';
 import { startRelay } from '../../../programs/relay';
-import { startMinio } from '../../../programs/storage/minio';
-import type { RunningMinio } from '../../../programs/storage/minio';
+import { type RunningMinio, startMinio } from '../../../programs/storage/minio';
 import { waitFor } from '../../../programs/wait';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { CLI } from '../../cli/support/cliWorkspace';

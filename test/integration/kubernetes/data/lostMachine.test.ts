@@ -3,8 +3,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { removeFolder, temporaryFolder } from '../../../programs/folders';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { noLog } from '../../../programs/log';
 import { allowAllBut, startMinio, type RunningMinio } from '../../../programs/storage/minio';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
@@ -15,8 +14,16 @@ import { CliWorkspace } from '../../cli/support/cliWorkspace';
 import { runPrinted } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { startApiRelay } from '../support/apiRelay';
-import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
-import { untilReady, UNUSUAL_FILES, userOf } from '../support/disks';
+import {
+  addDisk,
+  claimOf,
+  filesIn,
+  importRestic,
+  inFolder,
+  untilReady,
+  UNUSUAL_FILES,
+  userOf,
+} from '../support/disks';
 import { onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
 import { deleteAndWait } from '../support/restoring';
 

@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import type { RestoreChoices } from '../../../../src/core/model/model';
 import { FILLING } from '../../../../src/systems/kubernetes/objects/marks';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { addDisk, claimOf, importRestic, inFolder, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import {
   actionsOf,
   changeOf,

@@ -4,8 +4,7 @@ import { valueAt } from '../../../../src/systems/shared/jsonValues';
 import { resumeInterrupted } from '../../../../src/core/operations/interruptedRuns';
 import { Journal } from '../../../../src/systems/shared/journal';
 import type { KubernetesConnections } from '../../../../src/systems/kubernetes/connections';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { run } from '../../../programs/processes';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { objectOf } from '../../../support/kubernetes/archives';
@@ -19,8 +18,12 @@ import {
   lastWriterOf,
   untilReady,
 } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import {
   carryOut,
   changeOf,

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { addDisk, claimOf, importRestic, untilReady, userOf } from '../support/disks';

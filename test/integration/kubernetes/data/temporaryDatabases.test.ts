@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { SERVICE_ADDRESS } from '../../../programs/kubernetes/credentials';
 import { runInNode } from '../../../programs/docker/labNode';
 import { startRelay } from '../../../programs/relay';

@@ -8,8 +8,7 @@ import { backupsOf } from '../../../../src/core/backups/backup';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { readPassword } from '../../../../src/restic/passwords';
 import { shellIn } from '../../../../src/systems/kubernetes/data/helper/exec';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { dashTar, INSTALL_DASH } from '../../../support/dashAsShell';
@@ -17,8 +16,12 @@ import { objectOf } from '../../../support/kubernetes/archives';
 import type { CliResult } from '../../cli/support/cliWorkspace';
 import { addBoundClaim } from '../support/boundClaim';
 import { addDisk, importRestic, inFolder, untilReady, userOf } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { only, restore } from '../support/restoring';
 import { withClient } from '../support/whoAmI';
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { runPrinted } from '../../cli/support/docsCommands';
@@ -15,8 +14,12 @@ import {
   UNUSUAL_FILES,
   userOf,
 } from '../support/disks';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { actionsOf, carryOut, changeOf, only, planRestore, restore } from '../support/restoring';
 
 const VOLUME = 'volume/files/web';

@@ -3,10 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RestorePlan } from '../../../../src/core/model/plan';
 import { listAt, textAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import type { ApiObject } from '../../../programs/kubernetes/api';
-import { sharedKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
-import { ENCRYPTED, KubernetesSite } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  type RunningKubernetes,
+  sharedKubernetes,
+  startKubernetes,
+} from '../../../programs/kubernetes/cluster';
+import { ENCRYPTED, KubernetesSite, type SiteBackup } from '../support/kubernetesSite';
 import {
   actionsOf,
   changeOf,

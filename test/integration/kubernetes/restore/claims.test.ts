@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { textAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { relayedNamespace } from './support/relayedNamespace';
-import type { RelayedNamespace } from './support/relayedNamespace';
+import { relayedNamespace, type RelayedNamespace } from './support/relayedNamespace';
 import type { SiteBackup } from '../support/kubernetesSite';
 import { untilStatus } from '../support/customResources';
 import {

@@ -3,16 +3,20 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ChangeResult } from '../../../../src/core/model/model';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { ensureGpg } from '../../../programs/tools/gpg';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { SECRET_VALUE, shopObjects } from '../../../support/kubernetes/shopObjects';
 import { linesOf, printedBlock } from '../../../support/printedCommands';
 import { followDisasterRecovery, runPrinted } from '../../cli/support/docsCommands';
 import { type Answer, onTerminal } from '../../cli/support/onTerminal';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  PASSPHRASE,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { deleteAndWait, waitForObject } from '../support/restoring';
 
 const WEB = '/apis/apps/v1/namespaces/chosen/deployments/web';

@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { ensureHelm } from '../../../programs/kubernetes/programs';
 import { run } from '../../../programs/processes';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { actionsOf, only, planRestore, restore, waitForObject } from '../support/restoring';
 
 describe('Restoring a Helm release that has changed since the backup', function () {

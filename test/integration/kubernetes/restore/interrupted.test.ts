@@ -5,14 +5,11 @@ import type { RestoreChoices } from '../../../../src/core/model/model';
 import { listAt, textAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import { removeFolder } from '../../../programs/folders';
 import type { ApiObject } from '../../../programs/kubernetes/api';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { everyNthStep } from '../../../support/crash/points';
 import { objectOf } from '../../../support/kubernetes/archives';
-import { startApiRelay } from '../support/apiRelay';
-import type { ApiRelay } from '../support/apiRelay';
-import { KubernetesSite } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import { type ApiRelay, startApiRelay } from '../support/apiRelay';
+import { KubernetesSite, type SiteBackup } from '../support/kubernetesSite';
 import {
   actionsOf,
   deleteAndWait,

@@ -7,10 +7,8 @@ import { NAMES, type TrialSubject } from '../../../support/results/trialSite';
 import { valueAt, textAt } from '../../../../src/systems/shared/jsonValues';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { changeAfterPlanTrial, lostResponseTrial } from '../../../support/results/trials';
-import { relayedNamespace } from './support/relayedNamespace';
-import type { RelayedNamespace } from './support/relayedNamespace';
-import { ENCRYPTED } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import { relayedNamespace, type RelayedNamespace } from './support/relayedNamespace';
+import { ENCRYPTED, type SiteBackup } from '../support/kubernetesSite';
 import {
   carryOut,
   changeOf,

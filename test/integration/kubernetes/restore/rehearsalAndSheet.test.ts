@@ -5,17 +5,25 @@ import { dirname, join } from 'node:path';
 import type { Rehearsal } from '../../../../src/core/model/model';
 import { listAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import { removeFolder } from '../../../programs/folders';
-import { startKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
-import { ensureEtcd, ensureKubectl, ensureKubernetes } from '../../../programs/kubernetes/programs';
-import type { KubernetesVersion } from '../../../programs/kubernetes/programs';
+import { type RunningKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
+import {
+  ensureEtcd,
+  ensureKubectl,
+  ensureKubernetes,
+  type KubernetesVersion,
+} from '../../../programs/kubernetes/programs';
 import { waitFor } from '../../../programs/wait';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { followSheet } from '../../../support/machines/followSheet';
 import { createAwkwardObjects, createDeadExtensions, untilBound } from '../support/awkwardObjects';
 import { CRDS, crdOf } from '../support/customResources';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  PASSPHRASE,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { waitForObject } from '../support/restoring';
 
 const PATIENT = { timeoutMs: 300_000, everyMs: 50 };

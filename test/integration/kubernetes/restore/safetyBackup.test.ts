@@ -7,12 +7,19 @@ import type { RestoreChoices } from '../../../../src/core/model/model';
 import { revertOf } from '../../../../src/core/operations/restore/revert';
 import { kubernetesCapabilities } from '../../../../src/systems/kubernetes/capabilities';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import {
+  type RunningKubernetes,
+  sharedKubernetes,
+  startKubernetes,
+} from '../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { shopObjects } from '../../../support/kubernetes/shopObjects';
-import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
-import type { SiteBackup } from '../support/kubernetesSite';
+import {
+  ENCRYPTED,
+  KubernetesSite,
+  onlyNamespaces,
+  type SiteBackup,
+} from '../support/kubernetesSite';
 import { carryOut, only, planRestore, restore, waitForObject } from '../support/restoring';
 import { planUndo, undo } from '../support/undoing';
 

@@ -4,8 +4,7 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
 import { removeFolder } from '../../../programs/folders';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { waitFor } from '../../../programs/wait';
 import { KubernetesSite } from '../support/kubernetesSite';
 import {

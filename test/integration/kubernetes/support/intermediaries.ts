@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { connect } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { type AddressInfo, connect, type Server } from 'node:net';
 import { pipeline } from 'node:stream';
 import * as tls from 'node:tls';
 import { ensureDebianPackage } from '../../../programs/debian';

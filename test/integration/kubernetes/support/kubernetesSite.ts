@@ -6,8 +6,7 @@ import type { BackupFile } from '../../../../src/core/model/model';
 import { kubernetes } from '../../../../src/systems/kubernetes/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { ClusterSite } from '../../../support/clusterSite';
-import { readArchive } from '../../../support/kubernetes/archives';
-import type { ArchiveContent } from '../../../support/kubernetes/archives';
+import { type ArchiveContent, readArchive } from '../../../support/kubernetes/archives';
 
 export { ENCRYPTED, PASSPHRASE, type SiteBackup } from '../../../support/clusterSite';
 

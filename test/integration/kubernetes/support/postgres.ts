@@ -1,5 +1,4 @@
-import { databaseImageFile } from '../../../programs/databases/images';
-import type { DatabaseImage } from '../../../programs/databases/images';
+import { type DatabaseImage, databaseImageFile } from '../../../programs/databases/images';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { importArchive } from '../../../programs/kubernetes/kubelet';
 import { objectOf } from '../../../support/kubernetes/archives';

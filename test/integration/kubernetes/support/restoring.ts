@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseSelector } from '../../../../src/core/model/model';
-import type { RestoreChoices } from '../../../../src/core/model/model';
+import { parseSelector, type RestoreChoices } from '../../../../src/core/model/model';
 import type { PlannedChange, RestorePlan } from '../../../../src/core/model/plan';
 import type { ApiObject, KubernetesApi } from '../../../programs/kubernetes/api';
 import { waitFor } from '../../../programs/wait';

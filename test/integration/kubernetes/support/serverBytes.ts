@@ -4,11 +4,9 @@ import { join } from 'node:path';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
 import { run } from '../../../programs/processes';
 import { ensureGpg } from '../../../programs/tools/gpg';
-import { objectOf } from '../../../support/kubernetes/archives';
-import type { TestObject } from '../../../support/kubernetes/archives';
+import { objectOf, type TestObject } from '../../../support/kubernetes/archives';
 import { crdOf, CRDS } from './customResources';
-import { ENCRYPTED, PASSPHRASE } from './kubernetesSite';
-import type { KubernetesSite } from './kubernetesSite';
+import { ENCRYPTED, type KubernetesSite, PASSPHRASE } from './kubernetesSite';
 
 export async function textsBelow(folder: string): Promise<string[]> {
   const texts: string[] = [];

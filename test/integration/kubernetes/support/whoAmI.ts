@@ -1,5 +1,7 @@
-import { openClient } from '../../../../src/systems/kubernetes/connection/client';
-import type { KubernetesClient } from '../../../../src/systems/kubernetes/connection/client';
+import {
+  type KubernetesClient,
+  openClient,
+} from '../../../../src/systems/kubernetes/connection/client';
 
 export const REVIEW = {
   method: 'POST',

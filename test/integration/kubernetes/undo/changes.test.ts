@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { textAt } from '../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { seedsOf } from '../../../support/random/rounds';
-import { emptyTally, playHistory } from '../../../support/random/undoHistory';
-import type { HistoryCluster } from '../../../support/random/undoHistory';
-import { startApiRelay } from '../support/apiRelay';
-import type { ApiRelay } from '../support/apiRelay';
+import { emptyTally, type HistoryCluster, playHistory } from '../../../support/random/undoHistory';
+import { type ApiRelay, startApiRelay } from '../support/apiRelay';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
 import { backUp, beforeWriting, codesOf, planUndo, undo, undoActions } from '../support/undoing';
 

@@ -3,20 +3,19 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import type { SwarmManifest } from '../../../../src/systems/docker/archive/layout';
 import {
+  AdapterFixture,
   context,
   createService,
-  inVolume,
   expectError,
-  save,
-  specOf,
-  AdapterFixture,
+  inVolume,
   leftoverIds,
+  save,
+  type SavedBackup,
+  specOf,
 } from '../support/adapterFixture';
-import type { SavedBackup } from '../support/adapterFixture';
 
 const run = promisify(execFile);
 const STACK = 'com.docker.stack.namespace=shop';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { loadDatabaseImages } from '../../../programs/databases/images';
 import { waitFor } from '../../../programs/wait';

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { importDatabases } from '../../../programs/docker/databaseImage';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
-import { MARIADB, POSTGRES } from '../../../support/swarm/databaseServers';
-import type { DatabaseServer } from '../../../support/swarm/databaseServers';
+import { type DatabaseServer, MARIADB, POSTGRES } from '../../../support/swarm/databaseServers';
 import { query, waitForDatabase, DatabaseWriter } from '../../../support/swarm/databaseWriter';
 import { roundsOf } from '../../../support/random/rounds';
 import { engineRequest } from '../../../support/swarm/engineApi';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { asVersion1 } from '../../../support/snapshots/swarmVersion1';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { context, inVolume, manifestOf, save, AdapterFixture } from '../support/adapterFixture';
 
 describe('Docker Swarm: two nodes with one host name @repeatable', function () {

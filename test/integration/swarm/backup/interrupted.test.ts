@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ItemisedAdapter } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
 import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
 import { DockerConnections } from '../../../../src/systems/docker/cluster/connections';

@@ -3,12 +3,13 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { swarm as definition } from '../../../../src/systems/docker/swarmDefinition';
+import {
+  swarm as definition,
+  swarm as swarmDefinition,
+} from '../../../../src/systems/docker/swarmDefinition';
 import type { ItemisedAdapter } from '../../../../src/core/ports';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { adapterContract } from '../../../contract/adapter';
 import { formatById } from '../../../../src/systems/formats';
 import { listPausedContainers, containerStartTimes } from '../../../support/swarm/containerState';
@@ -25,7 +26,6 @@ import {
 import { sharedSwarm } from '../support/sharedSwarm';
 import { wipeEngine } from '../support/swarmFixture';
 import { asVersion1 } from '../../../support/snapshots/swarmVersion1';
-import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarmDefinition';
 import { listContents } from '../../../support/capabilities';
 
 const run = promisify(execFile);

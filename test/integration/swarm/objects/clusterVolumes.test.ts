@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { engineRequest } from '../../../support/swarm/engineApi';
-import type { EngineHosts } from '../support/swarmFixture';
-import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import { changeOf, type EngineHosts, SwarmFixture } from '../support/swarmFixture';
 
 // Engines support both since 23.0. Swarm plugins are experimental.
 describe('Docker Swarm: cluster volumes and plugin services @repeatable', function () {

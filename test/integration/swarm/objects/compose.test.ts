@@ -5,8 +5,11 @@ import { removeStack } from '../../../programs/docker/stacks';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { composeOf } from '../../../../src/systems/docker/compose/generate/stack';
-import { DEFINITION_KINDS, STACK_LABEL } from '../../../../src/systems/docker/archive/layout';
-import type { Definition } from '../../../../src/systems/docker/archive/layout';
+import {
+  type Definition,
+  DEFINITION_KINDS,
+  STACK_LABEL,
+} from '../../../../src/systems/docker/archive/layout';
 import {
   differingPaths,
   nameMapOf,

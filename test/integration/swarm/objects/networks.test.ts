@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { engineRequest } from '../../../support/swarm/engineApi';
-import type { EngineHosts } from '../support/swarmFixture';
-import { changeOf, SwarmFixture } from '../support/swarmFixture';
+import { changeOf, type EngineHosts, SwarmFixture } from '../support/swarmFixture';
 import { createService, untilRunning } from '../support/adapterFixture';
 
 describe('Docker Swarm: networks that the swarm does not list @repeatable', function () {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import {
   differingPaths,
   nameMapOf,

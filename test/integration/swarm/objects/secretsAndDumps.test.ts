@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { temporaryFolder } from '../../../programs/folders';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';

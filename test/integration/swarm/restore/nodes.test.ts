@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
-import type { RunningEngine } from '../../../programs/docker/engine';
-import { startEngine } from '../../../programs/docker/engine';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm } from '../../../programs/docker/swarm';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
+import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
 import { engineRequest } from '../../../support/swarm/engineApi';
-import { changeOf, SwarmFixture } from '../support/swarmFixture';
-import type { EngineHosts } from '../support/swarmFixture';
+import { changeOf, type EngineHosts, SwarmFixture } from '../support/swarmFixture';
 import { createService, inVolume, expectError, leftoverIds } from '../support/adapterFixture';
 
 describe('Docker Swarm: a restore of several nodes @repeatable', function () {

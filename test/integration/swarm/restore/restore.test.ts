@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startEngine } from '../../../programs/docker/engine';
-import type { RunningEngine } from '../../../programs/docker/engine';
+import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { CachedReads } from '../../../../src/core/model/plan';

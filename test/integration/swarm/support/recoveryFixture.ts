@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../../src/systems/registry';
-import { createOperations } from '../../../../src/runtime/operations';
-import type { Operations } from '../../../../src/runtime/operations';
-import { resolveCluster } from '../../../../src/runtime/cluster/resolvedCluster';
-import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
+import { createOperations, type Operations } from '../../../../src/runtime/operations';
+import {
+  resolveCluster,
+  type ResolvedCluster,
+} from '../../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../../src/core/config/parse';
 import type { RunContext, Recovery, RecoveryStep } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
-import { startSwarm } from '../../../programs/docker/swarm';
-import type { RunningSwarm, SwarmOptions } from '../../../programs/docker/swarm';
+import { type RunningSwarm, startSwarm, type SwarmOptions } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
-import { createTestFolders } from '../../operations/support';
-import type { TestFolders } from '../../operations/support';
+import { createTestFolders, type TestFolders } from '../../operations/support';
 import { context } from './adapterFixture';
 
 /** A swarm, and the steps that a user takes to recover its lost quorum. */

@@ -2,8 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
-import { withClusterDependencies } from '../../../../src/runtime/cluster/createClusterDependencies';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import {
+  type SourceRef,
+  withClusterDependencies,
+} from '../../../../src/runtime/cluster/createClusterDependencies';
 import { readSource } from '../../../../src/runtime/reading/readSource';
 import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../src/core/model/model';

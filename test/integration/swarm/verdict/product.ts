@@ -5,8 +5,7 @@ import { judgedCluster, verdictSourcesOf } from '../../../../src/runtime/cluster
 import { renderMetrics } from '../../../../src/cli/agent/metrics';
 import { prepareAgent } from '../../../../src/cli/agent/prepareAgent';
 import { agentHealth } from '../../../../src/cli/agent/server';
-import { createCli } from '../../../../src/cli/cli';
-import type { Cli } from '../../../../src/cli/cli';
+import { type Cli, createCli } from '../../../../src/cli/cli';
 import { runCli } from '../../../../src/cli/runCli';
 import { createServices } from '../../../../src/cli/services';
 import type { Terminal } from '../../../../src/cli/terminal/terminal';

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import type { SeededRandom } from '../../../support/random/seededRandom';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
-import { Model } from './model';
-import type { FoundFile, State } from './model';
+import { type FoundFile, Model, type State } from './model';
 import { Product } from './product';
 
 /** How many backups of each kind the backup folder and the two locations keep. */

@@ -1,18 +1,22 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { noLog } from '../../../programs/log';
 import { freePorts } from '../../../programs/ports';
 import { run, startProcess } from '../../../programs/processes';
-import { ensureVault } from '../../../programs/vault/server';
-import type { RunningVault } from '../../../programs/vault/server';
-import { FORCE, readMark, restoreSite, WITH_KEYS, writeMark } from './restoreSite';
-import type { RestoreSite } from './restoreSite';
+import { ensureVault, type RunningVault } from '../../../programs/vault/server';
+import {
+  FORCE,
+  readMark,
+  restoreSite,
+  type RestoreSite,
+  WITH_KEYS,
+  writeMark,
+} from './restoreSite';
 
 const ACCEPT = ['--accept', 'hashicorpVault.auditDevices'];
 

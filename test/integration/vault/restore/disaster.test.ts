@@ -2,8 +2,14 @@ import assert from 'node:assert/strict';
 import { freePort } from '../../../programs/ports';
 import { startRelay } from '../../../programs/relay';
 import { DatabaseMachine } from '../../databases/support/databaseMachine';
-import { FORCE, readMark, restoreSite, WITH_KEYS, writeMark } from './restoreSite';
-import type { RestoreSite } from './restoreSite';
+import {
+  FORCE,
+  readMark,
+  restoreSite,
+  type RestoreSite,
+  WITH_KEYS,
+  writeMark,
+} from './restoreSite';
 
 const DATABASE = `services:
   db: { image: 'postgres:17', network_mode: host, environment: { POSTGRES_PASSWORD: admin, POSTGRES_INITDB_ARGS: --auth-host=scram-sha-256 } }

@@ -1,17 +1,22 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { repositoryRoot } from '../../../programs/folders';
 import type { RunningVault } from '../../../programs/vault/server';
 import { testsAllCrashes } from '../../../support/crash/points';
-import { startFaultProxy } from '../../../support/faultProxy';
-import type { FaultProxy } from '../../../support/faultProxy';
+import { type FaultProxy, startFaultProxy } from '../../../support/faultProxy';
 import { onTerminal } from '../../cli/support/onTerminal';
-import { FORCE, readMark, restoreSite, TWO_OF_THREE, WITH_KEYS, writeMark } from './restoreSite';
-import type { RestoreSite } from './restoreSite';
+import {
+  FORCE,
+  readMark,
+  restoreSite,
+  type RestoreSite,
+  TWO_OF_THREE,
+  WITH_KEYS,
+  writeMark,
+} from './restoreSite';
 import { mistyped } from '../support/keys';
 
 describe('Restoring Vault', function () {

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../programs/folders';
-import { startVault } from '../../../programs/vault/server';
-import type { RunningVault, VaultOptions } from '../../../programs/vault/server';
+import { type RunningVault, startVault, type VaultOptions } from '../../../programs/vault/server';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
 
 export const FORCE = ['--accept', 'hashicorpVault.force'];

@@ -2,17 +2,17 @@ import { activity } from './environmentSchemas';
 import {
   anything,
   closed,
+  dateTime,
   flag,
   formatted,
   list,
   map,
-  dateTime,
   oneOf,
   open,
   orNull,
+  type Schema,
   text,
 } from './schemaBuilders';
-import type { Schema } from './schemaBuilders';
 
 const link = open({}, { href: text });
 const command = open({}, { href: text, method: text });

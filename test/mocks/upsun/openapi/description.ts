@@ -8,12 +8,28 @@ import {
   environment,
   inPath,
   inQuery,
+  notInVendors,
+  operation,
+  type Paths,
+  project,
+  requiresBody,
 } from './operationBuilders';
-import { notInVendors, operation, project, requiresBody, type Paths } from './operationBuilders';
 import * as projects from './projectSchemas';
-import { closed, list, map, oneOf, open, orNull, text, integer } from './schemaBuilders';
-import { float, formatted, flag, withLinks } from './schemaBuilders';
-import type { Schema } from './schemaBuilders';
+import {
+  closed,
+  flag,
+  float,
+  formatted,
+  integer,
+  list,
+  map,
+  oneOf,
+  open,
+  orNull,
+  type Schema,
+  text,
+  withLinks,
+} from './schemaBuilders';
 
 // Our own description of the parts of Upsun's REST API that we use, so that requests and responses can be validated
 // without the vendor's. Additions to the vendor's description are marked. They come from the vendor's clients and

@@ -1,17 +1,17 @@
 import {
   anything,
   closed,
+  dateTime,
   flag,
   float,
+  integer,
   list,
   map,
-  dateTime,
   oneOf,
   orNull,
+  type Schema,
   text,
-  integer,
 } from './schemaBuilders';
-import type { Schema } from './schemaBuilders';
 
 const command = closed({ app: text, type: text, exit_code: integer });
 const size = closed({

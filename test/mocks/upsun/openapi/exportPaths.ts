@@ -1,8 +1,26 @@
 /** The operations that exports use. Our extract of the vendor's description lacks them, so they follow upsun/cli. */
-import { accepted, environment, inPath, notInVendors, operation } from './operationBuilders';
-import { project, requiresBody, type Paths } from './operationBuilders';
-import { anything, closed, flag, list, map, oneOf, open, orNull, text } from './schemaBuilders';
-import type { Schema } from './schemaBuilders';
+import {
+  accepted,
+  environment,
+  inPath,
+  notInVendors,
+  operation,
+  type Paths,
+  project,
+  requiresBody,
+} from './operationBuilders';
+import {
+  anything,
+  closed,
+  flag,
+  list,
+  map,
+  oneOf,
+  open,
+  orNull,
+  type Schema,
+  text,
+} from './schemaBuilders';
 
 const PROJECT = '/projects/{projectId}';
 const ENVIRONMENT = `${PROJECT}/environments/{environmentId}`;

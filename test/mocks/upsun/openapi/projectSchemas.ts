@@ -1,17 +1,17 @@
 import {
   anything,
   closed,
+  dateTime,
   flag,
   float,
+  integer,
   list,
   map,
-  dateTime,
   oneOf,
   orNull,
+  type Schema,
   text,
-  integer,
 } from './schemaBuilders';
-import type { Schema } from './schemaBuilders';
 
 const enabled = closed({ enabled: flag });
 const integration = closed({}, { enabled: flag, role: text });

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupFile, HostedBackup } from '../../../../src/core/model/model';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
-import { ID, paramsOfCall, backup, cluster, run } from '../mocks';
-import type { CliScenario } from '../mocks';
+import { backup, type CliScenario, cluster, ID, paramsOfCall, run } from '../mocks';
 
 const ready: HostedBackup = {
   id: '11111111-aaaa',

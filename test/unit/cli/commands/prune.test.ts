@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import type { Operations } from '../../../../src/runtime/operations';
 import type { PrunePlan } from '../../../../src/core/operations/prune/prune';
 import { toPolicyBackup } from '../../../../src/core/backups/policyBackup';
-import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from '../mocks';
-import type { CliScenario } from '../mocks';
+import { backup, type CliScenario, cluster, ID, OTHER_ID, paramsOfCall, run } from '../mocks';
 
 const POLICY = { schedules: [{ interval: '1d', count: 7 }] };
 const item = (id: string, keep: boolean, why: string, holds: string[] = keep ? ['1d'] : []) => ({

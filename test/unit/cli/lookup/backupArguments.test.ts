@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { machineZone } from '../../../../src/core/time/timeZone';
 import type { HostedBackup } from '../../../../src/core/model/model';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
-import { ID, OTHER_ID, backup, cluster, paramsOfCall, run } from '../mocks';
-import type { CliScenario } from '../mocks';
+import { backup, type CliScenario, cluster, ID, OTHER_ID, paramsOfCall, run } from '../mocks';
 
 const DAMAGED = '01M7ZEBKDDDDDDDDDDDDDDDDDD';
 const STAGING = '01M7ZEBKSSSSSSSSSSSSSSSSSS';

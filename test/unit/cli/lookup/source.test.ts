@@ -5,8 +5,17 @@ import { join } from 'node:path';
 import { backupsOf } from '../../../../src/core/backups/backup';
 import { selectBackup } from '../../../../src/cli/lookup/folderBackups';
 import type { BackupFile } from '../../../../src/core/model/model';
-import { paramsOfCall, backup, cluster, ID, manifest, OTHER_ID, report, run } from '../mocks';
-import type { CliScenario } from '../mocks';
+import {
+  backup,
+  type CliScenario,
+  cluster,
+  ID,
+  manifest,
+  OTHER_ID,
+  paramsOfCall,
+  report,
+  run,
+} from '../mocks';
 import { requireUnixFeature } from '../../../support/platform';
 
 const verified = {

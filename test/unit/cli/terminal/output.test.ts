@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { backupFolderErrors } from '../../../../src/host/fs/errors';
 import type { RunContext } from '../../../../src/core/ports';
-import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from '../mocks';
-import type { CliScenario } from '../mocks';
+import { backup, type CliScenario, cluster, ID, OTHER_ID, paramsOfCall, run } from '../mocks';
 
 describe('Output of the command line', () => {
   const operations: CliScenario['operations'] & object = {

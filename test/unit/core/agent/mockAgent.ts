@@ -1,5 +1,4 @@
-import { createAgent } from '../../../../src/core/agent/agent';
-import type { AgentOptions } from '../../../../src/core/agent/agent';
+import { type AgentOptions, createAgent } from '../../../../src/core/agent/agent';
 import type {
   Agent,
   AgentCluster,
@@ -9,8 +8,7 @@ import type {
 } from '../../../../src/core/agent/ports';
 import type { MemoryEntry, MemoryStore } from '../../../../src/core/agent/clusterMemory';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import { ClusterBackupError } from '../../../../src/core/errors';
-import type { ErrorCategory } from '../../../../src/core/errors';
+import { ClusterBackupError, type ErrorCategory } from '../../../../src/core/errors';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { listOf } from '../../../support/backupList';
 import { MockClock } from '../../../support/mockClock';

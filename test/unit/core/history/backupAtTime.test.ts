@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { backupsOf, newerFirst } from '../../../../src/core/backups/backup';
-import type { Backup } from '../../../../src/core/backups/backup';
+import { type Backup, backupsOf, newerFirst } from '../../../../src/core/backups/backup';
 import { platformBackupsOf } from '../../../../src/core/backups/platformBackups';
-import { chooseBackupAtTime } from '../../../../src/core/history/backupAtTime';
-import type { Wanted } from '../../../../src/core/history/backupAtTime';
+import { chooseBackupAtTime, type Wanted } from '../../../../src/core/history/backupAtTime';
 import type { HostedBackup, HostedState, Manifest } from '../../../../src/core/model/model';
 import { systemById } from '../../../../src/systems/registry';
 import { backup } from '../../cli/mocks';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { throttleSource } from '../../../../src/core/operations/streams';
-import type { Pacer } from '../../../../src/core/operations/streams';
+import { type Pacer, throttleSource } from '../../../../src/core/operations/streams';
 import type { StoredSource } from '../../../../src/core/operations/storedSource';
 import { assertFails } from '../mocks';
 

@@ -3,8 +3,11 @@ import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { PlanLine } from '../../../../src/core/model/plan';
-import { scheduledBackup } from '../../../../src/core/operations/scheduledRuns';
-import type { RecordRun, ScheduledRun } from '../../../../src/core/operations/scheduledRuns';
+import {
+  type RecordRun,
+  scheduledBackup,
+  type ScheduledRun,
+} from '../../../../src/core/operations/scheduledRuns';
 import type { BackupFolder, ClusterDependencies } from '../../../../src/core/ports';
 import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
-import { limitOf, planCopyVerification } from '../../../../src/core/schedule/copyVerificationDue';
-import type { CopyChecks } from '../../../../src/core/schedule/copyVerificationDue';
+import {
+  type CopyChecks,
+  limitOf,
+  planCopyVerification,
+} from '../../../../src/core/schedule/copyVerificationDue';
 
 describe('The download limit for verifying copies', () => {
   const now = new Date('2026-12-20T00:00:00Z');

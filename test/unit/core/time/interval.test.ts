@@ -4,12 +4,13 @@ import {
   addInterval,
   bucketOf,
   compareIntervals,
-  intervalProblem,
   formatInterval,
-  parseInterval,
   formatIntervalText,
+  type Interval,
+  intervalProblem,
+  type IntervalUnit,
+  parseInterval,
 } from '../../../../src/core/time/interval';
-import type { Interval, IntervalUnit } from '../../../../src/core/time/interval';
 
 const interval = (text: string): Interval => {
   const parsed = parseInterval(text);

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   bucketOf,
+  type Interval,
   nextBucket,
   parseInterval,
   startOfBucket,
 } from '../../../../src/core/time/interval';
-import type { Interval } from '../../../../src/core/time/interval';
 import { toWallTime } from '../../../../src/core/time/timeZone';
 import { moments, ZONES } from '../retention/policies';
 

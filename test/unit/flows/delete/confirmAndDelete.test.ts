@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { backupOfFile } from '../../../../src/core/backups/backup';
 import type { HostedBackup } from '../../../../src/core/model/model';
 import type { PlanLine } from '../../../../src/core/model/plan';
-import { confirmAndDelete } from '../../../../src/flows/delete/confirmAndDelete';
-import type { DeleteQuestion, Selection } from '../../../../src/flows/delete/confirmAndDelete';
+import {
+  confirmAndDelete,
+  type DeleteQuestion,
+  type Selection,
+} from '../../../../src/flows/delete/confirmAndDelete';
 import { backup, ID, NOW, run } from '../../cli/mocks';
 
 const STORED = backupOfFile(backup());

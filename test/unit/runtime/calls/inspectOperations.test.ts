@@ -3,15 +3,18 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { editors } from '../../../../src/systems/formats';
 import { inspectOperations } from '../../../../src/runtime/calls/inspectOperations';
-import { applicableEntries } from '../../../../src/core/model/sheet';
-import type { Cell, Table } from '../../../../src/core/model/sheet';
+import { applicableEntries, type Cell, type Table } from '../../../../src/core/model/sheet';
 import { fileSheet } from '../../../../src/sheets/backup';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { metaFor, metaJson } from '../../../support/snapshots/archives';
 import { fixture } from '../../../support/snapshots/fixtures';
 import { mixedRecords, stateBin } from '../../../support/snapshots/records';
-import { smallCluster, swarmArchive, tarWith } from '../../../support/snapshots/swarm';
-import type { TestArchive } from '../../../support/snapshots/swarm';
+import {
+  smallCluster,
+  swarmArchive,
+  tarWith,
+  type TestArchive,
+} from '../../../support/snapshots/swarm';
 import { ucpArchive, ucpMembers } from '../../../support/snapshots/ucp';
 import { encryptBytes, passphrase } from '../../openpgp/fixtures';
 import { coreContext } from '../../core/mocks';

@@ -1,16 +1,13 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createOperations } from '../../../../src/runtime/operations';
-import type { Operations } from '../../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../../src/runtime/operations';
 import { changeTexts } from '../../../../src/core/contents/changeTexts';
 import { temporaryFolder } from '../../../programs/folders';
 import { snapOf } from '../../../support/snapshots/archives';
-import { writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
-import type { BackupContent } from '../../../support/snapshots/inBackupFolder';
+import { type BackupContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { kv, stateBin } from '../../../support/snapshots/records';
-import { swarmArchive, tarWith } from '../../../support/snapshots/swarm';
-import type { TestArchive } from '../../../support/snapshots/swarm';
+import { swarmArchive, tarWith, type TestArchive } from '../../../support/snapshots/swarm';
 import { coreContext } from '../../core/mocks';
 
 const key = async (name: string, value: string, flags = 0n): Promise<BackupContent> => ({

@@ -3,8 +3,7 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readConfigFile, readConfigText } from '../../../../src/runtime/setup/configFiles';
-import { encodeText } from '../../../../src/core/config/textFile';
-import type { TextEncoding } from '../../../../src/core/config/textFile';
+import { encodeText, type TextEncoding } from '../../../../src/core/config/textFile';
 import { toErrorInfo } from '../../../../src/core/errors';
 
 describe('a configuration file', () => {

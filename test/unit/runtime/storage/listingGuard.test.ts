@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { ListingGuard } from '../../../../src/runtime/storage/listingGuard';
-import { createAgentWork } from '../../../../src/runtime/unattended/agentWork';
-import type { AgentWorkOptions } from '../../../../src/runtime/unattended/agentWork';
+import {
+  type AgentWorkOptions,
+  createAgentWork,
+} from '../../../../src/runtime/unattended/agentWork';
 import { listOf } from '../../../support/backupList';
 import { memoryLog } from '../unattended/fixtures';
 

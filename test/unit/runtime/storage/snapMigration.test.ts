@@ -3,8 +3,7 @@ import { cp, mkdir, mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { migrateFromSnap } from '../../../../src/runtime/storage/snapMigration';
-import { userFolders } from '../../../../src/host/environment/userFolders';
-import type { UserFolders } from '../../../../src/host/environment/userFolders';
+import { userFolders, type UserFolders } from '../../../../src/host/environment/userFolders';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { clock, manifestFor, readAll, writeBackup } from '../../backupFolder/fixtures';
 

@@ -5,8 +5,10 @@ import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { createOperations } from '../../../../src/runtime/operations';
 import { temporaryFolder } from '../../../programs/folders';
 import { clock, writeBackup } from '../../backupFolder/fixtures';
-import { createAgentWork } from '../../../../src/runtime/unattended/agentWork';
-import type { AgentWorkOptions } from '../../../../src/runtime/unattended/agentWork';
+import {
+  type AgentWorkOptions,
+  createAgentWork,
+} from '../../../../src/runtime/unattended/agentWork';
 import { memoryLog } from './fixtures';
 
 describe('the agent, copying backups', () => {

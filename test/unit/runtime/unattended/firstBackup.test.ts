@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readRunners } from '../../../../src/backupFolder/runners';
-import { createAgentWork } from '../../../../src/runtime/unattended/agentWork';
-import type { AgentWorkOptions } from '../../../../src/runtime/unattended/agentWork';
+import {
+  type AgentWorkOptions,
+  createAgentWork,
+} from '../../../../src/runtime/unattended/agentWork';
 import { removeFolder, temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { memoryLog } from './fixtures';

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { createAgentWork } from '../../../../src/runtime/unattended/agentWork';
-import type { AgentWorkOptions } from '../../../../src/runtime/unattended/agentWork';
+import {
+  type AgentWorkOptions,
+  createAgentWork,
+} from '../../../../src/runtime/unattended/agentWork';
 import { coreErrors } from '../../../../src/core/errors';
 import { memoryLog } from './fixtures';
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { createAgentWork } from '../../../../src/runtime/unattended/agentWork';
-import type { AgentWorkOptions } from '../../../../src/runtime/unattended/agentWork';
+import {
+  type AgentWorkOptions,
+  createAgentWork,
+} from '../../../../src/runtime/unattended/agentWork';
 import { ListingGuard } from '../../../../src/runtime/storage/listingGuard';
 import { listOf } from '../../../support/backupList';
 import { memoryLog } from './fixtures';

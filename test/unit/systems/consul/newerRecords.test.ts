@@ -10,8 +10,7 @@ import { ObjectWriter } from '../../../../src/systems/consul/restore/objectWrite
 import { snapOf } from '../../../support/snapshots/archives';
 import { encode } from '../../../support/snapshots/msgpack';
 import { contentsOf, read } from '../../../support/snapshots/reading';
-import { node, stateBin } from '../../../support/snapshots/records';
-import type { TestRecord } from '../../../support/snapshots/records';
+import { node, stateBin, type TestRecord } from '../../../support/snapshots/records';
 import { consulCluster, testContext } from '../shared/context';
 
 describe('Test records of a newer Consul', () => {

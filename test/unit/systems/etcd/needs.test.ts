@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { etcdConnectionSchema } from '../../../../src/systems/etcd/api/fields';
 import { needsOf } from '../../../../src/systems/etcd/needs';
 import { restoreSteps } from '../../../../src/systems/etcd/restore/steps';
-import { etcdFactsOf } from '../../../../src/systems/etcd/snapshot/facts';
-import type { EtcdFacts } from '../../../../src/systems/etcd/snapshot/facts';
+import { type EtcdFacts, etcdFactsOf } from '../../../../src/systems/etcd/snapshot/facts';
 
 const factsWith = (facts: Partial<EtcdFacts>) => ({ ...etcdFactsOf({ facts: {} }), ...facts });
 const codesOf = (facts: Partial<EtcdFacts>, size = 0) =>

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { isCovered } from '../../../../src/core/contents/compare';
 import { coverageOf, isSelected } from '../../../../src/systems/kubernetes/archive/selection';
-import { pathOf } from '../../../../src/systems/kubernetes/objects/paths';
-import type { ObjectRef } from '../../../../src/systems/kubernetes/objects/paths';
+import { type ObjectRef, pathOf } from '../../../../src/systems/kubernetes/objects/paths';
 
 const NAMESPACES = ['shop', 'shop-test', 'secrets'];
 const NAMESPACED = ['secrets', 'deployments.apps', 'secrets.a.io'];

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { pollUntilDone } from '../../../../src/systems/shared/platformTask';
-import type { PollOptions } from '../../../../src/systems/shared/platformTask';
+import { type PollOptions, pollUntilDone } from '../../../../src/systems/shared/platformTask';
 import { coreErrors } from '../../../../src/core/errors';
 import { assertFails } from '../../core/mocks';
 

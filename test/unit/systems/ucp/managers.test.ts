@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import {
   backupCandidates,
-  findManagerProblem,
   chooseBackupManager,
+  findManagerProblem,
+  type UcpManager,
+  type UcpManagers,
 } from '../../../../src/systems/ucp/managers';
-import type { UcpManager, UcpManagers } from '../../../../src/systems/ucp/managers';
 
 const up = { version: '3.2.4', status: 'Up 3 hours (healthy)', running: true, healthy: true };
 const ill = { ...up, status: 'Up 3 hours (unhealthy)', healthy: false };

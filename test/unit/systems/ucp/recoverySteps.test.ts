@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PingedManager } from '../../../../src/systems/ucp/health/managerHealth';
 import type { PingResult } from '../../../../src/systems/ucp/health/ping';
-import type { UcpState } from '../../../../src/systems/ucp/recoverySteps';
-import { addUcpSteps } from '../../../../src/systems/ucp/recoverySteps';
+import { addUcpSteps, type UcpState } from '../../../../src/systems/ucp/recoverySteps';
 import { planRecovery } from '../../../../src/systems/docker/swarm/recovery/steps';
 import type { SurveyedEngine, Survey } from '../../../../src/systems/docker/swarm/recovery/survey';
 import type { Recovery } from '../../../../src/core/ports';

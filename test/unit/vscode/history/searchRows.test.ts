@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ClusterEntry } from '../../../../src/runtime/cluster/clusterEntry';
-import type { HistoryMatch } from '../../../../src/core/search/searchResults';
-import { unreadPart } from '../../../../src/core/search/searchResults';
+import { type HistoryMatch, unreadPart } from '../../../../src/core/search/searchResults';
 import { coreErrors, toErrorInfo } from '../../../../src/core/errors';
-import { SearchResults } from '../../../../src/vscode/history/searchRows';
-import type { SearchRow } from '../../../../src/vscode/history/searchRows';
+import { SearchResults, type SearchRow } from '../../../../src/vscode/history/searchRows';
 
 const entry = { key: 'prod', config: { name: 'prod' }, backups: [] } as unknown as ClusterEntry;
 const backup = { id: 'ONE', created: '2026-03-01T12:00:00Z' };

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import type { ClusterEntry } from '../../../../src/runtime/cluster/clusterEntry';
-import { backupOfFile } from '../../../../src/core/backups/backup';
-import type { StoredBackup } from '../../../../src/core/backups/backup';
+import { backupOfFile, type StoredBackup } from '../../../../src/core/backups/backup';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { Manifest } from '../../../../src/core/model/model';
 import { commands } from '../../../../src/ids';
-import { clusterState, silentState } from '../../../../src/sheets/clusterState';
-import type { Findings } from '../../../../src/sheets/clusterState';
+import { clusterState, type Findings, silentState } from '../../../../src/sheets/clusterState';
 import { systemById } from '../../../../src/systems/registry';
 import { backupMarks } from '../../../../src/vscode/overview/backupMarks';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';

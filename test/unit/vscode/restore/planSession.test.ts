@@ -4,8 +4,7 @@ import { coreErrors } from '../../../../src/core/errors';
 import type { RestoreChoices } from '../../../../src/core/model/model';
 import type { AnyPlan, RestorePlan } from '../../../../src/core/model/plan';
 import type { ShownPlan } from '../../../../src/runtime/messages/planMessages';
-import { PlanSession } from '../../../../src/vscode/restore/planSession';
-import type { Replan } from '../../../../src/vscode/restore/planSession';
+import { PlanSession, type Replan } from '../../../../src/vscode/restore/planSession';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 
 type Wish = Parameters<Replan>[0];

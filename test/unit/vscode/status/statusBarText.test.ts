@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Findings } from '../../../../src/sheets/clusterState';
 import { escapeMarkdown } from '../../../../src/text/escape';
 import { statusBarContent } from '../../../../src/vscode/status/statusBarText';
-import { clusterState, nextBackupText } from '../../../../src/sheets/clusterState';
+import { clusterState, type Findings, nextBackupText } from '../../../../src/sheets/clusterState';
 import { sampleVerdict } from '../../../support/editor/verdicts';
 
 // In the local time zone, like the texts.

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../../src/core/model/model';
 import type { VerifyResult } from '../../../../src/core/operations/verifySource';
-import { applicableEntries } from '../../../../src/core/model/sheet';
-import type { Sheet } from '../../../../src/core/model/sheet';
+import { applicableEntries, type Sheet } from '../../../../src/core/model/sheet';
 import { newBackupSheet, newHostedSheet, verifyResultSheet } from '../../../../src/sheets/result';
 import { resultMessage } from '../../../../src/vscode/ui/messages/resultMessage';
 import { backup, NOW, report } from '../../cli/mocks';

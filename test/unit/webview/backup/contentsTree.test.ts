@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sortRows } from '../../../../src/core/model/sheet';
-import type { Cell } from '../../../../src/core/model/sheet';
+import { type Cell, sortRows } from '../../../../src/core/model/sheet';
 import { ContentsTree, notSearchedIn } from '../../../../src/webview/backup/contentsTree';
 
 const folder = (path: string) => ({ path, kind: 'folder', objectCount: 2, size: 10 });

@@ -4,8 +4,13 @@ import { hasCode, messageOf } from '../../../../core/errors';
 import { shellWord } from '../../../../text/escape';
 import { databaseErrors, failAsUnknown } from '../../../errors';
 import { runHolding } from '../../../hold';
-import { overwrittenBy } from '../../../liveEngine';
-import type { LiveEngine, Load, Loaded, LoadRequest } from '../../../liveEngine';
+import {
+  type LiveEngine,
+  type Load,
+  type Loaded,
+  type LoadRequest,
+  overwrittenBy,
+} from '../../../liveEngine';
 import type { DumpStream } from '../../../serverConnection';
 import { Said } from '../../../scripts';
 import checksumsProgram from './checksums.script.js';

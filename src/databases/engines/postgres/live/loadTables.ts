@@ -1,8 +1,14 @@
 /** A plan and a restore run the same session: all rows go into temporary tables, and then one transaction begins. */
 import * as z from 'zod';
 import { databaseErrors } from '../../../errors';
-import { overwrittenBy } from '../../../liveEngine';
-import type { Finding, Loaded, LoadRequest, Obstacle, ReadExtract } from '../../../liveEngine';
+import {
+  type Finding,
+  type Loaded,
+  type LoadRequest,
+  type Obstacle,
+  overwrittenBy,
+  type ReadExtract,
+} from '../../../liveEngine';
 import begin from './begin.sql';
 import { answerIn, type Client, given, identifier, literal, outcomeOf, refusalOf } from './client';
 import checksums from './checksums.sql';

@@ -10,9 +10,13 @@ import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
 import { BLOCKER_CODES } from '../../changes/model';
 import { writeInlineFiles } from '../files/inlineFiles';
 import type { ChangeTask } from '../../changes/changeTask';
-import type { ReplacedEntry, ReplaceJournal } from './replace';
 import type { NameMapping } from '../../objects/containers/references';
-import { replaceContainer, startContainer } from './replace';
+import {
+  replaceContainer,
+  type ReplacedEntry,
+  type ReplaceJournal,
+  startContainer,
+} from './replace';
 import { isContainerRunning, buildContainerRequest } from '../../objects/containers/createRequest';
 import { withEngineImage } from '../../changes/images/withEngineImage';
 import { recordedImage } from '../../images/imageRecord';

@@ -1,5 +1,4 @@
-import { dumpId, type Definition } from '../../archive/layout';
-import type { LeftOut } from '../../archive/layout';
+import { type Definition, dumpId, type LeftOut } from '../../archive/layout';
 import { dumpOwners, ownerId } from './dumpOwners';
 import {
   DEFAULT_DUMP_NAME,

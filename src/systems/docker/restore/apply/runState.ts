@@ -13,7 +13,7 @@ import { blockedPlaces } from '../../../../core/model/restoreRecord';
 import { loadsInto } from '../../changes/loads';
 import type { NodeEngine } from '../../cluster/engines';
 import type { RunHelpers } from '../../helperContainers/runHelpers';
-import type { Definition } from '../../archive/layout';
+import type { DatabaseDump, Definition } from '../../archive/layout';
 import type { DockerConnections } from '../../cluster/connections';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
 import { constrainService } from '../../cluster/stoppedServices';
@@ -28,7 +28,6 @@ import { readTarget, type LiveTarget } from '../../changes/target';
 import { RestoreResults } from './results';
 import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
 import { targetNodeFor } from '../../changes/targetNode';
-import type { DatabaseDump } from '../../archive/layout';
 
 export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0] & {
   replacement: Replacement;

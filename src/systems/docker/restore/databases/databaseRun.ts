@@ -9,11 +9,11 @@ import { withEngineImage } from '../../changes/images/withEngineImage';
 import { savedFolderOf } from '../../changes/savedFolder';
 import type { NodeEngine } from '../../cluster/engines';
 import {
+  type DatabaseImage,
   ensureDatabaseImage,
   findDatabaseImage,
   withDatabaseContainer,
 } from '../../data/databases/databaseContainer';
-import type { DatabaseImage } from '../../data/databases/databaseContainer';
 import { textAt } from '../../../shared/jsonValues';
 import type { RunState } from '../apply/runState';
 import { TargetFolders } from '../folders/targetFolders';

@@ -3,8 +3,11 @@ import { asError, succeeds } from '../../../../core/util/catchErrors';
 import type { RestoreChoices } from '../../../../core/model/model';
 import type { RunContext } from '../../../../core/ports';
 import { isLenient } from '../../../../databases/load/loadLine';
-import { restoreDatabase, SCRATCH_MOUNT } from '../../../../databases/load/restoreDatabase';
-import type { DatabaseRestore } from '../../../../databases/load/restoreDatabase';
+import {
+  type DatabaseRestore,
+  restoreDatabase,
+  SCRATCH_MOUNT,
+} from '../../../../databases/load/restoreDatabase';
 import type { DatabaseDump } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import { fallbackOf } from '../../changes/loads';

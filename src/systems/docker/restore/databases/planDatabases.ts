@@ -17,10 +17,20 @@ import {
   placeOfLoad,
   targetNameProblem,
 } from '../../../../databases/load/loadPlan';
-import { databaseDumpsOf, definitionId } from '../../archive/layout';
-import type { DatabaseDump, Definition, StoredDump } from '../../archive/layout';
-import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
-import type { Planning, RestoreSource, TargetFacts } from '../../changes/model';
+import {
+  type DatabaseDump,
+  databaseDumpsOf,
+  type Definition,
+  definitionId,
+  type StoredDump,
+} from '../../archive/layout';
+import {
+  BLOCKER_CODES,
+  cannotRestore,
+  type Planning,
+  type RestoreSource,
+  type TargetFacts,
+} from '../../changes/model';
 import { lostKeysLines } from '../../changes/keysInMemory';
 import { ownPortsOf, readTarget, type LiveTarget } from '../../changes/target';
 import { unnamedMountLines } from '../../changes/unnamedMount';

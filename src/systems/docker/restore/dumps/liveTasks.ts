@@ -1,8 +1,13 @@
 import type { Place, RunContext } from '../../../../core/ports';
 import type { RestoreRecord } from '../../../../core/model/restoreRecord';
 import { ownLoadPlace } from '../../../../databases/load/ownLoad';
-import { definitionId, dumpId, findDefinition } from '../../archive/layout';
-import type { Definition, StoredDump } from '../../archive/layout';
+import {
+  type Definition,
+  definitionId,
+  dumpId,
+  findDefinition,
+  type StoredDump,
+} from '../../archive/layout';
 import type { RestoreSource } from '../../changes/model';
 import { readTarget } from '../../changes/target';
 import type { DockerConnections } from '../../cluster/connections';

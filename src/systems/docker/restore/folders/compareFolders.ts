@@ -7,8 +7,13 @@ import type { VolumeRecords } from '../volumes/volumeState';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { TargetFolders } from './targetFolders';
 import { engineId } from '../../cluster/engines';
-import { compareRoots, MAX_EMPTY_BYTES, PARALLEL_COMPARISONS } from '../contents/compareRoots';
-import type { Candidate, Comparing } from '../contents/compareRoots';
+import {
+  type Candidate,
+  compareRoots,
+  type Comparing,
+  MAX_EMPTY_BYTES,
+  PARALLEL_COMPARISONS,
+} from '../contents/compareRoots';
 import { folderRoot, lookAtFolder } from '../contents/root';
 
 /** Looks at the places of the backup's folders, and compares them within the same limit as volumes. */

@@ -8,8 +8,7 @@ import {
   textAt,
   type JsonObject,
 } from '../../../shared/jsonValues';
-import type { Definition } from '../../archive/layout';
-import { findDefinition } from '../../archive/layout';
+import { type Definition, findDefinition } from '../../archive/layout';
 import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
 import {
   isSamePath,

@@ -6,9 +6,8 @@ import { swarmInfoSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError } from '../../engine/errors';
-import { recoveryErrors } from './run';
+import { recoveryErrors, type RecoveryRun } from './run';
 import { isLockedKey, decryptManagerKey, withKeyFile } from './managerKey';
-import type { RecoveryRun } from './run';
 import { listenAddress, decryptableManagers } from './steps';
 import { hasQuorum, listNodes } from './survey';
 

@@ -7,16 +7,17 @@ import { forceNewCluster, decryptKeyFile, unlockManager } from './rebuild';
 import { RecoveryRun, recoveryErrors } from './run';
 import { planRecovery } from './steps';
 import {
-  managerHostOf,
   isVotingManager,
+  type ListedEngines,
   listNodes,
-  nodeName,
+  managerHostOf,
   managerPortOf,
+  nodeName,
   readSwarmState,
   recoverySituationOf,
+  type SurveyedEngine,
   surveyEngines,
 } from './survey';
-import type { ListedEngines, SurveyedEngine } from './survey';
 
 /**
  * Returns the current state of the recovery from a lost quorum. Queries all configured engines, and changes nothing.

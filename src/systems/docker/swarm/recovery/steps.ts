@@ -1,5 +1,10 @@
-import type { SurveyedEngine, Situation, Survey } from './survey';
-import { managerPortOf, recoverySituationOf } from './survey';
+import {
+  managerPortOf,
+  recoverySituationOf,
+  type Situation,
+  type Survey,
+  type SurveyedEngine,
+} from './survey';
 import { stepsAfterQuorum } from './stepsAfterQuorum';
 import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';

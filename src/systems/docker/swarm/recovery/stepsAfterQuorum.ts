@@ -1,6 +1,5 @@
 import type { SwarmNode } from '../../engine/apiSchemas';
-import type { Situation } from './survey';
-import { nodeName } from './survey';
+import { nodeName, type Situation } from './survey';
 import { engineQuestion, engineStateText } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';

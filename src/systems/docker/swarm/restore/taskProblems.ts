@@ -1,8 +1,7 @@
 import { textAt, valueAt } from '../../../shared/jsonValues';
 import { shortListText } from '../../changes/decideNetwork';
 import type { TargetNode } from '../../changes/model';
-import { sourceForTask } from '../../inventory/volumes';
-import { mountMatchesVolume } from '../../inventory/volumes';
+import { mountMatchesVolume, sourceForTask } from '../../inventory/volumes';
 import { machinePathOf } from '../../objects/folders/folder';
 import { placementConstraints } from '../../objects/nodeConstraints';
 import type { LocalMount, NodePlace } from './localData';

@@ -1,7 +1,6 @@
 import { snapshotErrors } from '../../../../archives/snapshotErrors';
 import { ByteWindow } from '../byteWindow';
-import { META_BYTES, PAGE_HEADER_BYTES, parseMeta, readUint64 } from './meta';
-import type { Meta } from './meta';
+import { type Meta, META_BYTES, PAGE_HEADER_BYTES, parseMeta, readUint64 } from './meta';
 
 const BRANCH = 1;
 const LEAF = 2;

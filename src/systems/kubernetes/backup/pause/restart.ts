@@ -1,7 +1,6 @@
 import type { RunContext } from '../../../../core/ports';
 import { listAt, objectAt, textAt } from '../../../shared/jsonValues';
-import { Cluster, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Located } from '../../cluster/cluster';
+import { Cluster, type Located, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import { findNotReady, readyPodsOf, START_SECONDS } from '../../cluster/notReady';
 import { StepError } from '../../cluster/waitFor';
 import { kubernetesErrors } from '../../errors';

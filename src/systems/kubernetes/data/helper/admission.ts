@@ -1,14 +1,18 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
 import { Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import { kubernetesErrors } from '../../errors';
 import type { KubernetesObject } from '../../objects/object';
 import { JOBS, PODS } from '../../objects/pods';
 import type { DataRun } from '../dataRun';
-import { containerNameOf, helperPod, refusedError } from './helperPod';
-import type { HelperRequest, Identity } from './helperPod';
+import {
+  containerNameOf,
+  helperPod,
+  type HelperRequest,
+  type Identity,
+  refusedError,
+} from './helperPod';
 import { lookUp } from './lookUp';
 
 const NAMESPACES = { id: 'namespaces', apiVersion: 'v1', kind: 'Namespace', namespaced: false };

@@ -5,8 +5,7 @@ import { objectAt, textAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
 import type { KubernetesObject } from '../../objects/object';
 import { kubernetesErrors } from '../../errors';
-import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import type { DataRun } from '../dataRun';
 import { HELPER_LABEL, JOBS, PODS } from '../../objects/pods';
 import {
@@ -18,8 +17,7 @@ import {
   uidOfPod,
 } from './admission';
 import { runScript, shellIn } from './exec';
-import { containerNameOf, MOUNT, refusedError } from './helperPod';
-import type { HelperRequest } from './helperPod';
+import { containerNameOf, type HelperRequest, MOUNT, refusedError } from './helperPod';
 import type { Helper } from './helperPool';
 import { endedError, hasStopped, imageError, untilRunning } from './podStart';
 import surveyHelper from './surveyHelper.sh';

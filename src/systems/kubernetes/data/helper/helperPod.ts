@@ -3,15 +3,20 @@ import { DATA_ROOT } from '../../../../core/ports';
 import { defined } from '../../../../core/util/defined';
 import { SCRATCH_MOUNT } from '../../../../databases/load/restoreDatabase';
 import { shellScript } from '../../../../text/script';
-import { isObject, listAt, objectAt, omitKeys } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
+import {
+  isObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  omitKeys,
+} from '../../../shared/jsonValues';
 import type { DatabaseDump } from '../../archive/storedData';
 import type { ServerPod } from '../../objects/containers';
 import { kubernetesErrors } from '../../errors';
 import type { Settings } from '../../settings';
 import { PREFERRED, REQUIRED } from '../../objects/nodes';
-import { HELPER_LABEL } from '../../objects/pods';
-import type { ClaimUser, Owner } from '../../objects/pods';
+import { type ClaimUser, HELPER_LABEL, type Owner } from '../../objects/pods';
 import cutNetwork from './cutNetwork.sh';
 
 export const NETWORK_CUTTER = 'cut-network';

@@ -1,12 +1,10 @@
 import * as z from 'zod';
 import { parseJson } from '../../../../core/util/parseJson';
 import type { JsonObject } from '../../../shared/jsonValues';
-import { orRefusal, Refusal } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import { NODES } from '../../objects/nodes';
 import type { KubernetesObject } from '../../objects/object';
-import { urlOf } from '../../objects/resource';
-import type { Resource } from '../../objects/resource';
+import { type Resource, urlOf } from '../../objects/resource';
 
 const listSchema = z.object({ items: z.array(z.record(z.string(), z.json())) });
 

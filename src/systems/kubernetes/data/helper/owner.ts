@@ -3,8 +3,7 @@ import { volumeId } from '../../archive/storedData';
 import type { Owner } from '../../objects/pods';
 import type { DataRun } from '../dataRun';
 import { runScript } from './exec';
-import { MOUNT, NOBODY } from './helperPod';
-import type { HelperRequest } from './helperPod';
+import { type HelperRequest, MOUNT, NOBODY } from './helperPod';
 import type { Helper } from './helperPool';
 import countOwners from './countOwners.sh';
 

@@ -1,14 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterBackupError } from '../../../../core/errors';
-import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { isBeingDeleted, uidOf } from '../../cluster/cluster';
 import { kubernetesErrors } from '../../errors';
 import type { KubernetesObject } from '../../objects/object';
 import { hasEnded, statusOf } from '../../objects/pods';
 import type { DataRun } from '../dataRun';
-import { containerNameOf, NETWORK_CUTTER } from './helperPod';
-import type { HelperRequest } from './helperPod';
+import { containerNameOf, type HelperRequest, NETWORK_CUTTER } from './helperPod';
 import { withField } from './lookUp';
 import { EVENTS } from '../../objects/known';
 

@@ -6,8 +6,7 @@ import { startJob } from './helperJob';
 import type { HelperRequest } from './helperPod';
 import type { Helper } from './helperPool';
 import { Obstacle } from './podStart';
-import { volumeSiteOf } from './volumeSite';
-import type { VolumeSite } from './volumeSite';
+import { type VolumeSite, volumeSiteOf } from './volumeSite';
 
 /** Another helper's pod may be ending on the full node. */
 const FULL_NODE_MS = 5000;

@@ -6,8 +6,16 @@ import type { RunningTerminal, TerminalRequest } from '../../../../databases/reh
 import { parseJson } from '../../../../core/util/parseJson';
 import type { KubernetesClient } from '../../connection/client';
 import { kubernetesErrors } from '../../errors';
-import { connect, runScript, sendAll, shellIn, STATUS, STDOUT, closeWithOutput } from './exec';
-import type { Container } from './exec';
+import {
+  closeWithOutput,
+  connect,
+  type Container,
+  runScript,
+  sendAll,
+  shellIn,
+  STATUS,
+  STDOUT,
+} from './exec';
 
 const RESIZE = 4;
 /** A long command fits neither the URL nor a line of a terminal. */

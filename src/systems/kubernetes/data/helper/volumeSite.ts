@@ -1,5 +1,4 @@
-import { listAt, textAt, valueAt, objectAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
 import type { Cluster } from '../../cluster/cluster';
 import { kubernetesErrors } from '../../errors';

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, messageOf, throwIfCancelled } from '../../../../core/errors';
 import { textAt } from '../../../shared/jsonValues';
-import { orRefusal, Refusal } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import type { DataRun } from '../dataRun';
 import {
   claimsOf,
@@ -14,8 +13,7 @@ import {
   PODS,
   userOfClaim,
 } from '../../objects/pods';
-import type { ClaimName } from '../site/claimUsers';
-import { mayUse, wantedClaims } from '../site/claimUsers';
+import { type ClaimName, mayUse, wantedClaims } from '../site/claimUsers';
 import { findWorkloads } from '../site/workloads';
 import { volumeId } from '../../archive/storedData';
 import { admittedPod } from './admission';

@@ -1,12 +1,24 @@
 import { messageOf } from '../../../../core/errors';
 import type { User } from '../../../../core/model/restoreRecord';
 import { againAfterBreak } from '../../../shared/http/link';
-import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  pickKeys,
+  textAt,
+  valueAt,
+} from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { kubernetesErrors } from '../../errors';
-import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster, Located } from '../../cluster/cluster';
+import {
+  type Cluster,
+  isBeingDeleted,
+  type Located,
+  orRefusal,
+  Refusal,
+  uidOf,
+} from '../../cluster/cluster';
 import { isSame } from '../../cluster/differences';
 import { StepError, waitFor } from '../../cluster/waitFor';
 import { podsUsing, wantedClaims } from './claimUsers';

@@ -2,8 +2,7 @@ import { RECORD_LABEL } from '../../objects/generated';
 import { urlOf } from '../../objects/resource';
 import { kubernetesErrors } from '../../errors';
 import { agentRightsAdvice } from '../../cluster/agentRights';
-import { orRefusal, Refusal } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 
 export const CONFIG_MAPS = {

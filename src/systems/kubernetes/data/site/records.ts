@@ -2,8 +2,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { RecordStore } from '../../../../core/ports';
-import { restoreRecordSchema } from '../../../../core/model/restoreRecord';
-import type { RestoreRecord } from '../../../../core/model/restoreRecord';
+import { type RestoreRecord, restoreRecordSchema } from '../../../../core/model/restoreRecord';
 import { parseJson } from '../../../../core/util/parseJson';
 import { textAt } from '../../../shared/jsonValues';
 import { RECORD_LABEL } from '../../objects/generated';
@@ -21,9 +20,9 @@ import {
   orDenial,
   putMap,
   recordError,
+  type Ref,
   TRUSTED,
 } from './recordMaps';
-import type { Ref } from './recordMaps';
 import { joined, namespacesOf, partIn, withoutSecrets } from './recordParts';
 import type { SpareParts } from './spareParts';
 

@@ -1,13 +1,10 @@
 import * as z from 'zod';
-import { restoreRecordSchema } from '../../../../core/model/restoreRecord';
-import type { RestoreRecord } from '../../../../core/model/restoreRecord';
+import { type RestoreRecord, restoreRecordSchema } from '../../../../core/model/restoreRecord';
 import { parseJson } from '../../../../core/util/parseJson';
 import { textAt } from '../../../shared/jsonValues';
-import { nameSchema } from '../../objects/object';
-import type { KubernetesObject } from '../../objects/object';
+import { type KubernetesObject, nameSchema } from '../../objects/object';
 import { NAMESPACES } from '../../cluster/survey';
-import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
 import { deleteMap, orDenial, putMap, TRUSTED } from './recordMaps';
 import type { SpareFiles } from './spareFiles';
 

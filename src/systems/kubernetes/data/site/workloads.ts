@@ -2,13 +2,11 @@ import type { User } from '../../../../core/model/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
 import { type KubernetesObject, nameSchema } from '../../objects/object';
 import { parsePath, pathOf } from '../../objects/paths';
-import { isBeingDeleted } from '../../cluster/cluster';
-import type { Cluster, Located } from '../../cluster/cluster';
+import { type Cluster, isBeingDeleted, type Located } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { controllerOf, PODS } from '../../objects/pods';
 import { volumeId } from '../../archive/storedData';
-import { podsUsing, wantedClaims, wantedPlaces } from './claimUsers';
-import type { ClaimName } from './claimUsers';
+import { type ClaimName, podsUsing, wantedClaims, wantedPlaces } from './claimUsers';
 
 const SCALABLE = ['Deployment', 'StatefulSet', 'ReplicaSet'];
 const STOPPABLE = [...SCALABLE, 'CronJob'];

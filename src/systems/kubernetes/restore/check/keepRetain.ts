@@ -1,7 +1,6 @@
 import { shellWord } from '../../../../text/escape';
 import { textAt } from '../../../shared/jsonValues';
-import { orRefusal, Refusal } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import { VOLUMES } from '../../objects/known';
 import { POLICY, volumeOfClaim } from '../resources/volumes';
 import type { Step } from '../step';

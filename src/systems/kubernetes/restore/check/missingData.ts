@@ -3,12 +3,10 @@ import type { Gap } from '../../archive/layout';
 import { volumeId } from '../../archive/storedData';
 import { CLAIMS } from '../../objects/known';
 import { parsePath } from '../../objects/paths';
-import { OUTSIDE_ANSWER } from '../step';
+import { OUTSIDE_ANSWER, type Step } from '../step';
 import { volumeOfClaim, VOLUMES_ANSWER } from '../resources/volumes';
-import type { Step } from '../step';
 import type { PlannedChange } from '../../../../core/model/plan';
-import { orRefusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, uidOf } from '../../cluster/cluster';
 import { textAt } from '../../../shared/jsonValues';
 import { FILLED_FROM } from '../../objects/marks';
 

@@ -2,10 +2,8 @@ import type { ChangeResult } from '../../../../core/model/model';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { volumeId } from '../../archive/storedData';
 import type { DataRun } from '../../data/dataRun';
-import { podsUsing } from '../../data/site/claimUsers';
-import type { ClaimName } from '../../data/site/claimUsers';
-import { uidOfUser, userOfClaim } from '../../objects/pods';
-import type { ClaimUser } from '../../objects/pods';
+import { type ClaimName, podsUsing } from '../../data/site/claimUsers';
+import { type ClaimUser, uidOfUser, userOfClaim } from '../../objects/pods';
 import { problemText } from './fill';
 
 export interface Written extends ClaimName {

@@ -1,5 +1,8 @@
-import { parseSelector } from '../../../../core/model/model';
-import type { ItemSelector, RestoreChoices } from '../../../../core/model/model';
+import {
+  type ItemSelector,
+  parseSelector,
+  type RestoreChoices,
+} from '../../../../core/model/model';
 import { selectorPath } from '../../../../core/model/restoreChoices';
 import { isWithin } from '../../../../core/util/posixPaths';
 import { CLAIMS } from '../../objects/known';

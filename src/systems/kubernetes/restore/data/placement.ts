@@ -1,5 +1,4 @@
-import { textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, textAt, valueAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
 import type { Cluster } from '../../cluster/cluster';
 import { isBound } from '../../data/chosenClaims';
@@ -12,8 +11,7 @@ import { claimsOf, claimUserOf, hasEnded, isHelper, PODS } from '../../objects/p
 import type { Fill } from './fill';
 import type { Replica } from './replicas';
 import { commonRules } from './sharers';
-import { HOSTNAME, spreadOf, topologyKeysOf } from './spreading';
-import type { Peer } from './spreading';
+import { HOSTNAME, type Peer, spreadOf, topologyKeysOf } from './spreading';
 
 export const podOf = (fill: Fill): string =>
   `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;

@@ -9,20 +9,22 @@ import { isLog } from '../../../../databases/record';
 import { pathOf } from '../../objects/paths';
 import { dataNamesOf, newNamespaces } from '../choices';
 import { CLAIMS } from '../../objects/known';
-import { isWritten } from '../step';
-import type { SourceObject, Step } from '../step';
+import { isWritten, type SourceObject, type Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
-import { contentOf, dumpId, volumeId, serversOf } from '../../archive/storedData';
-import type { StoredData, StoredVolume } from '../../archive/storedData';
+import {
+  contentOf,
+  dumpId,
+  serversOf,
+  type StoredData,
+  type StoredVolume,
+  volumeId,
+} from '../../archive/storedData';
 import { distinctUsers } from '../../data/site/workloads';
 import { chooseLoads } from './chooseLoads';
 import { DataSelection } from './dataSelection';
-import { planLoad, isDumpOf, loadAnswerOf } from './loads';
-import type { Load } from './loads';
-import { databaseLines, planReload, reloadedPlaces } from './planDatabases';
-import type { Reload } from './planDatabases';
-import { planReplicas } from './replicas';
-import type { Replica } from './replicas';
+import { isDumpOf, type Load, loadAnswerOf, planLoad } from './loads';
+import { databaseLines, planReload, type Reload, reloadedPlaces } from './planDatabases';
+import { planReplicas, type Replica } from './replicas';
 import { planFill } from './planFill';
 import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
 import { startedPlaces } from './startGuard';

@@ -15,8 +15,7 @@ import {
 } from '../../../../databases/load/loadPlan';
 import { stoppedDumpOf } from '../../../../databases/load/stoppedDump';
 import { isLog } from '../../../../databases/record';
-import { dumpId, volumeId } from '../../archive/storedData';
-import type { DatabaseDump } from '../../archive/storedData';
+import { type DatabaseDump, dumpId, volumeId } from '../../archive/storedData';
 import { uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
 import { isBound } from '../../data/chosenClaims';
@@ -29,8 +28,7 @@ import { CLAIM_RESOURCE, CLAIMS } from '../../objects/known';
 import { isHalfFilled } from '../../objects/marks';
 import { newDatabaseNames } from '../choices';
 import type { Step } from '../step';
-import { isActive } from './fill';
-import type { DatabaseLoad, DataPlanning, Fill } from './fill';
+import { type DatabaseLoad, type DataPlanning, type Fill, isActive } from './fill';
 import { block, planStops } from './planFill';
 import { serverOnTarget } from './serverOnTarget';
 

@@ -5,11 +5,9 @@ import { wantedClaims } from '../../data/site/claimUsers';
 import { findWorkloads } from '../../data/site/workloads';
 import type { KubernetesObject } from '../../objects/object';
 import { CLAIMS } from '../../objects/known';
-import { claimsOf, isHelper, podSpecOf, userOfClaim } from '../../objects/pods';
-import type { ClaimUser } from '../../objects/pods';
+import { claimsOf, type ClaimUser, isHelper, podSpecOf, userOfClaim } from '../../objects/pods';
 import { listAt } from '../../../shared/jsonValues';
-import { isWritten } from '../step';
-import type { Step } from '../step';
+import { isWritten, type Step } from '../step';
 import type { Fill } from './fill';
 import { isOnOneNode, sharersOf } from './sharers';
 

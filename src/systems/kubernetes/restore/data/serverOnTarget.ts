@@ -1,10 +1,8 @@
 import { posix } from 'node:path';
 import { defined } from '../../../../core/util/defined';
 import { mountWith } from '../../../../databases/files/dataFiles';
-import { listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
-import { claimOfPlace } from '../../archive/storedData';
-import type { DatabaseDump } from '../../archive/storedData';
+import { type JsonObject, listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
+import { claimOfPlace, type DatabaseDump } from '../../archive/storedData';
 import type { Cluster } from '../../cluster/cluster';
 import { workloadNamesOf } from '../../data/dumps';
 import type { DatabaseRequest } from '../../data/helper/databasePod';
@@ -16,8 +14,7 @@ import type { KubernetesObject } from '../../objects/object';
 import { claimsOf, controllerOf, containersOf, podSpecOf } from '../../objects/pods';
 import { CLAIM_RESOURCE, CLAIMS } from '../../objects/known';
 import { isBound } from '../../data/chosenClaims';
-import { isWritten } from '../step';
-import type { Step } from '../step';
+import { isWritten, type Step } from '../step';
 import { otherMounts } from '../../../../databases/load/otherMounts';
 import { isLog } from '../../../../databases/record';
 

@@ -1,9 +1,7 @@
-import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { mayRunOn } from '../../objects/nodes';
 import type { KubernetesObject } from '../../objects/object';
-import { claimsOf, controllerOf, hasEnded, userOfClaim } from '../../objects/pods';
-import type { ClaimUser } from '../../objects/pods';
+import { claimsOf, type ClaimUser, controllerOf, hasEnded, userOfClaim } from '../../objects/pods';
 import { HOSTNAME } from './spreading';
 
 /**

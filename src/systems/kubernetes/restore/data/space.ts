@@ -12,8 +12,7 @@ import { StepError } from '../../cluster/waitFor';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { Helper } from '../../data/helper/helperPool';
 import { volumeId } from '../../archive/storedData';
-import { unpackRequest } from './fill';
-import type { DataPlanning, Fill } from './fill';
+import { type DataPlanning, type Fill, unpackRequest } from './fill';
 import { assertNoForeignFolder } from './foreignFolders';
 import { assertIsSavedOwner } from './savedOwners';
 

@@ -2,8 +2,7 @@
  * The first pod of a claim decides where its volume is. That is a helper, which can't have the labels of the real pod,
  * and ends before the next one starts. So the rules between pods are turned into rules about nodes.
  */
-import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { Spread } from '../../data/helper/helperPod';
 import { selects } from '../../objects/selectors';
 import { mayRunOn, PREFERRED, REQUIRED } from '../../objects/nodes';

@@ -11,8 +11,7 @@ import { afterOtherHelpers, readerOf } from '../../data/helper/withHelper';
 import type { ClaimName } from '../../data/site/claimUsers';
 import { volumeId } from '../../archive/storedData';
 import type { Helper } from '../../data/helper/helperPool';
-import { replacesData, unpackRequest } from './fill';
-import type { DataWriting, Fill } from './fill';
+import { type DataWriting, type Fill, replacesData, unpackRequest } from './fill';
 import { pathIn } from './planFiles';
 
 function targetOf({ id, path = id }: PlannedChange): ClaimName {

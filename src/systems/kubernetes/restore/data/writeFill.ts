@@ -5,21 +5,23 @@ import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import { defined } from '../../../../core/util/defined';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { textAt } from '../../../shared/jsonValues';
-import { uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, uidOf } from '../../cluster/cluster';
 import { StepError } from '../../cluster/waitFor';
-import { deleteJob } from '../../data/dataRun';
-import type { DataRun } from '../../data/dataRun';
+import { type DataRun, deleteJob } from '../../data/dataRun';
 import type { Helper } from '../../data/helper/helperPool';
 import { assertSetsOwners } from '../../data/helper/squashedRoot';
 import { afterOtherHelpers, withHelper } from '../../data/helper/withHelper';
 import { claimsOf, HELPER_LABEL, JOBS, PODS } from '../../objects/pods';
-import type { ClaimName } from '../../data/site/claimUsers';
-import { podsUsing } from '../../data/site/claimUsers';
+import { type ClaimName, podsUsing } from '../../data/site/claimUsers';
 import { volumeId } from '../../archive/storedData';
 import { checkMounts, runLoads } from './databaseLoad';
-import { replacesData, unpackRequest } from './fill';
-import type { DatabaseLoad, DataWriting, Fill } from './fill';
+import {
+  type DatabaseLoad,
+  type DataWriting,
+  type Fill,
+  replacesData,
+  unpackRequest,
+} from './fill';
 import type { Placement } from './placement';
 import { assertIsSavedOwner, savedOwners } from './savedOwners';
 import { assertFits, UNTIL_BOUND } from './space';

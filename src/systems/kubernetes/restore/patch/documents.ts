@@ -1,11 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { parseAllDocuments } from 'yaml';
-import type { ScalarTag } from 'yaml';
+import { parseAllDocuments, type ScalarTag } from 'yaml';
 import { readSmallFile, unreadableReasonText } from '../../../../host/fs/smallFile';
 import { decodeText, lineCounter } from '../../../../core/config/textFile';
 import { tryParse } from '../../../../core/util/catchErrors';
-import { cloneJson } from '../../../shared/jsonValues';
-import type { Json } from '../../../shared/jsonValues';
+import { cloneJson, type Json } from '../../../shared/jsonValues';
 import { patchErrors } from './errors';
 
 /** Of a file together with the files that it names. */

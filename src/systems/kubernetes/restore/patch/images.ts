@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { isObject } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
+import { isObject, type Json, type JsonObject } from '../../../shared/jsonValues';
 
 const part = z.string().regex(/^[\w.:/@+-]+$/, 'has characters that no image has');
 const name = z.string().regex(/^(\*|[\w.:/@+-]+(\/\*)?)$/, 'must be an image, or end with "/*"');

@@ -2,8 +2,14 @@ import { applyPatch, Pointer } from 'rfc6902';
 import * as z from 'zod';
 import { tryParse } from '../../../../core/util/catchErrors';
 import { stringifyExact } from '../../../shared/exactJson';
-import { deleteKey, isEmpty, isObject, objectAt } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
+import {
+  deleteKey,
+  isEmpty,
+  isObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from '../../../shared/jsonValues';
 import { MAX_OBJECT_BYTES } from '../../objects/object';
 import { PatchProblem } from './errors';
 

@@ -1,7 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
-import { appendPathKey, isObject, objectAt, textAt } from '../../../shared/jsonValues';
-import type { Json } from '../../../shared/jsonValues';
+import { appendPathKey, isObject, type Json, objectAt, textAt } from '../../../shared/jsonValues';
 import { CRDS, isCustom } from '../../objects/known';
 import type { SourceObject } from '../step';
 import { parseDocuments, textReader } from './documents';
@@ -9,8 +8,7 @@ import { patchErrors } from './errors';
 import { changedImage, imageSchema, withImages } from './images';
 import { jsonPatch, operationsSchema } from './jsonPatch';
 import { strategicMerge } from './strategicMerge';
-import { targetOfPatch, targetSchema } from './target';
-import type { Target } from './target';
+import { type Target, targetOfPatch, targetSchema } from './target';
 
 /** One entry of the file. */
 export interface Patch {

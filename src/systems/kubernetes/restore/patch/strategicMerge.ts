@@ -1,5 +1,11 @@
-import { isObject, objectAt, omitKeys, valueAt } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
+import {
+  isObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  omitKeys,
+  valueAt,
+} from '../../../shared/jsonValues';
 import { PatchProblem } from './errors';
 
 /** The `patchMergeKey` of the lists in k8s.io/api, by `FIELD` or `PARENT.FIELD`. Other lists are replaced. */

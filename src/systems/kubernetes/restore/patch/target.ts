@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { tryParse } from '../../../../core/util/catchErrors';
-import { objectAt, textAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, objectAt, textAt } from '../../../shared/jsonValues';
 import { parseLabelSelector } from '../../objects/labelSelector';
 import { groupOf } from '../../objects/resource';
 import type { SourceObject } from '../step';

@@ -1,8 +1,7 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { isRenamed } from '../rename/rename';
-import { note } from '../step';
-import type { Step } from '../step';
+import { note, type Step } from '../step';
 
 /** Argo CD and Flux may run in another cluster, so only the object itself shows that they manage it. */
 export function noteGitOps(step: Step): void {

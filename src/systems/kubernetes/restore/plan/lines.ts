@@ -4,8 +4,7 @@ import { counted, truncatedListText } from '../../../../text/figures';
 import { agentRightsAdvice } from '../../cluster/agentRights';
 import { JOBS_ANSWER } from '../resources/jobs';
 import { VOLUMES_ANSWER, STORAGE_CLASS_ANSWER } from '../resources/volumes';
-import { isWritten } from '../step';
-import type { Step, Topic } from '../step';
+import { isWritten, type Step, type Topic } from '../step';
 import type { Planning } from '../planning';
 
 const JOBS_QUESTION: ListedQuestion = {

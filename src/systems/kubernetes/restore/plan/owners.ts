@@ -4,8 +4,7 @@ import { nameSchema } from '../../objects/object';
 import { isBeingDeleted, Refusal } from '../../cluster/cluster';
 import { isNew, isUnfinished } from '../mark';
 import { isHistory } from '../resources/clusterOwn';
-import { isOpen, note } from '../step';
-import type { Step } from '../step';
+import { isOpen, note, type Step } from '../step';
 import type { Planning } from '../planning';
 
 /** Finds each object's owners by kind and name, and drops those that neither exist nor are restored. */

@@ -1,12 +1,10 @@
-import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { wantedClaims } from '../../data/site/claimUsers';
 import { CLAIMS, CRDS, CLASSES } from '../../objects/known';
 import { podSpecOf } from '../../objects/pods';
 import { providerNamespaces } from '../order';
 import type { Planning } from '../planning';
-import { awaitProvider, isWritten } from '../step';
-import type { Provider, SourceObject, Step } from '../step';
+import { awaitProvider, isWritten, type Provider, type SourceObject, type Step } from '../step';
 import { coversPodsOf, namespaceOf } from './webhookRules';
 import { settingsReadBy } from '../../objects/settings';
 

@@ -8,8 +8,7 @@ import { NAMESPACES } from '../../cluster/survey';
 import { parsePath } from '../../objects/paths';
 import { Refusal } from '../../cluster/cluster';
 import { isRenamed } from '../rename/rename';
-import { isWritten } from '../step';
-import type { Step } from '../step';
+import { isWritten, type Step } from '../step';
 import type { Planning } from '../planning';
 import { namesDisk } from './storage';
 

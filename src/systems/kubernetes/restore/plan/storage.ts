@@ -1,11 +1,9 @@
-import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { podSpecOf } from '../../objects/pods';
 import { CLAIMS, VOLUMES, CLASSES } from '../../objects/known';
 import { volumeOfClaim } from '../resources/volumes';
-import { note, refuse } from '../step';
-import type { Step } from '../step';
+import { note, refuse, type Step } from '../step';
 import type { Planning } from '../planning';
-import type { JsonObject } from '../../../shared/jsonValues';
 
 const NETWORK_DISKS = ['nfs', 'iscsi', 'fc', 'cephfs', 'rbd', 'azureFile', 'azureDisk'];
 

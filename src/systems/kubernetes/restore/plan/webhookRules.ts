@@ -1,13 +1,10 @@
-import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
-import { groupOf } from '../../objects/resource';
-import type { Resource } from '../../objects/resource';
+import { type JsonObject, listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
+import { groupOf, type Resource } from '../../objects/resource';
 import { Refusal } from '../../cluster/cluster';
 import { NAMESPACES } from '../../cluster/survey';
 import { PODS } from '../../objects/pods';
 import type { Planning } from '../planning';
-import { isWritten } from '../step';
-import type { Step } from '../step';
+import { isWritten, type Step } from '../step';
 import { selects } from '../../objects/selectors';
 
 export interface Write {

@@ -1,15 +1,12 @@
 import type { PlanLine } from '../../../../core/model/plan';
 import { info, warning } from '../../../../core/model/planLines';
 import { shellWord } from '../../../../text/escape';
-import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
-import { awaitProvider, isWritten, refuse } from '../step';
-import type { Step } from '../step';
+import { type Json, type JsonObject, listAt, textAt, valueAt } from '../../../shared/jsonValues';
+import { awaitProvider, isWritten, refuse, type Step } from '../step';
 import { idsText } from './lines';
 import type { Planning } from '../planning';
 import { serverOf } from './providers';
-import { covers, coversPodsOf, namespaceOf } from './webhookRules';
-import type { Write } from './webhookRules';
+import { covers, coversPodsOf, namespaceOf, type Write } from './webhookRules';
 import { CLAIMS } from '../../objects/known';
 
 interface Webhook {

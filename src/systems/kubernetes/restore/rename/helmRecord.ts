@@ -3,13 +3,11 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { parse } from 'yaml';
 import { coreErrors } from '../../../../core/errors';
 import { parseExact, stringifyExact } from '../../../shared/exactJson';
-import { isObject, listAt, objectAt, textAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { isObject, type JsonObject, listAt, objectAt, textAt } from '../../../shared/jsonValues';
 import { MAX_OBJECT_BYTES } from '../../objects/object';
 import { toYaml } from '../../objects/yaml';
 import type { SourceObject } from '../step';
-import { homeOf, renameAt, renamedObject, typeOf } from './renamedObject';
-import type { Namespaces } from './renamedObject';
+import { homeOf, type Namespaces, renameAt, renamedObject, typeOf } from './renamedObject';
 
 /** Hooks and earlier revisions have types of which the backup may have no object. */
 const NAMESPACED =

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { listAt, objectAt, textAt } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
+import { type Json, type JsonObject, listAt, objectAt, textAt } from '../../../shared/jsonValues';
 import { groupOf } from '../../objects/resource';
 
 /** The new names, by the names in the backup. */

@@ -1,11 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { objectAt, omitKeys, pickKeys, textAt, listAt } from '../../../shared/jsonValues';
-import { nameSchema } from '../../objects/object';
-import type { KubernetesObject } from '../../objects/object';
+import { type KubernetesObject, nameSchema } from '../../objects/object';
 import { isSame } from '../../cluster/differences';
 import type { Planning } from '../planning';
-import { isOpen, note, refuse } from '../step';
-import type { Step } from '../step';
+import { isOpen, note, refuse, type Step } from '../step';
 import { takeFilledIn } from './platform';
 
 export const ACCOUNTS = {

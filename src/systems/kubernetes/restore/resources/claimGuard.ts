@@ -1,10 +1,8 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
 import { PODS } from '../../objects/pods';
-import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import type { Planning } from '../planning';
-import { isWritten, refuse } from '../step';
-import type { Step } from '../step';
+import { isWritten, refuse, type Step } from '../step';
 import { deletionOf } from '../../cluster/plannedVersion';
 import { CLAIM_RESOURCE } from '../../objects/known';
 

@@ -1,6 +1,8 @@
 import {
   cloneJson,
   deleteKey,
+  type Json,
+  type JsonObject,
   listAt,
   objectAt,
   omitKeys,
@@ -8,12 +10,10 @@ import {
   textAt,
   valueAt,
 } from '../../../shared/jsonValues';
-import type { Json, JsonObject } from '../../../shared/jsonValues';
 import { isGenerated } from '../../objects/generated';
 import { isNew } from '../mark';
 import type { Planning } from '../planning';
-import { note, omit } from '../step';
-import type { Step } from '../step';
+import { note, omit, type Step } from '../step';
 import { keepAdmitted } from './admitted';
 
 export const JOBS_ANSWER = 'jobs';

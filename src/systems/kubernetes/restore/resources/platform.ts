@@ -1,11 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
-import { deleteKey, listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import {
+  deleteKey,
+  type JsonObject,
+  listAt,
+  objectAt,
+  pickKeys,
+  textAt,
+  valueAt,
+} from '../../../shared/jsonValues';
 import { CLAIMS, VOLUMES } from '../../objects/known';
 import { OF_MACHINES, REQUESTS } from '../../objects/neverRestored';
 import type { Planning } from '../planning';
-import { note, omit } from '../step';
-import type { SourceObject, Step } from '../step';
+import { note, omit, type SourceObject, type Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
 import type { ObjectRef } from '../../objects/paths';
 import { isHistory } from './clusterOwn';

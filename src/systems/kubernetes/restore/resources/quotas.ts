@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { objectAt, omitKeys } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, objectAt, omitKeys } from '../../../shared/jsonValues';
 import type { Step } from '../step';
 
 const OBJECT_COUNT = /^(count\/.+\..+|(count\/)?replicationcontrollers)$/;

@@ -1,10 +1,16 @@
-import { deleteKey, listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import {
+  deleteKey,
+  type JsonObject,
+  listAt,
+  objectAt,
+  pickKeys,
+  textAt,
+  valueAt,
+} from '../../../shared/jsonValues';
 import type { Refusal } from '../../cluster/cluster';
 import { isInRange } from './addressRanges';
 import type { Planning } from '../planning';
-import { note } from '../step';
-import type { Step } from '../step';
+import { note, type Step } from '../step';
 
 const IP_FIELDS = ['clusterIP', 'clusterIPs', 'ipFamilies'];
 const DEFAULT_PORT_RANGE = [30_000, 32_767];

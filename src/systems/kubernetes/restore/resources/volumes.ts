@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   deleteKey,
+  type JsonObject,
   listAt,
   objectAt,
   omitKeys,
@@ -8,15 +9,12 @@ import {
   textAt,
   valueAt,
 } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
-import { pathOf } from '../../objects/paths';
-import type { ObjectRef } from '../../objects/paths';
+import { type ObjectRef, pathOf } from '../../objects/paths';
 import { isBeingDeleted, Refusal, uidOf, orRefusal } from '../../cluster/cluster';
 import { isUnfinished } from '../mark';
 import type { Planning } from '../planning';
-import { isOpen, note, omit, refuse } from '../step';
-import type { SourceObject, Step } from '../step';
+import { isOpen, note, omit, refuse, type SourceObject, type Step } from '../step';
 import { CLAIMS, VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
 import { FILLING, FILLED_FROM } from '../../objects/marks';
 import { isBound } from '../../data/chosenClaims';

@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseExact, stringifyExact } from '../../../shared/exactJson';
-import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
-import type { Json } from '../../../shared/jsonValues';
+import { type Json, listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
-import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import { markField } from '../mark';
 import type { Step } from '../step';
 import { writeHeldFields } from './heldFields';

@@ -1,8 +1,6 @@
-import { listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
-import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import { endOf } from '../resources/jobs';
 import { VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
 import { claimOfVolume } from '../resources/volumes';

@@ -1,9 +1,7 @@
-import { listAt } from '../../../shared/jsonValues';
-import type { JsonObject } from '../../../shared/jsonValues';
+import { type JsonObject, listAt } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { bodyOf } from '../body';
-import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
-import type { Cluster } from '../../cluster/cluster';
+import { type Cluster, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
 import { isSame } from '../../cluster/differences';
 import { ACCOUNTS, isEmptyAccount, keepAdditions } from '../resources/accounts';
 import { endOf } from '../resources/jobs';

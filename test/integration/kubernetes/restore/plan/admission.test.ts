@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { listAt, textAt, valueAt } from '../../../../../src/systems/shared/jsonValues';
-import { sharedKubernetes } from '../../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../../support/kubernetes/archives';
 import {
   actionsOf,

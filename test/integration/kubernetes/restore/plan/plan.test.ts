@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharedKubernetes } from '../../../../programs/kubernetes/cluster';
-import type { RunningKubernetes } from '../../../../programs/kubernetes/cluster';
+import { type RunningKubernetes, sharedKubernetes } from '../../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../../support/kubernetes/archives';
 import { textAt, valueAt } from '../../../../../src/systems/shared/jsonValues';
 import { actionsOf, changeOf, deleteAndWait, planRestore, restore } from '../../support/restoring';

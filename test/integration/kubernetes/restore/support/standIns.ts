@@ -3,9 +3,8 @@ import { join } from 'node:path';
 import { makeAuthority } from '../../../../programs/authority';
 import type { RunningKubernetes } from '../../../../programs/kubernetes/cluster';
 import { noLog } from '../../../../programs/log';
-import { objectOf } from '../../../../support/kubernetes/archives';
+import { objectOf, type TestObject } from '../../../../support/kubernetes/archives';
 import { userOf, claimOf } from '../../support/disks';
-import type { TestObject } from '../../../../support/kubernetes/archives';
 
 /* Stand-ins for operators. Each runs in a real pod, with this machine's Node.js. */
 

@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
-import { agentHealth, startMetricsServer } from '../../../../../src/cli/agent/server';
+import {
+  agentHealth,
+  type RunningServer,
+  startMetricsServer,
+} from '../../../../../src/cli/agent/server';
 import {
   listenAddressText,
   DEFAULT_LISTEN_ADDRESS,
   isHostAllowed,
   parseListenAddress,
 } from '../../../../../src/cli/agent/listenAddress';
-import type { RunningServer } from '../../../../../src/cli/agent/server';
 import type { AgentState } from '../../../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../../../src/core/errors';
 import {

@@ -8,8 +8,10 @@ import { recordCopyResult } from '../../../../../src/runtime/reading/copyResults
 import { nameInAddress } from '../../../../../src/core/copies/copyAddress';
 import { copyBackups } from '../../../../../src/core/operations/copy/copyBackups';
 import { withKnownDamage } from '../../../../../src/core/operations/verify/knownCopies';
-import { verifyCopies } from '../../../../../src/core/operations/verify/verifyCopies';
-import type { CopyVerificationReport } from '../../../../../src/core/operations/verify/verifyCopies';
+import {
+  type CopyVerificationReport,
+  verifyCopies,
+} from '../../../../../src/core/operations/verify/verifyCopies';
 import { AS_STORED } from '../../../../../src/core/ports';
 import { copyScheduleOf } from '../../../../../src/core/schedule/copyVerificationDue';
 import { someManifest, temporaryBackupFolder } from '../../../../unit/backupFolder/fixtures';

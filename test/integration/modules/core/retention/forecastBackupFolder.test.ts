@@ -4,12 +4,12 @@ import type { PolicyBackup } from '../../../../../src/core/backups/policyBackup'
 import { decideRetention } from '../../../../../src/core/retention/decide';
 import type { FolderRetention } from '../../../../../src/core/config/policy';
 import {
+  estimateBackupSize,
+  type FolderForecastBackup,
   forecastBackupFolder,
   presentInBackupFolder,
-  estimateBackupSize,
   storageAt,
 } from '../../../../../src/core/retention/forecastBackupFolder';
-import type { FolderForecastBackup } from '../../../../../src/core/retention/forecastBackupFolder';
 import { keepReasonsAt } from '../../../../../src/core/retention/forecast';
 import { backupDueOf } from '../../../../../src/core/schedule/backupDue';
 import type { ScheduleSettings } from '../../../../../src/core/schedule/scheduledTimes';

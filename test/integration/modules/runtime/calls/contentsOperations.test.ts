@@ -4,8 +4,7 @@ import { mkdir, open as openFile, readdir, readFile, stat, writeFile } from 'nod
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { createOperations } from '../../../../../src/runtime/operations';
-import type { Operations } from '../../../../../src/runtime/operations';
+import { createOperations, type Operations } from '../../../../../src/runtime/operations';
 import { MAX_FILE_BYTES } from '../../../../../src/core/contents/storedFile';
 import { FILE_BLOCK_BYTES } from '../../../../../src/core/search/searchFiles';
 import type { DecryptionSecrets } from '../../../../../src/core/ports';
@@ -15,8 +14,12 @@ import { temporaryFolder } from '../../../../programs/folders';
 import { exportText } from '../../../../../src/systems/dcos/marathon/tree';
 import { snapOf } from '../../../../support/snapshots/archives';
 import { kv, stateBin } from '../../../../support/snapshots/records';
-import { smallCluster, swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
-import type { TestArchive } from '../../../../support/snapshots/swarm';
+import {
+  smallCluster,
+  swarmArchive,
+  tarWith,
+  type TestArchive,
+} from '../../../../support/snapshots/swarm';
 import {
   KEY as UCP_KEY,
   certificate,

@@ -15,8 +15,13 @@ import { temporaryFolder } from '../../../../programs/folders';
 import { SeededRandom } from '../../../../support/random/seededRandom';
 import { firstSeed } from '../../../../support/seed';
 import { keysContent, writeBackupOfDay } from '../../../../support/snapshots/inBackupFolder';
-import { CREATED, manifestOf, swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
-import type { TestArchive } from '../../../../support/snapshots/swarm';
+import {
+  CREATED,
+  manifestOf,
+  swarmArchive,
+  tarWith,
+  type TestArchive,
+} from '../../../../support/snapshots/swarm';
 import { ucpArchive } from '../../../../support/snapshots/ucp';
 import { coreContext } from '../../../../unit/core/mocks';
 

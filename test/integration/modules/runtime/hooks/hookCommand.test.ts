@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { runHookCommand, MAX_OUTPUT_BYTES } from '../../../../../src/runtime/hooks/hookCommand';
-import type { HookCommand } from '../../../../../src/runtime/hooks/hookCommand';
+import {
+  type HookCommand,
+  MAX_OUTPUT_BYTES,
+  runHookCommand,
+} from '../../../../../src/runtime/hooks/hookCommand';
 import { toErrorInfo } from '../../../../../src/core/errors';
 import { waitFor } from '../../../../programs/wait';
 import { memoryLog } from '../../../../unit/runtime/unattended/fixtures';

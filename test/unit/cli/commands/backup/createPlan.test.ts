@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupPlan } from '../../../../../src/core/ports';
-import { paramsOfCall, backup, cluster, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import { backup, type CliScenario, cluster, paramsOfCall, run } from '../../mocks';
 
 const plan: BackupPlan = {
   on: 'two',

@@ -6,8 +6,15 @@ import type { BackupPlan } from '../../../../../src/core/ports';
 import type { Cli } from '../../../../../src/cli/cli';
 import { listAllHostedBackups } from '../../../../../src/cli/lookup/hostedBackups';
 import { formatProgressLine } from '../../../../../src/cli/terminal/terminalProgress';
-import { paramsOfCall, backup as stored, cluster, ID, platform, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import {
+  backup as stored,
+  type CliScenario,
+  cluster,
+  ID,
+  paramsOfCall,
+  platform,
+  run,
+} from '../../mocks';
 
 const ready: HostedBackup = {
   id: 'aaaaaa1111',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ContentsGroup } from '../../../../../src/core/model/model';
-import { paramsOfCall, backup, cluster, ID, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import { backup, type CliScenario, cluster, ID, paramsOfCall, run } from '../../mocks';
 import type { Recovery, RecoveryStep } from '../../../../../src/core/ports';
 
 const swarm = { config: { clusters: [cluster({ name: 'prod', system: 'parted' })] } };

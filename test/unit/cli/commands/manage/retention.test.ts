@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { paramsOfCall, cluster, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import { type CliScenario, cluster, paramsOfCall, run } from '../../mocks';
 import type { RetentionPlan, RetentionSettings } from '../../../../../src/core/ports';
 
 const settings: RetentionSettings = {

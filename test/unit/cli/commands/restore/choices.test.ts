@@ -6,8 +6,16 @@ import type { RestoreChoices } from '../../../../../src/core/model/model';
 import type { PlanLine, PlannedChange } from '../../../../../src/core/model/plan';
 import { selectorMatches } from '../../../../../src/core/model/restoreChoices';
 import { Selection } from '../../../../../src/systems/shared/objects/selection';
-import { backup, ID, OTHER_ID, paramsOfCall, plan, run } from '../../mocks';
-import type { CliOutcome, CliScenario } from '../../mocks';
+import {
+  backup,
+  type CliOutcome,
+  type CliScenario,
+  ID,
+  OTHER_ID,
+  paramsOfCall,
+  plan,
+  run,
+} from '../../mocks';
 
 const KEYS = ['kv/app/db', "kv/app/it's $HOME", 'kv/other'];
 

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { coreErrors } from '../../../../../src/core/errors';
 import type { PlannedChange, RestorePlan } from '../../../../../src/core/model/plan';
 import type { ChangeResult } from '../../../../../src/core/model/model';
-import { paramsOfCall, backup, ID, plan, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import { backup, type CliScenario, ID, paramsOfCall, plan, run } from '../../mocks';
 
 const change = (id: string, changes: Partial<PlannedChange> = {}): PlannedChange => {
   const [kind = '', ...name] = id.split('/');

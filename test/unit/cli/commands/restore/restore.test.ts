@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { invokeAsServer } from '../../../../../src/cli/terminal/programCall';
-import { paramsOfCall, backup, ID, plan, run } from '../../mocks';
-import type { CliScenario } from '../../mocks';
+import { backup, type CliScenario, ID, paramsOfCall, plan, run } from '../../mocks';
 
 const checks = [
   { name: 'KVS', expected: 40, found: 40 },

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { withKnownPaths } from '../../../../../src/cli/commands/undo/undoChoices';
-import type { UndoOptions } from '../../../../../src/cli/commands/undo/undoChoices';
+import { type UndoOptions, withKnownPaths } from '../../../../../src/cli/commands/undo/undoChoices';
 import { chooser } from '../../../../../src/core/operations/undo/selection';
 import type { UndoPlan } from '../../../../../src/core/model/plan';
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { dcos } from '../../../../../src/systems/dcos/definition';
-import { labelProblem } from '../../../../../src/core/model/model';
-import type { HostedBackup, HostedState } from '../../../../../src/core/model/model';
+import {
+  type HostedBackup,
+  type HostedState,
+  labelProblem,
+} from '../../../../../src/core/model/model';
 import { backupStorageOf } from '../../../../../src/core/operations/backupStorage';
 import { planPrune, prune } from '../../../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../../../src/core/operations/scheduledRuns';

@@ -1,6 +1,9 @@
 import { Readable } from 'node:stream';
-import { planUndo } from '../../../../../src/core/operations/undo/planUndo';
-import type { OpenedBackup, UndoSources } from '../../../../../src/core/operations/undo/planUndo';
+import {
+  type OpenedBackup,
+  planUndo,
+  type UndoSources,
+} from '../../../../../src/core/operations/undo/planUndo';
 import { undo } from '../../../../../src/core/operations/undo/undo';
 import type { UndoChoices, UndoPlan } from '../../../../../src/core/model/plan';
 import type {

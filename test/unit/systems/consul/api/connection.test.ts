@@ -3,12 +3,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  type ConsulTarget,
+  type Environment,
   loadHttpSettings,
   resolveTarget,
   resolveTargets,
   targetWarnings,
 } from '../../../../../src/systems/consul/api/connection';
-import type { ConsulTarget, Environment } from '../../../../../src/systems/consul/api/connection';
 import { consul } from '../../../../../src/systems/consul/definition';
 import { isClusterBackupError } from '../../../../../src/core/errors';
 import { consulCluster } from '../../shared/context';

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { isItemised } from '../../../../../src/core/ports';
-import type { SnapshotReport } from '../../../../../src/core/ports';
+import { isItemised, type SnapshotReport } from '../../../../../src/core/ports';
 import { createConsulAdapter } from '../../../../../src/systems/consul/adapter';
 import { snapOf } from '../../../../support/snapshots/archives';
 import { stateBin } from '../../../../support/snapshots/records';
-import { ApiServer } from '../../shared/apiServer';
-import type { Reply, SeenRequest } from '../../shared/apiServer';
+import { ApiServer, type Reply, type SeenRequest } from '../../shared/apiServer';
 import { consulCluster, testContext } from '../../shared/context';
 
 type Source = Record<string, string> & { ID?: string; Meta?: never };

@@ -3,8 +3,13 @@ import { loadItems } from '../../../../../src/systems/consul/restore/loadItems';
 import { unloadableGaps } from '../../../../../src/systems/consul/snapshot/loadRules';
 import { snapOf } from '../../../../support/snapshots/archives';
 import { read } from '../../../../support/snapshots/reading';
-import { aclToken, node, service, stateBin } from '../../../../support/snapshots/records';
-import type { TestRecord } from '../../../../support/snapshots/records';
+import {
+  aclToken,
+  node,
+  service,
+  stateBin,
+  type TestRecord,
+} from '../../../../support/snapshots/records';
 
 const VERSIONS = ['1.8.7', '1.11.3', '1.11.4', '1.13.0', '1.13.1', '1.16.0', '1.21.5+ent'];
 

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { compareCounts } from '../../../../../src/systems/consul/restore/checkRestored';
 import type { TokenAccess } from '../../../../../src/systems/consul/inventory';
-import { restorePlanItems } from '../../../../../src/systems/consul/restore/restorePlan';
-import type { MeshCa } from '../../../../../src/systems/consul/restore/restorePlan';
-import { versionItems } from '../../../../../src/systems/consul/restore/versionItems';
-import type { Versions } from '../../../../../src/systems/consul/restore/versionItems';
+import {
+  type MeshCa,
+  restorePlanItems,
+} from '../../../../../src/systems/consul/restore/restorePlan';
+import {
+  versionItems,
+  type Versions,
+} from '../../../../../src/systems/consul/restore/versionItems';
 import type { ConsulStatus } from '../../../../../src/systems/consul/status';
 import type { SnapshotReport } from '../../../../../src/core/ports';
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { restorePlanItems } from '../../../../../src/systems/consul/restore/restorePlan';
-import type { TargetState } from '../../../../../src/systems/consul/restore/restorePlan';
+import {
+  restorePlanItems,
+  type TargetState,
+} from '../../../../../src/systems/consul/restore/restorePlan';
 import type { SnapshotReport } from '../../../../../src/core/ports';
 
 const target: TargetState = {

@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nameMapOf } from '../../../../../src/systems/docker/objects/portable';
 import { projectFolder } from '../../../../support/snapshots/fixtures';
-import { definition, definitionsOf } from '../../../../support/swarm/definitions';
-import type { EngineLists } from '../../../../support/swarm/definitions';
+import { definition, definitionsOf, type EngineLists } from '../../../../support/swarm/definitions';
 import {
   buildCreateRequest,
   type CreateOptions,

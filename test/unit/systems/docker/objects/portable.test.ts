@@ -11,8 +11,7 @@ import {
   portableText,
 } from '../../../../../src/systems/docker/objects/portable';
 import { projectFolder } from '../../../../support/snapshots/fixtures';
-import { definition, definitionsOf } from '../../../../support/swarm/definitions';
-import type { EngineLists } from '../../../../support/swarm/definitions';
+import { definition, definitionsOf, type EngineLists } from '../../../../support/swarm/definitions';
 
 /** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/docker/objects/fixtures/shop.json');

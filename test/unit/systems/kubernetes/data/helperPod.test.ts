@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { harmOf } from '../../../../../src/systems/kubernetes/data/helper/admission';
-import { helperPod } from '../../../../../src/systems/kubernetes/data/helper/helperPod';
-import type { HelperRequest } from '../../../../../src/systems/kubernetes/data/helper/helperPod';
+import {
+  helperPod,
+  type HelperRequest,
+} from '../../../../../src/systems/kubernetes/data/helper/helperPod';
 import { namesDump } from '../../../../../src/systems/kubernetes/rehearsal/databases';
 import { settingsSchema } from '../../../../../src/systems/kubernetes/settings';
 import { listAt, objectAt, textAt } from '../../../../../src/systems/shared/jsonValues';

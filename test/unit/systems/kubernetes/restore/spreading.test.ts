@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../../../src/systems/shared/jsonValues';
 import { PREFERRED, REQUIRED } from '../../../../../src/systems/kubernetes/objects/nodes';
-import { userOfClaim } from '../../../../../src/systems/kubernetes/objects/pods';
-import type { ClaimUser } from '../../../../../src/systems/kubernetes/objects/pods';
+import { type ClaimUser, userOfClaim } from '../../../../../src/systems/kubernetes/objects/pods';
 import { selects } from '../../../../../src/systems/kubernetes/objects/selectors';
 import { HOSTNAME, spreadOf } from '../../../../../src/systems/kubernetes/restore/data/spreading';
 

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
-import { sharedTokenCache, TokenCache } from '../../../../../src/systems/shared/http/tokenCache';
-import type { Token } from '../../../../../src/systems/shared/http/tokenCache';
+import {
+  sharedTokenCache,
+  type Token,
+  TokenCache,
+} from '../../../../../src/systems/shared/http/tokenCache';
 import { assertFails } from '../../../core/mocks';
 
 const forever = new AbortController().signal;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import {
-  UcpCommandLog,
+  type LogLine,
   parseLogLine,
   phaseOf,
+  UcpCommandLog,
 } from '../../../../../src/systems/ucp/container/output';
-import type { LogLine } from '../../../../../src/systems/ucp/container/output';
 
 describe('The log of UCP and MKE', () => {
   const lines: { of: string; text: string; line: LogLine }[] = [

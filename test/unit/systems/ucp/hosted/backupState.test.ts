@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import {
+  type ApiBackup,
   apiBackupsSchema,
   createdSchema,
   ucpErrorText,
 } from '../../../../../src/systems/ucp/api/apiSchemas';
-import type { ApiBackup } from '../../../../../src/systems/ucp/api/apiSchemas';
 import {
   toHostedBackup,
   fileLocationOf,

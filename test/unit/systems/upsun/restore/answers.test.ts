@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {
-  invalidAnswerLines,
+  type Answers,
   codeLines,
+  invalidAnswerLines,
+  resolveRestoreTarget,
   restoreBody,
   targetLines,
-  resolveRestoreTarget,
 } from '../../../../../src/systems/upsun/restore/answers';
-import type { Answers } from '../../../../../src/systems/upsun/restore/answers';
 import { backupSchema, environmentsSchema } from '../../../../../src/systems/upsun/api/apiSchemas';
 
 const all = environmentsSchema.parse([

@@ -1,5 +1,7 @@
-import { incrementalSettingsOf } from '../../../../../core/incremental/settings';
-import type { IncrementalSettings } from '../../../../../core/incremental/settings';
+import {
+  type IncrementalSettings,
+  incrementalSettingsOf,
+} from '../../../../../core/incremental/settings';
 import type { BackupRequest, Repositories } from '../../../../../core/ports';
 import type { DockerConnections } from '../../../cluster/connections';
 import { requestedParts } from '../../../inventory/scope';

@@ -3,8 +3,14 @@ import type { DataContent } from '../../../../../core/model/incrementalData';
 import type { DataChild, DataEntry, DataPath, DataReader } from '../../../../../core/ports';
 import { decodeRawName, type TarEntry } from '../../../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../../../archives/tar/tarReader';
-import { joinNames, legiblePart, mismatchError, rawNameOf } from './dataItem';
-import type { DataItem, DataItems } from './dataItem';
+import {
+  type DataItem,
+  type DataItems,
+  joinNames,
+  legiblePart,
+  mismatchError,
+  rawNameOf,
+} from './dataItem';
 
 /** A folder above the current entry. */
 interface OpenFolder {

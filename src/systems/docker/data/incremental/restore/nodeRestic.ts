@@ -1,12 +1,10 @@
 import { posix } from 'node:path';
 import { hasCode, messageOf, throwIfCancelled } from '../../../../../core/errors';
 import { incrementalSettingsOf, RESTIC_IMAGE } from '../../../../../core/incremental/settings';
-import { DATA_ROOT, REPOSITORY_MOUNT } from '../../../../../core/ports';
-import type { RunContext } from '../../../../../core/ports';
+import { DATA_ROOT, REPOSITORY_MOUNT, type RunContext } from '../../../../../core/ports';
 import { succeeds } from '../../../../../core/util/catchErrors';
 import { runScript } from '../../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../../cluster/engines';
-import type { ResticRoute } from '../../../cluster/preparation';
 import type { HelperMount } from '../../../helperContainers/helperContainers';
 import type { RunHelpers } from '../../../helperContainers/runHelpers';
 import type { DockerConnections } from '../../../cluster/connections';
@@ -17,7 +15,7 @@ import { type HelperHost, startRestic } from '../backup/resticHelper';
 import type { RepositoryContent, RepositoryContents } from './repositoryContent';
 import { ContentOnNode } from './contentOnNode';
 import type { ResticPlace } from './resticPlace';
-import { storeKey } from '../../../cluster/preparation';
+import { type ResticRoute, storeKey } from '../../../cluster/preparation';
 
 /** What a node's helper is started for. */
 export interface HelperUse {

@@ -3,17 +3,21 @@ import { isDeepStrictEqual } from 'node:util';
 import { snapshotErrors } from '../../../../../archives/snapshotErrors';
 import type { RunContext, SelfContainedRequest } from '../../../../../core/ports';
 import { JoinedTar } from '../../../../../archives/tar/joinedTar';
-import { streamArchive } from '../../../archive/archiveWriter';
-import type { ContentWriter, SwarmArchiveWriter } from '../../../archive/archiveWriter';
+import {
+  type ContentWriter,
+  streamArchive,
+  type SwarmArchiveWriter,
+} from '../../../archive/archiveWriter';
 import type { SwarmHead } from '../../../archive/headReader';
 import {
   contentFolders,
   dataOf,
   isPlainContent,
   isStreamed,
+  type SwarmManifest,
+  type SwarmSummary,
   versionInOneFile,
 } from '../../../archive/layout';
-import type { SwarmManifest, SwarmSummary } from '../../../archive/layout';
 import { walkSwarmArchive } from '../../../archive/walkArchive';
 import { TAR_END } from './engineTar';
 import { repositoryContents } from './repositoryContent';

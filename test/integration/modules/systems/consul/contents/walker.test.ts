@@ -11,8 +11,8 @@ import {
   node,
   service,
   stateBin,
+  type TestRecord,
 } from '../../../../../support/snapshots/records';
-import type { TestRecord } from '../../../../../support/snapshots/records';
 
 const signal = new AbortController().signal;
 

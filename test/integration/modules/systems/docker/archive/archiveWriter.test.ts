@@ -23,9 +23,9 @@ import {
   smallCluster,
   swarmArchive,
   tarWith,
+  type TestArchive,
   writeArchive,
 } from '../../../../../support/snapshots/swarm';
-import type { TestArchive } from '../../../../../support/snapshots/swarm';
 import { requireUnixFeature } from '../../../../../support/platform';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { toErrorInfo } from '../../../../../../src/core/errors';
@@ -10,8 +9,7 @@ import { GO_PROXY_RULES, proxyFor } from '../../../../../../src/host/network/pro
 import { HttpClient, HttpStatusError } from '../../../../../../src/systems/shared/http/client';
 import { httpErrors } from '../../../../../../src/systems/shared/http/httpErrors';
 import { expectError } from '../../../../../support/expectError';
-import { startProxy } from '../../../../../support/httpProxy';
-import type { TestProxy } from '../../../../../support/httpProxy';
+import { startProxy, type TestProxy } from '../../../../../support/httpProxy';
 
 describe('the HTTP client behind a proxy', function () {
   this.timeout(20_000);

@@ -9,15 +9,16 @@ import {
   findAbandonedPauses,
   pauseRecordLabel,
 } from '../../../../../../../src/systems/docker/data/pause/pauseRecords';
-import { PausingReader } from '../../../../../../../src/systems/docker/data/pause/pausingReader';
-import type { PausingReaderOptions } from '../../../../../../../src/systems/docker/data/pause/pausingReader';
+import {
+  PausingReader,
+  type PausingReaderOptions,
+} from '../../../../../../../src/systems/docker/data/pause/pausingReader';
 import type { VolumeGroup } from '../../../../../../../src/systems/docker/data/pause/volumeGroups';
 import type { ReachedEngines } from '../../../../../../../src/systems/docker/cluster/engines';
 import type { EngineRequest } from '../../../../../../../src/systems/docker/engine/engine';
 import { EngineStatusError } from '../../../../../../../src/systems/docker/engine/errors';
 import { RUN_LABEL } from '../../../../../../../src/systems/docker/helperContainers/helperContainers';
-import { startMockEngine } from '../../../../../../mocks/dockerEngine';
-import type { MockEngine } from '../../../../../../mocks/dockerEngine';
+import { type MockEngine, startMockEngine } from '../../../../../../mocks/dockerEngine';
 
 const WRITERS = ['a1', 'a2'];
 const GROUP = { volumes: [{ id: 'data', kind: 'volume', name: 'data' }] } as unknown as VolumeGroup;
