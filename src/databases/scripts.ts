@@ -49,7 +49,7 @@ export function rowsOf(output: string): string[][] {
 }
 
 /** What a script has printed with `say`: the fields of each line, by its key. */
-export class Said {
+export class ScriptOutput {
   readonly #rows = new Map<string, string[][]>();
 
   constructor(output = '') {

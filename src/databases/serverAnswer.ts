@@ -3,7 +3,7 @@ import type { ServerAnswer, ServerTables } from '../core/ports';
 import { defined } from '../core/util/defined';
 import { counted } from '../text/figures';
 import { withoutComments } from '../text/script';
-import type { Said } from './scripts';
+import type { ScriptOutput } from './scripts';
 import mongoQuestions from './engines/mongo/ask.script.js';
 import mongo from './engines/mongo/ask.sh';
 import mysql from './engines/mysql/ask.sh';
@@ -26,7 +26,7 @@ export const ASK_SCRIPTS: Record<string, { functions: string; questions?: string
 
 export const NO_ANSWER: ServerAnswer = { state: 'unknown', text: 'It did not answer.' };
 
-export function parseAnswer(said: Said): ServerAnswer {
+export function parseAnswer(said: ScriptOutput): ServerAnswer {
   if (said.keys().includes('starting')) return { state: 'starting', text: 'It is still starting.' };
   const role = said.first('role');
   const replicas = sumOf(said.all('replicas'));
@@ -54,7 +54,7 @@ export function parseAnswer(said: Said): ServerAnswer {
 }
 
 /** MariaDB says `DOMAIN-SERVER-NUMBER` for each source of transactions, and MySQL `UUID:FIRST-LAST`. */
-function positionOf(said: Said): ServerAnswer['position'] {
+function positionOf(said: ScriptOutput): ServerAnswer['position'] {
   if (!said.keys().includes('position')) return undefined;
   const sources = said
     .all('position')
@@ -69,7 +69,7 @@ function sumOf(figures: readonly string[]): number | undefined {
   return figures.reduce((sum, figure) => sum + Number(figure), 0) || 0;
 }
 
-export function replicationOf(said: Said): ServerTables['replication'] {
+export function replicationOf(said: ScriptOutput): ServerTables['replication'] {
   const { state, role, replicas, subscribers, position, archives } = parseAnswer(said);
   if (role === 'replica') return { follows: state === 'yes' };
   if (!replicas && !subscribers && !archives) return undefined;

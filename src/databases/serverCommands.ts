@@ -5,7 +5,7 @@ import { maskSharePasswords } from '../core/util/redact';
 import type { ScriptVariables } from '../text/script';
 import type { DatabaseType } from './databaseType';
 import { databaseErrors } from './errors';
-import { Said, type Shell, scriptCommand } from './scripts';
+import { ScriptOutput, type Shell, scriptCommand } from './scripts';
 import callServer from './scripts/callServer.sh';
 
 const STALL_MINUTES = 30;
@@ -91,10 +91,10 @@ export class ServerSession {
   }
 
   /** Returns what the session says, up to this key. @throws `database.failed`, and the errors of the shell */
-  async readUntil(key: string): Promise<Said> {
+  async readUntil(key: string): Promise<ScriptOutput> {
     const { output, lines } = await this.#started;
     const stall = watchStall(output, this.access);
-    const said = new Said();
+    const said = new ScriptOutput();
     try {
       while (said.rows(key).length === 0) {
         const { value: line } = await lines.next();

@@ -66,7 +66,7 @@ export interface ConfirmQuestion extends Question<boolean> {
   proposed?: 'yes' | 'no';
 }
 
-export type Work<T> = (context: Pick<RunContext, 'signal' | 'progress'>) => Promise<T>;
+export type Task<T> = (context: Pick<RunContext, 'signal' | 'progress'>) => Promise<T>;
 
 /** How a journey asks and tells. If the user cancels, a method throws `core.cancelled`. */
 export interface Dialog {
@@ -77,7 +77,7 @@ export interface Dialog {
   confirm(question: ConfirmQuestion): Promise<boolean>;
   /** The editor shows the first sentence, and the others as details. With --quiet, a terminal omits `info`. */
   note(text: string, tone?: 'info' | 'important' | 'warning'): void;
-  busy<T>(title: string, work: Work<T>): Promise<T>;
+  busy<T>(title: string, work: Task<T>): Promise<T>;
 }
 
 /** A list in the editor, and yes or no in a terminal. */

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { RunContext, ServerAnswer, TablesByServer } from '../../core/ports';
 import type { UnaskedServer } from '../backup/findServers';
-import { Said } from '../scripts';
+import { ScriptOutput } from '../scripts';
 import askServer from '../scripts/askServer.sh';
 import { ASK_SCRIPTS, NO_ANSWER, parseAnswer } from '../serverAnswer';
 import type { ServerBackup } from '../backup/serverBackup';
@@ -44,7 +44,7 @@ async function ask(access: ServerAccess, context: RunContext): Promise<ServerAns
     return { state: 'yes', text: 'A program has opened it.', isIndirect: true };
   const { functions, questions } = script;
   const command = serverCommand(access, `${functions}\n${askServer}`, { questions });
-  const answer = parseAnswer(new Said(await text(commandOutput(access, command, context))));
+  const answer = parseAnswer(new ScriptOutput(await text(commandOutput(access, command, context))));
   const isMainProgram = access.variables['pid'] === 1;
   return isMainProgram ? answer : { ...answer, isIndirect: true };
 }

@@ -11,7 +11,7 @@ import { linkedPlacesOf } from '../files/linkedPlaces';
 import { loadScriptOf } from '../load/loadScript';
 import type { LogFolder } from './postgresBackup';
 import { serverSchema, type Server, type StoredDatabase } from '../record';
-import { FUNCTIONS, runCommand, type Shell, Said } from '../scripts';
+import { FUNCTIONS, runCommand, type Shell, ScriptOutput } from '../scripts';
 import describeServer from '../scripts/describeServer.sh';
 import findByData from '../scripts/findByData.sh';
 import findMappings from '../scripts/findMappings.sh';
@@ -115,7 +115,7 @@ export async function findSaveFolders(
   const folders: string[] = [];
   for await (const access of runningServers(container, signal, stores)) {
     const { output } = await runLimited(access, callCommand(access, 'save_folder'), signal);
-    folders.push(...new Said(output).all('folder'));
+    folders.push(...new ScriptOutput(output).all('folder'));
   }
   return folders;
 }
@@ -137,7 +137,7 @@ async function* runningServers(
     }),
     ...searches,
   ].join('\n');
-  const said = new Said((await runLimited({ shell }, ['sh', '-c', script], signal)).output);
+  const said = new ScriptOutput((await runLimited({ shell }, ['sh', '-c', script], signal)).output);
   for (const seconds of said.all('unmapped')) container.onUnmapped?.(Number(seconds));
   for (const type of types) {
     const located = type.findByFiles
@@ -167,7 +167,7 @@ function runLimited(
   return runCommand(shell, command, limited, Readable.from(hints ?? []));
 }
 
-function mainProcessOf(type: DatabaseType, said: Said) {
+function mainProcessOf(type: DatabaseType, said: ScriptOutput) {
   const serving = said.rows('data').flatMap(([id, file]) => (file === type.dataFile ? id : []));
   const own = said
     .rows('process')
@@ -200,7 +200,7 @@ async function describe(
     return ask(undefined);
   });
   const [description, catalog] = output.split(`\n${CATALOG_LINE}\n`);
-  const said = new Said(description);
+  const said = new ScriptOutput(description);
   if (said.keys().includes('skip')) return undefined;
   const folder = said.first('folder');
   const points = said.all('mounted').map((target) => ({ target }));
@@ -234,13 +234,13 @@ async function describe(
   const database = {
     ...found.database,
     ...defined({ otherFiles, replication: replicationOf(said), acceptsClients }),
-    ...parseCatalog(new Said(catalog)),
+    ...parseCatalog(new ScriptOutput(catalog)),
   };
   const wantsDump = type.dumpsOwnFiles ?? container.settings.filesOnly !== true;
   return { ...found, access, database, wantsDump, bytes: Number(said.first('bytes')) || undefined };
 }
 
-function otherFilesOf(server: Server, said: Said): string | undefined {
+function otherFilesOf(server: Server, said: ScriptOutput): string | undefined {
   const checksums = new Map(
     said.all('checksum').map((line) => [line.replace(/^.*? \.\//, ''), line]),
   );
@@ -252,7 +252,7 @@ function otherFilesOf(server: Server, said: Said): string | undefined {
   return createHash('sha256').update(lines.join('\n')).digest('base64');
 }
 
-function settingsOf(said: Said): Record<string, string> {
+function settingsOf(said: ScriptOutput): Record<string, string> {
   const settings = said
     .keys()
     .filter((key) => key.startsWith('setting.'))
@@ -260,7 +260,7 @@ function settingsOf(said: Said): Record<string, string> {
   return Object.fromEntries(settings);
 }
 
-function parseServer(type: DatabaseType, said: Said): Server | undefined {
+function parseServer(type: DatabaseType, said: ScriptOutput): Server | undefined {
   const { data: server } = serverSchema.safeParse({
     type: type.id,
     version: said.first('version'),
@@ -275,7 +275,7 @@ function parseServer(type: DatabaseType, said: Said): Server | undefined {
 }
 
 /** A server can have its log and its tablespaces behind links, or in volumes inside its data folder. */
-function locateFiles(server: Server & Location, said: Said, container: SearchedContainer) {
+function locateFiles(server: Server & Location, said: ScriptOutput, container: SearchedContainer) {
   const locate = (folder: string) => {
     const location = container.locate(folder);
     return location && 'mount' in location ? location : undefined;
@@ -321,7 +321,7 @@ function locateFiles(server: Server & Location, said: Said, container: SearchedC
 }
 
 /** Returns nothing if the server does not list all its tables, because a part would look like a loss. */
-function parseCatalog(said: Said): Pick<StoredDatabase, 'catalog' | 'warnings'> {
+function parseCatalog(said: ScriptOutput): Pick<StoredDatabase, 'catalog' | 'warnings'> {
   if (!said.keys().includes('listed')) return {};
   const count = (text = '') => Math.max(0, Math.round(Number(text))) || 0;
   const tables = said

@@ -7,7 +7,7 @@ import { withoutComments } from '../../text/script';
 import { databaseErrors } from '../errors';
 import { logRecord } from '../load/loadScript';
 import { LOG_ENDINGS, LOG_TYPES, type StoredDatabase } from '../record';
-import { Said } from '../scripts';
+import { ScriptOutput } from '../scripts';
 import beginBackup from '../engines/postgres/beginBackup.sql';
 import endBackup from '../engines/postgres/endBackup.sql';
 import readSegment from '../engines/postgres/readSegment.sh';
@@ -61,7 +61,7 @@ export class PostgresBackup {
   #session: ServerSession | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
   #start = 0n;
-  #ended = new Said();
+  #ended = new ScriptOutput();
 
   constructor(
     private readonly access: ServerAccess,
@@ -96,7 +96,7 @@ export class PostgresBackup {
   /** The server's moment is now. */
   async end(): Promise<void> {
     this.#session?.send(withoutComments(endBackup, '--'));
-    this.#ended = (await this.#session?.readUntil('end')) ?? new Said();
+    this.#ended = (await this.#session?.readUntil('end')) ?? new ScriptOutput();
   }
 
   close(): void {

@@ -2,16 +2,18 @@
 import { text } from 'node:stream/consumers';
 import { hasCode } from '../../core/errors';
 import type { ServerAnswer, TablesByServer } from '../../core/ports';
-import { Said } from '../scripts';
+import { ScriptOutput } from '../scripts';
 import askLoggedIn from '../scripts/askLoggedIn.sh';
 import { ASK_SCRIPTS, NO_ANSWER, parseAnswer, replicationOf } from '../serverAnswer';
 import type { LiveTarget } from './targets';
 
 /** Returns undefined if the server does not answer. */
-async function ask({ connection }: LiveTarget): Promise<Said | undefined> {
+async function ask({ connection }: LiveTarget): Promise<ScriptOutput | undefined> {
   const { functions = '', questions } = ASK_SCRIPTS[connection.type] ?? {};
   try {
-    return new Said(await text(connection.run(`${functions}\n${askLoggedIn}`, { questions })));
+    return new ScriptOutput(
+      await text(connection.run(`${functions}\n${askLoggedIn}`, { questions })),
+    );
   } catch (error) {
     if (!hasCode(error, 'database.failed')) throw error;
     return undefined;

@@ -26,7 +26,7 @@ const DATABASE_QUESTION = {
 export const lacksDatabase = ({ obstacles }: Finding): boolean =>
   obstacles.some(({ code }) => code === 'noDatabase');
 
-export interface Wish extends SelectedPart {
+export interface RequestedPart extends SelectedPart {
   policy: ConflictPolicy;
   newName: string | undefined;
   canCopyDatabase: boolean;
@@ -35,7 +35,7 @@ export interface Wish extends SelectedPart {
 }
 
 export interface Decided {
-  wish: Wish;
+  requested: RequestedPart;
   finding: Finding;
   change: PlannedChange;
   /** The name that is offered for a copy, if the server was asked for an unused one. */
@@ -46,11 +46,11 @@ export function policiesOf(parts: readonly SelectedPart[]): ConflictPolicy[] {
   return parts.some(({ table }) => table !== undefined) ? TABLE_POLICIES : DATABASE_POLICIES;
 }
 
-export function wishesOf(
+export function listRequestedParts(
   parts: readonly SelectedPart[],
   choices: RestoreChoices,
   format?: string,
-): Wish[] {
+): RequestedPart[] {
   return parts.map((part) => {
     const policy = conflictPolicyOf(choices, part.change.id, policiesOf(parts));
     const usual = policy === 'rename' ? copyNameOf(part) : undefined;
@@ -65,7 +65,7 @@ export function copyNameOf({ dump, database, table, single }: SelectedPart): str
 }
 
 /** A conflict is examined like a replacement, so that the plan can say what that would do. */
-export function loadOf({ table, policy, newName, isRelated }: Wish): Load {
+export function loadOf({ table, policy, newName, isRelated }: RequestedPart): Load {
   if (table === undefined) return { mode: 'replace' };
   if (isRelated) return { table, mode: 'add', isRelated };
   if (newName !== undefined) return { table, mode: 'create', copyAs: newName };
@@ -80,24 +80,24 @@ export function rowsText(
   return counted(rows, `${kind} ${rowNounOf(part.dump, part)}`.trim());
 }
 
-export function changeOf(wish: Wish, finding: Finding): PlannedChange {
+export function changeOf(requested: RequestedPart, finding: Finding): PlannedChange {
   return {
-    ...wish.change,
-    ...defined({ target: wish.newName }),
-    shortName: shortName(wish.table ?? wish.database),
-    renamable: !wish.isRelated,
+    ...requested.change,
+    ...defined({ target: requested.newName }),
+    shortName: shortName(requested.table ?? requested.database),
+    renamable: !requested.isRelated,
     rows: finding.rows,
-    ...decide(wish, finding),
+    ...decide(requested, finding),
   };
 }
 
 type Decision = Pick<PlannedChange, 'action' | 'reason' | 'code' | 'destructive'>;
 
 function decide(
-  wish: Wish,
+  requested: RequestedPart,
   { exists, rows, obstacles: [obstacle], promises = [], isUnfinished }: Finding,
 ): Decision {
-  const { table, policy, newName } = wish;
+  const { table, policy, newName } = requested;
   if (exists && newName !== undefined && (table !== undefined || policy === 'rename')) {
     const reason = `${newName} exists. Choose another name for the copy.`;
     return { action: 'cannot', code: 'nameTaken', reason };
@@ -106,13 +106,13 @@ function decide(
     const reason = 'Missing rows can only be added to tables. Select those.';
     return { action: 'cannot', code: 'noKey', reason };
   }
-  if (wish.isRelated) return { action: 'update', reason: relatedText(wish, rows) };
+  if (requested.isRelated) return { action: 'update', reason: relatedText(requested, rows) };
   if (!exists) {
     const subject =
       newName === undefined ? 'It is missing now, and gets' : `Its copy ${newName} gets`;
     return {
       action: 'create',
-      reason: [`${subject} ${rowsText(wish, rows.saved)}.`, ...promises].join(' '),
+      reason: [`${subject} ${rowsText(requested, rows.saved)}.`, ...promises].join(' '),
     };
   }
   const { missing, changed, newer } = rows;
@@ -122,55 +122,68 @@ function decide(
   if (policy === 'add') {
     if (canLeave && missing === 0)
       return { action: 'leave', reason: changed ? 'No key is missing.' : 'Nothing is missing.' };
-    const added = missing === undefined ? 'what is missing' : rowsText(wish, missing, 'missing');
+    const added =
+      missing === undefined ? 'what is missing' : rowsText(requested, missing, 'missing');
     return {
       action: 'update',
       reason: [
-        `It gets ${added}, and keeps its ${rowsText(wish, rows.now)}.`,
+        `It gets ${added}, and keeps its ${rowsText(requested, rows.now)}.`,
         ...(isUnfinished ? promises : []),
       ].join(' '),
     };
   }
-  const reason = [`Replacing it ${replacementText(wish, rows)}.`, ...promises].join(' ');
+  const reason = [`Replacing it ${replacementText(requested, rows)}.`, ...promises].join(' ');
   return policy === 'skip'
-    ? { action: 'conflict', reason: `It exists, with ${rowsText(wish, rows.now)}. ${reason}` }
+    ? { action: 'conflict', reason: `It exists, with ${rowsText(requested, rows.now)}. ${reason}` }
     : { action: 'update', destructive: true, reason: `${reason} ${HELD_WRITES}` };
 }
 
-function relatedText(wish: Wish, { saved, missing = saved, changed }: RowChanges): string {
+function relatedText(
+  requested: RequestedPart,
+  { saved, missing = saved, changed }: RowChanges,
+): string {
   const effects = [
-    missing && `${rowsText(wish, missing)} that went with the deleted rows`,
+    missing && `${rowsText(requested, missing)} that went with the deleted rows`,
     changed && `${counted(changed, 'reference')} to the deleted rows`,
   ];
   return `It gets back ${effects.filter(Boolean).join(', and ')}. Nothing else in it changes.`;
 }
 
 /** After a TRUNCATE, new rows get the keys of the saved ones. */
-function takenKeyLines({ wish, finding }: Decided, name: string): PlanLine[] {
+function takenKeyLines({ requested, finding }: Decided, name: string): PlanLine[] {
   const { changed } = finding.rows;
-  if (wish.policy !== 'add' || wish.isRelated || wish.newName !== undefined || !changed) return [];
-  const title = `${name}: ${rowsText(wish, changed, 'saved')} ${changed === 1 ? 'does' : 'do'} not come back`;
+  if (
+    requested.policy !== 'add' ||
+    requested.isRelated ||
+    requested.newName !== undefined ||
+    !changed
+  )
+    return [];
+  const title = `${name}: ${rowsText(requested, changed, 'saved')} ${changed === 1 ? 'does' : 'do'} not come back`;
   const detail = `The same keys are in use with other values now. ${INSTEAD_OF_ADDING}`;
   return [warning('database.afterRestore', title, detail)];
 }
 
-function replacementText(wish: Wish, { saved, now, missing, changed, newer }: RowChanges): string {
+function replacementText(
+  requested: RequestedPart,
+  { saved, now, missing, changed, newer }: RowChanges,
+): string {
   const effects = [
-    missing && `brings back ${rowsText(wish, missing)}`,
-    changed && `resets ${rowsText(wish, changed, 'changed')}`,
-    newer && `deletes ${rowsText(wish, newer, 'newer')}`,
+    missing && `brings back ${rowsText(requested, missing)}`,
+    changed && `resets ${rowsText(requested, changed, 'changed')}`,
+    newer && `deletes ${rowsText(requested, newer, 'newer')}`,
   ].filter((effect) => typeof effect === 'string');
   if (effects.length > 0) return new Intl.ListFormat('en').format(effects);
-  if (now === 0) return `loads ${rowsText(wish, saved)}`;
-  return `deletes its ${rowsText(wish, now)}, and loads ${rowsText(wish, saved)}`;
+  if (now === 0) return `loads ${rowsText(requested, saved)}`;
+  return `deletes its ${rowsText(requested, now)}, and loads ${rowsText(requested, saved)}`;
 }
 
 export const shortName = (table: string) => table.replace(/^public\./, '');
 
 /** An obstacle is a line, so that the user can still choose another way for the change itself. */
 export function linesOf(decided: Decided, instead: NonNullable<PlanLine['instead']>): PlanLine[] {
-  const { wish, change, finding } = decided;
-  const { database, table, policy } = wish;
+  const { requested, change, finding } = decided;
+  const { database, table, policy } = requested;
   const { exists, obstacles, notes } = finding;
   const name = shortName(table ?? database);
   if (change.action === 'leave') return takenKeyLines(decided, name);

@@ -12,23 +12,24 @@ const relatedTo = ({ finding }: Decided) => finding.obstacles.flatMap(({ tables 
 const needsDefinition = ({ finding }: Decided) =>
   finding.obstacles.some(({ code }) => code === 'definition');
 
-export function canBeCopied({ wish, change, finding }: Decided): boolean {
+export function canBeCopied({ requested, change, finding }: Decided): boolean {
   if (change.code === 'nameTaken') return true;
-  if (wish.isRelated || wish.newName !== undefined || change.action === 'leave') return false;
+  if (requested.isRelated || requested.newName !== undefined || change.action === 'leave')
+    return false;
   // The other obstacles of a database apply to its copy too.
   const isTied = finding.obstacles.some(({ code }) => code === 'foreignKeys');
-  return wish.table !== undefined || (wish.canCopyDatabase && isTied);
+  return requested.table !== undefined || (requested.canCopyDatabase && isTied);
 }
 
 export function offersOf(own: Decided, all: readonly Decided[], choices: RestoreChoices): Offer[] {
-  const only = [selectorOfId(databasePath(own.wish.dump, own.wish.database))];
+  const only = [selectorOfId(databasePath(own.requested.dump, own.requested.database))];
   const whole = { only, except: [], rename: {}, conflicts: {} };
   if (lacksDatabase(own.finding))
-    return own.wish.canCopyDatabase
+    return own.requested.canCopyDatabase
       ? [{ action: 'Restore the Database', choices: { ...whole, conflict: 'skip' } }]
       : [];
   const offers = relatedTo(own).length > 0 ? [withRelated(all, choices)] : [];
-  if (needsDefinition(own) && own.wish.canCopyDatabase) {
+  if (needsDefinition(own) && own.requested.canCopyDatabase) {
     offers.push({
       action: 'Copy the Database',
       choices: { ...whole, conflict: 'rename' },
@@ -45,14 +46,14 @@ export function offersOf(own: Decided, all: readonly Decided[], choices: Restore
 
 function withCopies(tables: readonly Decided[], { rename }: RestoreChoices) {
   const names = { ...rename };
-  for (const { wish, unusedName } of tables.filter(canBeCopied))
-    names[wish.change.id] = unusedName ?? copyNameOf(wish);
+  for (const { requested, unusedName } of tables.filter(canBeCopied))
+    names[requested.change.id] = unusedName ?? copyNameOf(requested);
   return names;
 }
 
 /** Without a policy, a related table would stay as it is. A missing table needs only the rows that it refers to. */
-function sharedPolicy({ wish, finding }: Decided): ConflictPolicy {
-  if (wish.policy !== 'skip') return wish.policy;
+function sharedPolicy({ requested, finding }: Decided): ConflictPolicy {
+  if (requested.policy !== 'skip') return requested.policy;
   return finding.exists ? 'replace' : 'add';
 }
 
@@ -60,11 +61,11 @@ function withRelated(all: readonly Decided[], choices: RestoreChoices): Offer {
   const tied = all.filter((decided) => relatedTo(decided).length > 0);
   const policies = new Map<string, ConflictPolicy>();
   for (const decided of tied) {
-    const { wish } = decided;
-    const { dump, database } = wish;
-    const paths = relatedTo(decided).map((name) => tablePath(dump, { database, name }, wish));
+    const { requested } = decided;
+    const { dump, database } = requested;
+    const paths = relatedTo(decided).map((name) => tablePath(dump, { database, name }, requested));
     // A path would select all rows of a related table.
-    if (!wish.isRelated) paths.unshift(wish.change.id);
+    if (!requested.isRelated) paths.unshift(requested.change.id);
     for (const path of paths) policies.set(path, sharedPolicy(decided));
   }
   const selected = new Set([...(choices.only ?? []).map(selectorPath), ...policies.keys()]);

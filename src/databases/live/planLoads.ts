@@ -8,7 +8,15 @@ import type { ItemisedRequest, RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import { ignoredErrorsProblem, isLenient } from '../load/loadLine';
 import { chooseTarget } from './chooseTarget';
-import { changeOf, copyNameOf, linesOf, loadOf, wishesOf, type Decided, type Wish } from './decide';
+import {
+  changeOf,
+  copyNameOf,
+  linesOf,
+  loadOf,
+  listRequestedParts,
+  type Decided,
+  type RequestedPart,
+} from './decide';
 import { liveEngineOf } from './engines';
 import type { StoredExtract } from './extractStore';
 import type { LoadRequest, Selection } from '../liveEngine';
@@ -51,30 +59,30 @@ interface Planning extends Pick<ItemisedRequest, 'content' | 'choices'> {
   ) => Promise<StoredExtract[]>;
 }
 
-const isChosen = ({ change }: Wish) => change.chosen;
+const isChosen = ({ change }: RequestedPart) => change.chosen;
 
 /** Asks the running servers what the selected tables and databases would change. */
 export async function planLoads(planning: Planning, context: RunContext): Promise<PlannedLoads> {
   const { content, choices, parts, servers, renamed = (id: string) => id } = planning;
   const lockSeconds = lockSecondsOf(choices);
-  const all = wishesOf(parts, choices, content.format);
+  const all = listRequestedParts(parts, choices, content.format);
   const chosen = all.filter(isChosen);
   const isSafetyBackup = content.format === TABLES_FORMAT;
   const plan: Draft = { changes: [], items: [], batches: [], decided: [] };
-  for (const dump of new Set(chosen.map((wish) => wish.dump))) {
+  for (const dump of new Set(chosen.map((requested) => requested.dump))) {
     const { place, single } = content.tables?.[dump] ?? {};
     const wanted = { dump: renamed(dump), place: place && renamed(place), single };
     const { target, items } = chooseTarget(wanted, servers, choices);
     plan.items.push(...items);
     if (target === undefined) continue;
-    const own = chosen.filter((wish) => wish.dump === dump);
+    const own = chosen.filter((requested) => requested.dump === dump);
     const isOtherServer = planning.isOtherCluster || target.id !== dump;
     const nameOf = (saved: string) => choices.answers?.['intoDatabase'] ?? target.database ?? saved;
     const extracts = await planning.extractsOf(dump, selectionsOf(own), { ...target, nameOf });
     for (const extract of extracts) {
       context.progress({ phase: `Comparing with ${target.names[0]}` });
-      const wishes = own.filter(({ database }) => database === extract.database);
-      const newName = wishes.find(({ table }) => table === undefined)?.newName;
+      const requestedParts = own.filter(({ database }) => database === extract.database);
+      const newName = requestedParts.find(({ table }) => table === undefined)?.newName;
       const batch = {
         extract,
         target,
@@ -84,10 +92,10 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
         lockSeconds,
         isLenient: isLenient(choices),
       };
-      const related = await planRelated(batch, wishes, choices);
+      const related = await planRelated(batch, requestedParts, choices);
       plan.items.push(...related.items);
-      all.push(...related.wishes);
-      await addBatch(plan, batch, [...wishes, ...related.wishes.filter(isChosen)]);
+      all.push(...related.requestedParts);
+      await addBatch(plan, batch, [...requestedParts, ...related.requestedParts.filter(isChosen)]);
     }
   }
   assertWrittenOnce(plan.batches);
@@ -103,7 +111,7 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
     ({ finding, change }) => finding.obstacles.length > 0 || change.code === 'nameTaken',
   );
   for (const own of hasOffers ? plan.decided.filter(canBeCopied) : [])
-    own.unusedName = await findUnusedName(own.wish, own.batch);
+    own.unusedName = await findUnusedName(own.requested, own.batch);
   const decided = plan.decided.map((own) => withSavedTablesOnly(own, content));
   const lines = decided.flatMap((own) => linesOf(own, offersOf(own, decided, choices)));
   return { changes, items: [...plan.items, ...lines], batches: plan.batches };
@@ -111,7 +119,7 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
 
 /** An obstacle names tables as the server does now. One that was renamed or created since the backup can't be selected. */
 function withSavedTablesOnly(own: Decided, content: Planning['content']): Decided {
-  const { dump, database } = own.wish;
+  const { dump, database } = own.requested;
   const { tables, unlisted, isSelection } = content.tables?.[dump] ?? {};
   if (tables === undefined || unlisted || isSelection) return own;
   const isSaved = (name: string) =>
@@ -130,30 +138,34 @@ function selectionsOf(parts: readonly SelectedPart[]): Selection[] {
   });
 }
 
-async function addBatch(plan: Draft, batch: EmptyBatch, wishes: readonly Wish[]): Promise<void> {
+async function addBatch(
+  plan: Draft,
+  batch: EmptyBatch,
+  requestedParts: readonly RequestedPart[],
+): Promise<void> {
   const { connection } = batch.target;
   const engine = await liveEngineOf(connection.type);
   const findings = await engine
-    .examine(connection, { ...batch, loads: wishes.map(loadOf) })
-    .catch((error: unknown) => adviseOnDamage(error, wishes));
-  const decided = wishes.flatMap((wish, at) => {
+    .examine(connection, { ...batch, loads: requestedParts.map(loadOf) })
+    .catch((error: unknown) => adviseOnDamage(error, requestedParts));
+  const decided = requestedParts.flatMap((requested, at) => {
     const finding = findings[at];
-    return finding ? { wish, finding, change: changeOf(wish, finding) } : [];
+    return finding ? { requested, finding, change: changeOf(requested, finding) } : [];
   });
   const active = decided.filter(({ change }) => isActiveChange(change));
   const idle = decided.filter(({ change }) => !isActiveChange(change));
-  for (const { wish, finding, change } of idle.length > 0 ? idle : active) {
-    const targetId = targetIdOf(wish, batch);
+  for (const { requested, finding, change } of idle.length > 0 ? idle : active) {
+    const targetId = targetIdOf(requested, batch);
     plan.changes.push({ ...change, ...(targetId !== change.id && { targetId }) });
-    plan.decided.push({ wish, finding, change, batch });
+    plan.decided.push({ requested, finding, change, batch });
   }
   if (active.length === 0) return;
   // The foreign keys of the others may have counted on a table that now stays as it is.
   if (idle.length > 0) {
     const intact = idle.filter(({ change }) => change.action === 'leave');
-    const intactTables = intact.flatMap(({ wish }) => wish.table ?? []);
+    const intactTables = intact.flatMap(({ requested }) => requested.table ?? []);
     intactTables.push(...(batch.intactTables ?? []));
-    const remaining = active.map(({ wish }) => wish);
+    const remaining = active.map(({ requested }) => requested);
     return addBatch(plan, { ...batch, intactTables }, remaining);
   }
   const problem = ignoredErrorsProblem(batch.extract.ignored);
@@ -166,22 +178,25 @@ async function addBatch(plan: Draft, batch: EmptyBatch, wishes: readonly Wish[])
   plan.batches.push({
     ...batch,
     ids: active.map(({ change }) => change.id),
-    loads: active.map(({ wish, finding }) => ({
-      ...loadOf(wish),
+    loads: active.map(({ requested, finding }) => ({
+      ...loadOf(requested),
       ...(!finding.exists && { mode: 'create' as const }),
     })),
   });
 }
 
 /** Asks the server about NAME_restored, NAME_restored_2 and so on. A failure is left to the plan of that copy. */
-async function findUnusedName(wish: Wish, batch: EmptyBatch): Promise<string | undefined> {
+async function findUnusedName(
+  requested: RequestedPart,
+  batch: EmptyBatch,
+): Promise<string | undefined> {
   const { connection } = batch.target;
   const engine = await liveEngineOf(connection.type);
   try {
     for (let number = 1; number <= MAX_COPIES; number++) {
-      const newName = copyNameOf(wish) + (number === 1 ? '' : `_${number}`);
-      const database = wish.table === undefined ? newName : batch.database;
-      const loads = [loadOf({ ...wish, newName })];
+      const newName = copyNameOf(requested) + (number === 1 ? '' : `_${number}`);
+      const database = requested.table === undefined ? newName : batch.database;
+      const loads = [loadOf({ ...requested, newName })];
       const [finding] = await engine.examine(connection, { ...batch, database, loads });
       if (!finding?.exists) return newName;
     }
@@ -192,17 +207,20 @@ async function findUnusedName(wish: Wish, batch: EmptyBatch): Promise<string | u
 }
 
 /** A plan for staging must not say that it replaces the path of production. */
-function targetIdOf(wish: Wish, { target, database }: Pick<Batch, 'target' | 'database'>): string {
-  const inDump = wish.change.id.slice(wish.dump.length);
+function targetIdOf(
+  requested: RequestedPart,
+  { target, database }: Pick<Batch, 'target' | 'database'>,
+): string {
+  const inDump = requested.change.id.slice(requested.dump.length);
   // The path of a server's only database lacks its name, and a database's new name follows its path.
-  if (wish.single || (wish.table === undefined && wish.newName !== undefined))
+  if (requested.single || (requested.table === undefined && requested.newName !== undefined))
     return target.id + inDump;
-  return `${target.id}/${database}${inDump.slice(wish.database.length + 1)}`;
+  return `${target.id}/${database}${inDump.slice(requested.database.length + 1)}`;
 }
 
 /** Rows that can't be read can be neither compared nor saved. A copy does not read them. */
-function adviseOnDamage(error: unknown, wishes: readonly Wish[]): never {
-  if (wishes.every(({ newName }) => newName !== undefined)) throw error;
+function adviseOnDamage(error: unknown, requestedParts: readonly RequestedPart[]): never {
+  if (requestedParts.every(({ newName }) => newName !== undefined)) throw error;
   if (!isClusterBackupError(error) || error.code !== 'database.failed' || !error.hasDefaultNext)
     throw error;
   throw rewordError(error, ({ next }) => ({

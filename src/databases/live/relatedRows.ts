@@ -6,7 +6,7 @@ import { selectorOfId } from '../../core/model/restoreChoices';
 import { tablePath } from '../../core/model/tablePaths';
 import { counted, truncatedListText } from '../../text/figures';
 import type { Finding, LoadRequest } from '../liveEngine';
-import { loadOf, shortName, type Wish } from './decide';
+import { loadOf, shortName, type RequestedPart } from './decide';
 import { liveEngineOf } from './engines';
 import type { StoredExtract } from './extractStore';
 import type { LiveTarget } from './targets';
@@ -26,39 +26,39 @@ interface Destination extends Omit<LoadRequest, 'loads'> {
 }
 
 interface Examined {
-  wish: Wish;
+  requested: RequestedPart;
   finding: Finding;
 }
 
 /** Returns the further tables that the user has chosen, or else the line that offers them. */
 export async function planRelated(
   batch: Destination,
-  selected: readonly Wish[],
+  selected: readonly RequestedPart[],
   choices: RestoreChoices,
-): Promise<{ wishes: Wish[]; items: PlanLine[] }> {
+): Promise<{ requestedParts: RequestedPart[]; items: PlanLine[] }> {
   const { tables = [], elsewhere = [], unknown } = batch.extract.related ?? {};
   const originals = selected.filter(({ newName }) => newName === undefined);
   const [first] = originals;
   const hasNone = tables.length + elsewhere.length === 0 && unknown === undefined;
-  if (first === undefined || hasNone) return { wishes: [], items: [] };
-  const candidates = tables.map((table) => relatedWish(first, table, choices));
+  if (first === undefined || hasNone) return { requestedParts: [], items: [] };
+  const candidates = tables.map((table) => requestRelatedTable(first, table, choices));
   const { examined, reasons } = await examinePossible(batch, [
     ...originals.map(withDefaultPolicy),
     ...candidates,
   ]);
-  const own = examined.filter(({ wish }) => !wish.isRelated);
+  const own = examined.filter(({ requested }) => !requested.isRelated);
   if (own.some(isBlocked) || own.every(({ finding }) => finding.rows.missing === 0))
-    return { wishes: [], items: [] };
+    return { requestedParts: [], items: [] };
   if (unknown !== undefined) {
     const title = 'It is not known whether rows of other tables were deleted too';
-    return { wishes: [], items: [warning('database.afterRestore', title, unknown)] };
+    return { requestedParts: [], items: [warning('database.afterRestore', title, unknown)] };
   }
-  const affected = examined.filter((table) => table.wish.isRelated && lossText(table) !== '');
+  const affected = examined.filter((table) => table.requested.isRelated && lossText(table) !== '');
   const isWanted = choices.answers?.['relatedRows'] === 'yes';
   const offer = withRelatedRows(choices, originals);
-  const left = affected.filter(({ wish }) => !isWanted || !wish.change.chosen);
+  const left = affected.filter(({ requested }) => !isWanted || !requested.change.chosen);
   return {
-    wishes: isWanted ? affected.map(({ wish }) => wish) : [],
+    requestedParts: isWanted ? affected.map(({ requested }) => requested) : [],
     items: applicableLines(
       affected.length > left.length &&
         info('database.relatedRows', 'Other tables get rows back too', undefined, {
@@ -82,12 +82,16 @@ export async function planRelated(
 }
 
 /** The related rows need their parents. A table without a choice gets its missing rows, which replaces nothing. */
-const withDefaultPolicy = (wish: Wish): Wish =>
-  wish.policy === 'skip' ? { ...wish, policy: 'add' } : wish;
+const withDefaultPolicy = (requested: RequestedPart): RequestedPart =>
+  requested.policy === 'skip' ? { ...requested, policy: 'add' } : requested;
 
 const isBlocked = ({ finding }: Examined) => finding.obstacles.length > 0;
 
-function relatedWish(parent: Wish, table: string, { except = [] }: RestoreChoices): Wish {
+function requestRelatedTable(
+  parent: RequestedPart,
+  table: string,
+  { except = [] }: RestoreChoices,
+): RequestedPart {
   const id = tablePath(parent.dump, { database: parent.database, name: table }, parent);
   const change = { id, ...selectorOfId(id), chosen: !except.includes(id) };
   return { ...parent, change, table, policy: 'add', isRelated: true };
@@ -99,28 +103,33 @@ function relatedWish(parent: Wish, table: string, { except = [] }: RestoreChoice
  */
 async function examinePossible(
   batch: Destination,
-  wishes: readonly Wish[],
+  requestedParts: readonly RequestedPart[],
 ): Promise<{ examined: Examined[]; reasons: string[] }> {
-  if (wishes.length === 0) return { examined: [], reasons: [] };
+  if (requestedParts.length === 0) return { examined: [], reasons: [] };
   const { connection } = batch.target;
   const engine = await liveEngineOf(connection.type);
-  const findings = await engine.examine(connection, { ...batch, loads: wishes.map(loadOf) });
-  const examined = wishes.flatMap((wish, at) => {
+  const findings = await engine.examine(connection, {
+    ...batch,
+    loads: requestedParts.map(loadOf),
+  });
+  const examined = requestedParts.flatMap((requested, at) => {
     const finding = findings[at];
-    return finding ? { wish, finding } : [];
+    return finding ? { requested, finding } : [];
   });
   const dropped = examined.filter(({ finding }) => !finding.exists);
-  const blocked = examined.filter((table) => table.wish.isRelated && isBlocked(table));
+  const blocked = examined.filter((table) => table.requested.isRelated && isBlocked(table));
   const impossible = dropped.length > 0 ? dropped : blocked;
   if (impossible.length === 0) return { examined, reasons: [] };
-  const others = examined.filter((table) => !impossible.includes(table)).map(({ wish }) => wish);
+  const others = examined
+    .filter((table) => !impossible.includes(table))
+    .map(({ requested }) => requested);
   const rest = await examinePossible(batch, others);
-  const reasons = impossible.filter(({ wish }) => wish.isRelated).map(impossibleText);
+  const reasons = impossible.filter(({ requested }) => requested.isRelated).map(impossibleText);
   return { ...rest, reasons: [...reasons, ...rest.reasons] };
 }
 
-function impossibleText({ wish, finding }: Examined): string {
-  const name = shortName(wish.table ?? '');
+function impossibleText({ requested, finding }: Examined): string {
+  const name = shortName(requested.table ?? '');
   if (!finding.exists)
     return `${name}, with ${counted(finding.rows.saved, 'such row')}, was dropped or renamed.`;
   return `${name}: ${finding.obstacles.map(({ text }) => text).join(' ')}`;
@@ -135,7 +144,10 @@ function lossText({ finding: { rows } }: Examined): string {
   return losses.filter(Boolean).join(' and ');
 }
 
-function withRelatedRows(choices: RestoreChoices, parents: readonly Wish[]): RestoreChoices {
+function withRelatedRows(
+  choices: RestoreChoices,
+  parents: readonly RequestedPart[],
+): RestoreChoices {
   const undecided = parents.filter(({ policy }) => policy === 'skip');
   const conflicts = { ...choices.conflicts };
   for (const { change } of undecided) conflicts[change.id] = 'add';
@@ -143,7 +155,9 @@ function withRelatedRows(choices: RestoreChoices, parents: readonly Wish[]): Res
 }
 
 function leftOutLine(left: readonly Examined[], offer: RestoreChoices | undefined): PlanLine {
-  const losses = left.map((table) => `${shortName(table.wish.table ?? '')}: ${lossText(table)}`);
+  const losses = left.map(
+    (table) => `${shortName(table.requested.table ?? '')}: ${lossText(table)}`,
+  );
   const detail = `${losses.join(', ')}. After this restore, you can only add all missing rows of these tables.`;
   const title = 'Rows of other tables went with the deleted rows, and stay missing';
   const more = offer && { instead: [{ action: 'Restore These Rows Too', choices: offer }] };

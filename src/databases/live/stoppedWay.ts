@@ -2,7 +2,7 @@
 import type { RestoreChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
 import { warning } from '../../core/model/planLines';
-import { wishesOf } from './decide';
+import { listRequestedParts } from './decide';
 import type { SelectedPart } from './selection';
 
 const LIVE_ANSWER = /^(into(:.*)?|intoDatabase|lockSeconds|relatedRows)$/;
@@ -10,7 +10,9 @@ const LIVE_ANSWER = /^(into(:.*)?|intoDatabase|lockSeconds|relatedRows)$/;
 /** That adapter would ignore any other choice, and replace the database. */
 export function fitsStoppedWay(parts: readonly SelectedPart[], choices: RestoreChoices): boolean {
   if (Object.keys(choices.answers ?? {}).some((key) => LIVE_ANSWER.test(key))) return false;
-  return wishesOf(parts, choices).every(({ table, policy }) => !table && policy === 'replace');
+  return listRequestedParts(parts, choices).every(
+    ({ table, policy }) => !table && policy === 'replace',
+  );
 }
 
 export function stoppedLine(reason: string, questions: PlanLine['questions'] = []): PlanLine {

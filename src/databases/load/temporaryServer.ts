@@ -8,7 +8,7 @@ import type { DatabaseType } from '../databaseType';
 import { scannedDump } from '../dumpContents';
 import { databaseErrors } from '../errors';
 import { type Server, type Table, isLog } from '../record';
-import { rowsOf, runCommand, Said, scriptCommand, type Shell } from '../scripts';
+import { rowsOf, runCommand, ScriptOutput, scriptCommand, type Shell } from '../scripts';
 import mysqlLacking from '../engines/mysql/lacking.sh';
 import postgresLacking from '../engines/postgres/lacking.sh';
 import checkImage from '../scripts/checkImage.sh';
@@ -102,7 +102,7 @@ export class TemporaryServer {
   async checkImage(within: string): Promise<string[]> {
     const calls = ['', LACKING_SCRIPTS[this.type.id] ?? '', checkImage].join('\n');
     const { output } = await this.#run("can't be loaded here", calls, { within });
-    return new Said(output).all('lacks');
+    return new ScriptOutput(output).all('lacks');
   }
 
   /**
@@ -178,7 +178,7 @@ export class TemporaryServer {
     if (script === undefined) return undefined;
     const calls = ['enter', this.type.backupScript ?? '', script.functions, 'ask'].join('\n');
     const { output } = await this.#run('did not answer', calls, { questions: script.questions });
-    return parseAnswer(new Said(output));
+    return parseAnswer(new ScriptOutput(output));
   }
 
   async check(): Promise<void> {
@@ -203,7 +203,7 @@ export class TemporaryServer {
   async copyFrom(source: TemporaryServer, database: string, target: string): Promise<string[]> {
     const variables = { database, target, source_run: source.paths.run };
     const { output } = await this.#run(`did not load ${database}`, 'copy', variables);
-    return new Said(output).all('problem');
+    return new ScriptOutput(output).all('problem');
   }
 
   /** Dumps a stopped server in the same container. This server's folder must be empty. */

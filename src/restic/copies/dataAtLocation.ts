@@ -17,7 +17,7 @@ import { areOtherMachines } from '../../core/model/machineNames';
 import type { Manifest } from '../../core/model/model';
 import type { CopiedData, DataCopy, OpenLocation } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
-import { mapTogether } from '../../core/util/together';
+import { mapConcurrently } from '../../core/util/concurrent';
 import { findPlace } from '../places';
 import { PARALLEL_REQUESTS } from './inOrder';
 import { withLiveRepository, type LiveRepository } from './liveRepository';
@@ -89,7 +89,7 @@ export class DataAtLocation implements CopiedData {
         : [...copied.files.keys()];
       const paths = names.filter((name) => copied.current(name)).map((name) => copied.pathOf(name));
       let done = 0;
-      await mapTogether(paths, PARALLEL_REQUESTS, async (path) => {
+      await mapConcurrently(paths, PARALLEL_REQUESTS, async (path) => {
         let lock = this.locks.get(path);
         if (lock === undefined || lock.until < wanted.until)
           lock = (await store.ensureLock?.(path, wanted, signal, 'exact')) ?? wanted;

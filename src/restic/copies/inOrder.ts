@@ -1,7 +1,7 @@
 import { FILE_KINDS, ofKind, type DataFile } from '../../backupFolder/copies/data/fileLists';
 import { throwIfCancelled } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { mapTogether } from '../../core/util/together';
+import { mapConcurrently } from '../../core/util/concurrent';
 
 /** The upload of a pack to a bucket has up to all of its 16 MB in memory. */
 const PARALLEL_TRANSFERS = 3;
@@ -20,7 +20,7 @@ export async function transferInOrder(
   const total = bytesOf(files);
   let done = 0;
   for (const kind of FILE_KINDS) {
-    await mapTogether(ofKind(files, kind), PARALLEL_TRANSFERS, async (file) => {
+    await mapConcurrently(ofKind(files, kind), PARALLEL_TRANSFERS, async (file) => {
       throwIfCancelled(signal);
       await transfer(file);
       progress({ phase, done: (done += file.bytes), total, unit: 'bytes' });

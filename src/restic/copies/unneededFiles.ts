@@ -2,7 +2,7 @@ import type { CopiedRepository } from '../../backupFolder/copies/data/copiedRepo
 import { FILE_KINDS, LISTS_FOLDER, kindOf } from '../../backupFolder/copies/data/fileLists';
 import type { Manifest } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
-import { mapTogether } from '../../core/util/together';
+import { mapConcurrently } from '../../core/util/concurrent';
 import { PASSWORDS_FOLDER } from '../passwords';
 import { PARALLEL_REQUESTS } from './inOrder';
 import type { LiveRepository } from './liveRepository';
@@ -35,7 +35,7 @@ export async function removeUnneededFiles(
   }
   let done = 0;
   const remove = (names: readonly string[]) =>
-    mapTogether(names, PARALLEL_REQUESTS, async (name) => {
+    mapConcurrently(names, PARALLEL_REQUESTS, async (name) => {
       await copied.remove(name, signal);
       progress({ phase: 'Deleting files that no copy needs', done: ++done });
     });

@@ -14,7 +14,7 @@ import {
   type SaveRequest,
   type SaveStop,
 } from '../../core/ports';
-import { together } from '../../core/util/together';
+import { awaitAll } from '../../core/util/concurrent';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
@@ -87,7 +87,7 @@ export class ResticNodeRepository implements NodeRepository {
     const starting = read(first.summary?.snapshot_id, async (readFiles) => {
       if ((await listing).recent.length === 0) await inStop(readFiles);
     });
-    const [ahead, started] = await together([listing, starting]);
+    const [ahead, started] = await awaitAll([listing, starting]);
     const parent = await this.without(shell, ahead.snapshot, ahead.recent, signal);
     const last = parent === ahead.snapshot ? started : await read(parent ?? exact, inStop);
     // Listing the same files again would only make the stop longer.

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { truncatedListText } from '../../../text/figures';
 import { defined } from '../../util/defined';
-import { runTogether, together } from '../../util/together';
+import { runBothOrCancel, awaitAll } from '../../util/concurrent';
 import {
   coreErrors,
   type ErrorInfo,
@@ -78,7 +78,7 @@ export async function prepareItemisedRestore(
     return counted;
   };
   // These can take long, so the cluster is looked at afterwards.
-  const [countedRows] = await runTogether(context, countRows, async (c) =>
+  const [countedRows] = await runBothOrCancel(context, countRows, async (c) =>
     adapter.verifyData?.({ ...request, open, changes: plan.changes ?? [] }, c),
   );
   const now = await adapter.planChanges({ ...request, ...safety, open, cachedReads }, context);
@@ -158,7 +158,7 @@ export async function prepareItemisedRestore(
     const ended = askPrograms(answered).catch((error: unknown) => {
       throw interruptedError(error, result.changes ?? [], made?.previous);
     });
-    const [answers, asked] = await together([ended, askDatabases({ ended, answered })]);
+    const [answers, asked] = await awaitAll([ended, askDatabases({ ended, answered })]);
     programs.push(...answers);
     const failing = answers.filter(({ works }) => works === 'no');
     const problems = new Map(failing.map(({ id, text }) => [id, text]));

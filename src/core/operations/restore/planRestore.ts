@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../util/defined';
-import { runTogether } from '../../util/together';
+import { runBothOrCancel } from '../../util/concurrent';
 import { coreErrors, toErrorInfo } from '../../errors';
 import { TABLES_FORMAT } from '../../model/dumpId';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model/model';
@@ -121,7 +121,7 @@ async function readAndCompare(
   if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   const options = { ...given, known: await ifStillVerified(given.known, source) };
   context.progress({ phase: 'Reading the contents of the cluster' });
-  const [current, report] = await runTogether(
+  const [current, report] = await runBothOrCancel(
     context,
     (c) => adapter.inventory(c),
     async (c): Promise<SourceReport> =>

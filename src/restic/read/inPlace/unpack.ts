@@ -8,7 +8,7 @@ import type {
   UnpackRequest,
 } from '../../../core/ports';
 import { succeeds } from '../../../core/util/catchErrors';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 import { shellScript } from '../../../text/script';
 import { resticErrors } from '../../errors';
 import { patternLine } from '../../patterns';
@@ -62,7 +62,7 @@ export class Unpacking {
       else if (step.action === 'compareLink' && compares)
         await links.add(`./${step.name}\0${await saved.exactLink(request, step.saved, signal)}\0`);
     });
-    const [{ growth, inodeGrowth, obstacle, looksSame }, disk] = await together([
+    const [{ growth, inodeGrowth, obstacle, looksSame }, disk] = await awaitAll([
       walking,
       diskOf(shell, request.path, signal).catch(unknownBecause),
       // A large place nearly always has a large file that differs.

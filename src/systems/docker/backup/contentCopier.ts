@@ -19,7 +19,7 @@ import { SqliteFilter } from './sqliteFilter';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
 import type { EngineOf } from '../inventory/volumes';
 import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/serverFiles';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import { pathsIn } from '../archive/savedPaths';
 import { tarOfPaths } from './tarOfPaths';
@@ -107,7 +107,7 @@ export class ContentCopier {
 
   /** Creates helper containers in advance. An error is reported when the volume is read. */
   async prepare(volumes: readonly Definition[], engineOf: EngineOf): Promise<void> {
-    await mapTogether(volumes, PARALLEL_REQUESTS, (volume) => this.#prepare(volume, engineOf));
+    await mapConcurrently(volumes, PARALLEL_REQUESTS, (volume) => this.#prepare(volume, engineOf));
     throwIfCancelled(this.context.signal);
   }
 

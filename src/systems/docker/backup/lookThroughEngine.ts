@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { plainPath } from '../../../databases/files/noticedDatabases';
 import {
   type FileLook,
@@ -40,10 +40,10 @@ export function lookThroughEngine(
     const seen = isSmall
       ? await readHeads(await helpers.read(container, signal), paths).catch(() => undefined)
       : undefined;
-    const files = await mapTogether(paths, 1, async (path) => seen?.get(path) ?? lookAt(path));
+    const files = await mapConcurrently(paths, 1, async (path) => seen?.get(path) ?? lookAt(path));
     // These come last, because a rename changes the folder after the file.
     const folders = new Set(paths.filter((_, at) => files[at]).map((path) => posix.dirname(path)));
-    const times = new Map(await mapTogether(folders, 1, timeOf));
+    const times = new Map(await mapConcurrently(folders, 1, timeOf));
     return paths.map(
       (path, at) => files[at] && { ...files[at], ...times.get(posix.dirname(path)) },
     );

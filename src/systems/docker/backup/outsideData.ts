@@ -14,7 +14,7 @@ import { statPath } from '../engine/pathStat';
 import { isHelperContainer } from '../helperContainers/helperContainers';
 import { isStandaloneContainer } from '../inventory/readContainers';
 import { isWithin } from '../../../core/util/posixPaths';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 
 type Outside = Lack & { cause: 'writtenOutside' };
 
@@ -79,7 +79,7 @@ export async function findOutsideData(
         // The tasks of a swarm leave their containers behind.
         (State === 'running' || isStandaloneContainer(Labels)),
     );
-    const found = await mapTogether(written, CONCURRENCY, async (container) => {
+    const found = await mapConcurrently(written, CONCURRENCY, async (container) => {
       const id = idOf(container, node);
       const hasEmptyPlace = placesOf(container, node).some((place) => stored[place]?.files === 0);
       const folders = await dataFoldersOf(engine, container, hasEmptyPlace, request).catch(

@@ -29,7 +29,7 @@ import {
 } from './leftOut';
 import { volumeEntry } from './manifest';
 import { isExcluded } from '../inventory/existingPlaces';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 
 /** The time limit for measuring volumes. The backup does not wait for the result. */
 const VOLUME_SIZES_TIMEOUT_SECONDS = 30;
@@ -68,7 +68,7 @@ export async function planContents(
     : { wanted: [], out: [] };
   // A comparison would otherwise take the objects of a silent node for deleted.
   const needsAllNodes = isWanted || (request.purpose === 'comparison' && !chosen.only);
-  const [failed, folders, unreached, unnamed] = await together([
+  const [failed, folders, unreached, unnamed] = await awaitAll([
     findUnreadableVolumes(wanted, engineOf, connections, context),
     isWanted ? planFolders(from, chosen, request, context) : NO_FOLDERS,
     needsAllNodes ? leftOutUnreachable(reached, cluster, chosen, connection, signal) : [],

@@ -36,7 +36,7 @@ import {
   type SaveFolder,
   type Unasked,
 } from '../data/databases/findDatabases';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 
 /** What a backup reads from running services, in addition to their definitions and volumes. */
 export interface ServiceParts {
@@ -118,7 +118,7 @@ export async function planServiceParts(
   const nodes = reached.all.map(
     (on) => [[...engines].find(([, one]) => one === on.engine)?.[0] ?? on.node, on] as const,
   );
-  const [{ servers, unasked, saveFolders }, { values, missing }, found] = await together([
+  const [{ servers, unasked, saveFolders }, { values, missing }, found] = await awaitAll([
     findDatabases(search, context),
     readMountedSecrets(wantsSecrets ? secrets : [], tasks, context),
     findLocalImages(

@@ -3,7 +3,7 @@ import { unlessCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { areNamesakes, placeOf } from '../../../core/protection/movedServices';
 import { defined } from '../../../core/util/defined';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 import { sharesOf, type Definition, type SwarmManifest } from '../archive/layout';
 import { isPlannedFolder } from '../data/folders/backup/planFolders';
 import { listRunningContainers } from '../data/pause/containers';
@@ -46,7 +46,7 @@ export async function withSharesOnce(
       (other) => areNamesakes(first.id, other.id) && isSameShare(share, storageOf(other)),
     );
     const look = (place: Definition) => viewOf(place, withDatabase, nodes, context.signal);
-    const views = twins.length > 1 ? await together(twins.map(look)) : [];
+    const views = twins.length > 1 ? await awaitAll(twins.map(look)) : [];
     const [reader, ...others] = views.sort(
       (a, b) => b.rank - a.rank || a.place.id.localeCompare(b.place.id),
     );
@@ -83,7 +83,7 @@ async function viewOf(
   const looking = isPlannedFolder(place)
     ? helper.paths.read(place.realPath, signal, (id, entry) => helper.stat(id, entry, signal))
     : helper.use({ volume: place.name }, signal, (id) => helper.stat(id, '', signal));
-  const [stat, running] = await together([
+  const [stat, running] = await awaitAll([
     looking.catch(unlessCancelled(() => undefined)),
     listRunningContainers(engine, signal).catch(unlessCancelled(() => [])),
   ]);

@@ -18,7 +18,7 @@ import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from '../data/contents';
 import { writeImages } from './serviceParts';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 
 /** How a safety backup reads data that programs use. */
 export interface SafetyStop {
@@ -166,11 +166,11 @@ async function copyGroups(
   for await (const group of quiet?.split(groups) ?? groups) {
     if (quiet === undefined || !wantsPause(group)) {
       const next = groups[groups.indexOf(group) + 1]?.volumes ?? [];
-      await together([reader.copyVolumes(group.volumes, engineOf), reader.prepare(next, engineOf)]);
+      await awaitAll([reader.copyVolumes(group.volumes, engineOf), reader.prepare(next, engineOf)]);
       continue;
     }
     // Prepare as much as possible before any container is paused.
-    await together([reader.prepare(group.volumes, engineOf), reader.finishLooks()]);
+    await awaitAll([reader.prepare(group.volumes, engineOf), reader.finishLooks()]);
     const buffered = ContentSpool.open(archive, connections.openTempFile, context.log);
     const liveReason = await quiet
       .read(group, (done, isPaused) => {

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { isClusterBackupError } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { retry } from '../../../core/util/retry';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { callEngine } from '../engine/callEngine';
 import type { ObjectKind } from '../engine/dockerode';
 import { UNKNOWN_OWNER_HEADER, type DockerEngine } from '../engine/engine';
@@ -248,7 +248,7 @@ export class HelperContainers {
   ): Promise<string> {
     if (mounts.some((one) => 'folder' in one && one.writable === true)) this.paths.forget();
     const earlierLabels = new Map<HelperMount, VolumeLabels>();
-    await mapTogether(mounts, PARALLEL_REQUESTS, async (mount) => {
+    await mapConcurrently(mounts, PARALLEL_REQUESTS, async (mount) => {
       const labels = await this.#readVolumeLabels(mount, signal);
       if (labels === undefined) throw volumeLostError(this.engine, nameOf(mount));
       earlierLabels.set(mount, labels);
@@ -266,7 +266,7 @@ export class HelperContainers {
     if (hasOwnVolume) this.#withOwnVolume.add(Id);
     const lost: string[] = [];
     try {
-      await mapTogether(mounts, PARALLEL_REQUESTS, async (mount) => {
+      await mapConcurrently(mounts, PARALLEL_REQUESTS, async (mount) => {
         const labels = await this.#readVolumeLabels(mount, signal);
         // If the volume was deleted in the meantime, the mount has recreated it empty, with this run's label.
         if (
@@ -456,7 +456,7 @@ export async function removeLeftovers(
       ),
     ]);
     const containers = listed.filter(({ Labels }) => Labels?.[PAUSED_LABEL] === undefined);
-    await mapTogether(containers, PARALLEL_REQUESTS, ({ Id, Labels }) => {
+    await mapConcurrently(containers, PARALLEL_REQUESTS, ({ Id, Labels }) => {
       const v = Labels?.[OWN_VOLUME_LABEL] !== undefined;
       return removeEngineObject(engine, 'container', Id, { force: true, v });
     });

@@ -3,7 +3,7 @@ import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RunContext } from '../../../core/ports';
 import { succeeds } from '../../../core/util/catchErrors';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { counted, listText } from '../../../text/figures';
 import type { NodeEngine } from '../cluster/engines';
 import { compareCodeUnits, textAt } from '../../shared/jsonValues';
@@ -45,22 +45,26 @@ export async function findLocalImages(
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<LocalImages> {
   const found: LocalImages = { local: [], unseen: [] };
-  await mapTogether(usedImages(definitions), LOOKUP_CONCURRENCY, async ({ digests, ...used }) => {
-    const local: LocalImage = { ...used, nodes: [], bytes: 0, isCertain: true };
-    let isSeen = false;
-    for (const [node, on] of engines) {
-      const image = await inspectImage(on.engine, used.id ?? used.name, signal);
-      if (image === undefined) continue;
-      isSeen = true;
-      const names = [...new Set([...image.digests, ...digests])];
-      if (await isInRegistry(names, on, state, signal)) continue;
-      local.nodes.push(node);
-      local.bytes = image.bytes;
-      local.isCertain &&= names.length === 0;
-    }
-    if (local.nodes.length > 0) found.local.push(local);
-    else if (!isSeen) found.unseen.push(used.name);
-  });
+  await mapConcurrently(
+    usedImages(definitions),
+    LOOKUP_CONCURRENCY,
+    async ({ digests, ...used }) => {
+      const local: LocalImage = { ...used, nodes: [], bytes: 0, isCertain: true };
+      let isSeen = false;
+      for (const [node, on] of engines) {
+        const image = await inspectImage(on.engine, used.id ?? used.name, signal);
+        if (image === undefined) continue;
+        isSeen = true;
+        const names = [...new Set([...image.digests, ...digests])];
+        if (await isInRegistry(names, on, state, signal)) continue;
+        local.nodes.push(node);
+        local.bytes = image.bytes;
+        local.isCertain &&= names.length === 0;
+      }
+      if (local.nodes.length > 0) found.local.push(local);
+      else if (!isSeen) found.unseen.push(used.name);
+    },
+  );
   found.local.sort((a, b) => compareCodeUnits(a.name, b.name));
   found.unseen.sort();
   return found;

@@ -1,4 +1,4 @@
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import { isHelperContainer } from '../helperContainers/helperContainers';
@@ -56,7 +56,7 @@ export async function readContainers(
   const standalone = await listStandalone(on, signal, all);
   const found: Value[] = [];
   const withImageRecord = imageRecorder(on, signal);
-  await mapTogether(standalone, INSPECT_CONCURRENCY, async ({ Id }) => {
+  await mapConcurrently(standalone, INSPECT_CONCURRENCY, async ({ Id }) => {
     const inspectRequest = { purpose: 'describe a container', signal };
     const value = await unlessNotFound(
       callEngine(

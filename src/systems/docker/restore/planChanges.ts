@@ -4,7 +4,7 @@ import type { BackupScope } from '../../../core/model/model';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActiveChange, selectorOfId } from '../../../core/model/restoreChoices';
-import { together } from '../../../core/util/together';
+import { awaitAll } from '../../../core/util/concurrent';
 import type { RunHelpers } from '../helperContainers/runHelpers';
 import { advertisableAddresses } from '../cluster/nodes';
 import type { DockerConnections } from '../cluster/connections';
@@ -189,7 +189,7 @@ async function buildPlan(
     return (kind === 'service' ? serviceImage(definition, input) : undefined) ?? [];
   });
   const stored = new Set(source.manifest.images?.flatMap(({ name, id }) => (id ? [] : name)));
-  const [found, containerImages, bindSources, files] = await together([
+  const [found, containerImages, bindSources, files] = await awaitAll([
     findImages(images, live.reached, context),
     locateContainerImages(second, input, live, context),
     checkBindSources(second, input, live, helpers, context),

@@ -2,7 +2,7 @@ import { hasCode, rewordError } from '../../../core/errors';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
-import { mapTogether } from '../../../core/util/together';
+import { mapConcurrently } from '../../../core/util/concurrent';
 import { sharesOf, streamsOf } from '../archive/layout';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import type { RunHelpers } from '../helperContainers/runHelpers';
@@ -139,7 +139,7 @@ async function readNeeded(
     steps.push({ stored, lane: on?.node, work });
   }
   await lanes.run(steps);
-  await mapTogether(uploadsTo, PARALLEL_REQUESTS, async ({ engine }) =>
+  await mapConcurrently(uploadsTo, PARALLEL_REQUESTS, async ({ engine }) =>
     tryWriting(await helpers.on(engine), context.signal),
   );
   if (listings.size > 0) context.progress({ phase: 'Listing the files in the backup' });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { selectorOfId } from '../../../../src/core/model/restoreChoices';
-import { changeOf, wishesOf } from '../../../../src/databases/live/decide';
+import { changeOf, listRequestedParts } from '../../../../src/databases/live/decide';
 
 describe('The plan of a table with the rows of the backup', () => {
   it('leaves it, unless its last load is unfinished', () => {
@@ -10,9 +10,9 @@ describe('The plan of a table with the rows of the backup', () => {
     const rows = { saved: 2, now: 2, missing: 0, changed: 0, newer: 0 };
     const finding = { exists: true, rows, obstacles: [], notes: [], promises: ['Triggers.'] };
     for (const conflict of ['replace', 'add'] as const) {
-      const wish = wishesOf([part], { conflict })[0] ?? assert.fail();
-      assert.equal(changeOf(wish, finding).action, 'leave');
-      const { action, reason = '' } = changeOf(wish, { ...finding, isUnfinished: true });
+      const requested = listRequestedParts([part], { conflict })[0] ?? assert.fail();
+      assert.equal(changeOf(requested, finding).action, 'leave');
+      const { action, reason = '' } = changeOf(requested, { ...finding, isUnfinished: true });
       assert.equal(action, 'update');
       assert.match(reason, /Triggers\./);
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { otherPlanArguments } from '../../../../src/cli/commands/restore/otherPlan';
 import type { RestoreChoices } from '../../../../src/core/model/model';
 import { selectorOfId } from '../../../../src/core/model/restoreChoices';
-import { changeOf, linesOf, wishesOf } from '../../../../src/databases/live/decide';
+import { changeOf, linesOf, listRequestedParts } from '../../../../src/databases/live/decide';
 import { offersOf } from '../../../../src/databases/live/offers';
 import type { Obstacle } from '../../../../src/databases/liveEngine';
 
@@ -18,8 +18,16 @@ function planOf(obstacles: Record<string, Obstacle>, given: RestoreChoices, exis
   const all = Object.entries(obstacles).flatMap(([table, obstacle]) => {
     const change = { id: SHOP + table, ...selectorOfId(SHOP + table), chosen: true };
     const finding = { exists, rows: { saved: 2, now: 1 }, obstacles: [obstacle], notes: [] };
-    const wishes = wishesOf([{ change, dump: DUMP, database: 'shop', table }], choices, '');
-    return wishes.map((wish) => ({ wish, finding, change: changeOf(wish, finding) }));
+    const requestedParts = listRequestedParts(
+      [{ change, dump: DUMP, database: 'shop', table }],
+      choices,
+      '',
+    );
+    return requestedParts.map((requested) => ({
+      requested,
+      finding,
+      change: changeOf(requested, finding),
+    }));
   });
   const first = all[0] ?? assert.fail();
   const offers = offersOf(first, all, choices);

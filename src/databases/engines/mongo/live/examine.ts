@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { truncatedListText } from '../../../../text/figures';
 import type { Finding, LiveEngine, Load, LoadRequest, Obstacle } from '../../../liveEngine';
-import type { Said } from '../../../scripts';
+import type { ScriptOutput } from '../../../scripts';
 import { compareDocuments } from './compareDocuments';
 import { archiveOf, type Archive, type Collection } from './extract';
 import { addsDuplicates, nameProblem, NEEDS_SHELL, targetOf } from './load';
@@ -47,7 +47,11 @@ async function examineDatabase(target: MongoDatabase, { collections }: Archive):
 }
 
 async function examineCollection(
-  { target, request, survey }: { target: MongoDatabase; request: LoadRequest; survey: Said },
+  {
+    target,
+    request,
+    survey,
+  }: { target: MongoDatabase; request: LoadRequest; survey: ScriptOutput },
   load: Load,
   { piece, collections: [saved], partner }: Archive
 ): Promise<Finding> {

@@ -3,8 +3,8 @@
 # the word "complete" follows. With $is_saved, it then waits for the safety backup. It needs tools.sh and load.script.js.
 # $archives has three words for each archive: its bytes, its new name or none for a database, and options.
 # The next $checksum_bytes bytes are for checksums.script.js.
-# $pours has the same for each collection that can't be renamed, and is copied to its place instead.
-: "${database:?}" "${staging:?}" "${load_id:?}" "${archives:?}" "${request:?}" "${pours=}" "${is_trial=}" "${needs_shell=}" "${is_saved=}"
+# $copied_collections has the same for each collection that can't be renamed, and is copied to its place instead.
+: "${database:?}" "${staging:?}" "${load_id:?}" "${archives:?}" "${request:?}" "${copied_collections=}" "${is_trial=}" "${needs_shell=}" "${is_saved=}"
 : "${checksum_bytes:?}"
 # This time is compared with the start of the server, so the caller's clock would not do.
 prefix=$staging$(date +%s)000_${load_id}_
@@ -42,7 +42,7 @@ give_up() { clean_up >/dev/null 2>&1; fail "$1"; }
 
 if ! has_shell; then
   [ -z "$needs_shell" ] || fail "$needs_shell Nothing was changed."
-  pours=$archives
+  copied_collections=$archives
 fi
 trap '' HUP PIPE
 eval "set -- $archives"
@@ -67,9 +67,9 @@ fi
 
 # The shell is slow to start, so one call does all that it can.
 if [ -n "$is_trial" ]; then evaluate 'try { sayDuplicates() } finally { dropStaged() }'; exit; fi
-if [ -z "$pours" ]; then evaluate 'commit(); finish()'; exit; fi
+if [ -z "$copied_collections" ]; then evaluate 'commit(); finish()'; exit; fi
 filled=$(! has_shell || evaluate 'commit()') || exit
-eval "set -- $pours"
+eval "set -- $copied_collections"
 while [ $# -gt 0 ]; do
   # No name contains a dollar sign.
   case $filled in *"\$$2\$"*) shift 3; continue ;; esac

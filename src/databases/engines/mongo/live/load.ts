@@ -12,7 +12,7 @@ import {
   overwrittenBy,
 } from '../../../liveEngine';
 import type { DumpStream } from '../../../serverConnection';
-import { Said } from '../../../scripts';
+import { ScriptOutput } from '../../../scripts';
 import checksumsProgram from './checksums.script.js';
 import { archiveOf, ArchiveScan, collectionOf, extract, type Collection } from './extract';
 import program from './load.script.js';
@@ -88,7 +88,7 @@ async function runLoad(
   target: MongoDatabase,
   { extract: source, loads, lockSeconds, isSafetyBackup }: LoadRequest,
   { isTrial, saveTarget }: { isTrial?: true; saveTarget?: (() => Promise<unknown>) | undefined }
-): Promise<Said> {
+): Promise<ScriptOutput> {
   const streams: DumpStream[] = [];
   const archives: string[] = [];
   const written: (Collection & { flags: string })[] = [];
@@ -113,7 +113,7 @@ async function runLoad(
     if (summed.length > 0) yield expected;
     yield END;
   }
-  const pours = written
+  const copiedCollections = written
     .filter((collection) => !canBeRenamed(collection))
     .flatMap(({ name, flags }) => ['-', name, flags]);
   const onlyCreatesTables = loads.every(
@@ -125,7 +125,7 @@ async function runLoad(
     checksum_bytes: checksumBytes,
     load_id: randomUUID().slice(0, 4),
     archives: archives.map(shellWord).join(' '),
-    pours: pours.map(shellWord).join(' '),
+    copied_collections: copiedCollections.map(shellWord).join(' '),
     needs_shell: onlyCreatesTables ? '' : NEEDS_SHELL,
     is_trial: isTrial && 'yes',
     is_saved: saveTarget && 'yes',
@@ -144,7 +144,7 @@ async function runLoad(
     (words) => target.run(script, variables, { ...input, words }),
     saveTarget
   );
-  return new Said(await text(output));
+  return new ScriptOutput(await text(output));
 }
 
 const canBeRenamed = ({ name, options }: Collection) =>

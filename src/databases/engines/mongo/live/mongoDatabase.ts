@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { withoutComments, type ScriptVariables } from '../../../../text/script';
 import type { DumpStream, ScriptInput, ServerConnection } from '../../../serverConnection';
-import { Said } from '../../../scripts';
+import { ScriptOutput } from '../../../scripts';
 import common from '../common.script.js';
 import read from './read.script.js';
 import tools from './tools.sh';
@@ -33,12 +33,12 @@ export class MongoDatabase {
     return this.connection.run(`${tools}\n${calls}`, variables, input);
   }
 
-  async ask(calls: string, more?: ScriptVariables, input?: DumpStream): Promise<Said> {
-    return new Said(await text(this.run(calls, more, input)));
+  async ask(calls: string, more?: ScriptVariables, input?: DumpStream): Promise<ScriptOutput> {
+    return new ScriptOutput(await text(this.run(calls, more, input)));
   }
 
   /** Asks what the server allows now. Later calls use the same login, without trying it first. */
-  async survey(): Promise<Said> {
+  async survey(): Promise<ScriptOutput> {
     const said = await this.ask('survey', { known_login: '' });
     knownLogins.set(this.connection, said.first('login'));
     return said;
@@ -56,7 +56,7 @@ export class MongoDatabase {
 }
 
 /** Reads what `sayCounts` has printed. */
-export function countsIn(said: Said): { name: string; rows: number }[] {
+export function countsIn(said: ScriptOutput): { name: string; rows: number }[] {
   return said
     .rows('count')
     .map(([name = '', rows]) => ({ name: decodeURIComponent(name), rows: Number(rows) }));

@@ -2,7 +2,7 @@ import { groupBy } from '../../../../core/util/groups';
 import { withoutComments } from '../../../../text/script';
 import { databaseErrors } from '../../../errors';
 import type { ServerConnection } from '../../../serverConnection';
-import type { Said } from '../../../scripts';
+import type { ScriptOutput } from '../../../scripts';
 import queries from './catalog.sql';
 import type { Column, ForeignKey, Index, Program, Table } from './format';
 import { MARK, markOf, readMarkedTriggers } from './marks';
@@ -72,7 +72,7 @@ export async function readCatalog(
   };
 }
 
-function programsOf(said: Said): Omit<Program, 'statement' | 'settings'>[] {
+function programsOf(said: ScriptOutput): Omit<Program, 'statement' | 'settings'>[] {
   return said
     .rows('program')
     .map(([kind = '', name = '', definer = '', table = '', timing = '']) => ({
@@ -108,7 +108,7 @@ function fingerprintOf(database: string, tables: readonly string[] | 'all'): str
   ].join(' + ');
 }
 
-function tablesOf(said: Said): Table[] {
+function tablesOf(said: ScriptOutput): Table[] {
   const columns = groupBy(said.rows('column'), ([table]) => table);
   const indexes = groupBy(said.rows('index'), ([table]) => table);
   return said.rows('table').map(([name = '', type = '', engine = '', counter = '0']) => {
@@ -142,7 +142,7 @@ function indexOf(rows: readonly string[][]): Index {
   return { name, isUnique: nonUnique === '0', isHash: type === 'HASH', parts };
 }
 
-function foreignKeysOf(said: Said): ForeignKey[] {
+function foreignKeysOf(said: ScriptOutput): ForeignKey[] {
   const byKey = groupBy(said.rows('foreignKey'), (fields) => fields.slice(0, 3).join('\0'));
   return [...byKey.values()].map((rows) => {
     const endAt = (at: number) => {

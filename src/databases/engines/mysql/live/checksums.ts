@@ -4,7 +4,7 @@ import type { Column } from './format';
 import { exactValue, hasLabels } from './rows';
 import { refuseWith } from './session';
 import { literal, quoted } from './sql';
-import type { Job, Work } from './work';
+import type { Job, PreparedLoad } from './work';
 
 /** Under this key, a session says the columns that differ although it has gone on. */
 export const differingKey = ({ stage }: Job) => `differing ${stage}`;
@@ -51,7 +51,7 @@ interface Comparison {
 }
 
 /** Returns statements that fail unless the columns have the saved values. */
-export function requireValues(work: Work, job: Job, comparison: Comparison): string[] {
+export function requireValues(work: PreparedLoad, job: Job, comparison: Comparison): string[] {
   const { table, columns, summedAs = summedValue } = comparison;
   const checksums = new Map(Object.entries(job.saved.rows.checksums));
   const tests = columns.flatMap((column) => {
@@ -65,7 +65,7 @@ export function requireValues(work: Work, job: Job, comparison: Comparison): str
 }
 
 /** Follows a statement that has put the names of columns into `@differing`. Going back must not fail at that. */
-export function endIfDiffering(work: Work, job: Job, advice: string): string {
+export function endIfDiffering(work: PreparedLoad, job: Job, advice: string): string {
   if (work.isSafetyBackup || (work.isWhole && work.isLenient))
     return `SELECT '${differingKey(job)}', @differing FROM DUAL WHERE @differing <> ''`;
   const start = `Nothing was changed, because these columns of ${job.saved.name} would get other values than in the backup: `;

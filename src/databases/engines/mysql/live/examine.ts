@@ -1,7 +1,7 @@
 import type { RowChanges } from '../../../../core/model/plan';
 import { counted } from '../../../../text/figures';
 import type { Finding, LiveEngine } from '../../../liveEngine';
-import type { Said } from '../../../scripts';
+import type { ScriptOutput } from '../../../scripts';
 import { hasOwnRows, isTable } from './catalog';
 import type { Table } from './format';
 import { writtenColumns } from './migration';
@@ -11,13 +11,13 @@ import { exactValue } from './rows';
 import { runSession, step } from './session';
 import { quoted } from './sql';
 import { begin, fillTemporary, matchingKey, sameKey, sameValues } from './stage';
-import { workOf, type Job, type Work } from './work';
+import { prepareLoad, type Job, type PreparedLoad } from './work';
 
 const EXCHANGE = 'Statements that use it can fail while its tables are exchanged.';
 
 /** It writes only temporary tables, and its queries lock no rows. */
 export const examine: LiveEngine['examine'] = async (to, request) => {
-  const work = await workOf(to, request);
+  const work = await prepareLoad(to, request);
   const { catalog, database, isWhole, lockSeconds } = work;
   const general = serverObstacles(work);
   const possible = work.jobs.filter(
@@ -89,12 +89,12 @@ export function countRows(key: string, database: string, tables: readonly Table[
     .map(({ name }) => `SELECT '${key}', COUNT(*) FROM ${quoted(database, name)}`);
 }
 
-export function sumOf(said: Said, key: string): number {
+export function sumOf(said: ScriptOutput, key: string): number {
   return said.all(key).reduce((sum, count) => sum + Number(count), 0);
 }
 
 /** Prints how many rows are in both tables, and how many of those differ. */
-function comparison({ database }: Work, job: Job): string {
+function comparison({ database }: PreparedLoad, job: Job): string {
   const { stage, temporary } = job;
   const table = quoted(database, job.name);
   const key = matchingKey(job);

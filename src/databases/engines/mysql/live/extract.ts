@@ -20,7 +20,7 @@ import { selectRows, valueLists } from './rows';
 import { resultLines, withoutValues, type Hold } from './session';
 import { quoted } from './sql';
 import { zonedColumns } from './timeZones';
-import type { Work } from './work';
+import type { PreparedLoad } from './work';
 
 const END_OF_ROWS = 'end';
 
@@ -58,7 +58,7 @@ export async function extractFrom(
 }
 
 /** Returns the pause for a load's safety backup, if it has one. The definitions are read now, so check `isUnchanged`. */
-export async function holdOf(to: ServerConnection, work: Work): Promise<Hold[]> {
+export async function holdOf(to: ServerConnection, work: PreparedLoad): Promise<Hold[]> {
   const { save, catalog } = work;
   const selection = overwrittenBy(work);
   if (!save || !selection) return [];

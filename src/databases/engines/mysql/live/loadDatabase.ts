@@ -41,11 +41,11 @@ import {
   stageForLoad,
   withSequencesOf,
 } from './stage';
-import type { Job, Work } from './work';
+import type { Job, PreparedLoad } from './work';
 
 const MAX_VIEW_DEPTH = 16;
 
-export async function loadDatabase(to: ServerConnection, work: Work): Promise<Loaded> {
+export async function loadDatabase(to: ServerConnection, work: PreparedLoad): Promise<Loaded> {
   const { database, contents, jobs, programs, lockSeconds } = work;
   const { checks } = new RowChecks(work);
   // The rows of the others go straight into their tables.
@@ -109,7 +109,7 @@ export async function loadDatabase(to: ServerConnection, work: Work): Promise<Lo
   return { rows: sumOf(said, 'rows'), problem: problems.join(' ') || undefined };
 }
 
-function build(work: Work, job: Job): Steps {
+function build(work: PreparedLoad, job: Job): Steps {
   const table = quoted(job.name);
   return [
     step(`CREATE TABLE ${table} ${withSequencesOf(STAGE, work, job.saved.definition)}`),
@@ -147,7 +147,7 @@ function advanceSequence(database: string, name: string): string[] {
 }
 
 /** DROP DATABASE first locks all tables. If it fails after it has dropped some, the only way is forward. */
-function makeRoom(work: Work, hold: readonly Hold[]): (string | Hold)[] {
+function makeRoom(work: PreparedLoad, hold: readonly Hold[]): (string | Hold)[] {
   const { database, catalog, contents, jobs } = work;
   const options = `${quoted(database)} COLLATE ${quoted(contents.collation)}`;
   if (catalog.collation === undefined) return [step(`CREATE DATABASE ${options}`)];
@@ -173,7 +173,7 @@ function makeRoom(work: Work, hold: readonly Hold[]): (string | Hold)[] {
   ];
 }
 
-function moveIn(work: Work): string[] {
+function moveIn(work: PreparedLoad): string[] {
   const { database, jobs, programs } = work;
   const tables = jobs.filter(({ saved }) => isTable(saved));
   const renameAll = (renames: string[]) =>

@@ -39,12 +39,12 @@ import {
   stageForLoad,
 } from './stage';
 import { USUAL_ZONE } from './timeZones';
-import type { Job, Work } from './work';
+import type { Job, PreparedLoad } from './work';
 import { keepNewColumns, writeRows } from './writeRows';
 
 const UNFINISHED = 'The load may be unfinished';
 
-export async function loadTables(to: ServerConnection, work: Work): Promise<Loaded[]> {
+export async function loadTables(to: ServerConnection, work: PreparedLoad): Promise<Loaded[]> {
   const { database, catalog, jobs, lockSeconds } = work;
   const created = jobs.filter(({ mode }) => mode === 'create');
   const changed = jobs.filter(({ mode }) => mode !== 'create');
@@ -105,7 +105,7 @@ export async function loadTables(to: ServerConnection, work: Work): Promise<Load
   });
 }
 
-function build(work: Work, job: Job): Steps {
+function build(work: PreparedLoad, job: Job): Steps {
   const { stage, name } = job;
   return [
     // A dropped table of that name may have left it.
@@ -133,7 +133,7 @@ function rehearseTriggers({ stage, name, present }: Job, triggers: readonly Prog
 }
 
 function changeRows(
-  work: Work,
+  work: PreparedLoad,
   jobs: readonly Job[],
   triggers: readonly Program[],
   { links }: RowChecks,
@@ -189,7 +189,7 @@ function undoingOf(job: Job): { prepare: string; undo: string[] } {
 /** The server has ended the session while the triggers may have been missing. */
 async function repairTriggers(
   to: ServerConnection,
-  work: Work,
+  work: PreparedLoad,
   triggers: readonly Program[],
   unmark: readonly string[],
 ): Promise<boolean> {

@@ -6,14 +6,14 @@ import type { Program } from './format';
 import type { RowChecks } from './rowChecks';
 import { BUSY, ignoringErrors, lockLimit, skipUnless, step, when } from './session';
 import { literal, quoted } from './sql';
-import type { Job, Work } from './work';
+import type { Job, PreparedLoad } from './work';
 
 const SEQUENCE = /(?<=val\()(?:`[^`]*`)+\.(?:`[^`]*`)+/g;
 const ATTEMPTS = 400;
 
 /** Returns the steps that lock the tables, those that the checks read, and those that their triggers use. */
 export function lockTables(
-  work: Work,
+  work: PreparedLoad,
   jobs: readonly Job[],
   checks: RowChecks,
   triggers: readonly Program[],
@@ -30,7 +30,7 @@ export function lockTables(
 }
 
 /** Returns the steps that lock tables which are about to be dropped. Like DROP DATABASE, they wait for each. */
-export function lockToDrop(work: Work, tables: readonly string[]): string[] {
+export function lockToDrop(work: PreparedLoad, tables: readonly string[]): string[] {
   if (tables.length === 0) return [];
   return unlogged(work, [
     step(`LOCK TABLES ${tables.map((table) => `${table} WRITE`).join(', ')}`),
@@ -38,20 +38,24 @@ export function lockToDrop(work: Work, tables: readonly string[]): string[] {
 }
 
 /** With GTIDs, MySQL mistakes a lock on InnoDB and MyISAM for a write to both. */
-function unlogged({ catalog }: Work, locking: string[]): string[] {
+function unlogged({ catalog }: PreparedLoad, locking: string[]): string[] {
   if (!catalog.isSuperuser) return locking;
   return [step('SET sql_log_bin = OFF'), ...locking, step('SET sql_log_bin = ON')];
 }
 
 /** To create or rename a table, MySQL locks the other ends of its foreign keys. */
-export function defineWhenFree(work: Work, jobs: readonly Job[], statement: string): string[] {
+export function defineWhenFree(
+  work: PreparedLoad,
+  jobs: readonly Job[],
+  statement: string,
+): string[] {
   const tied = tiedTables(work, jobs);
   const locksOthers = !work.catalog.isMariadb && tied.length > jobs.length;
   return locksOthers ? whenFree(work, tied, statement) : [step(statement)];
 }
 
 function whenFree(
-  { catalog, lockSeconds }: Work,
+  { catalog, lockSeconds }: PreparedLoad,
   tables: readonly string[],
   statement: string,
 ): string[] {
@@ -86,7 +90,7 @@ function whenFree(
 
 /** Returns these tables, those that a cascade could reach, and the parents of all, as pairs of literals. */
 function tiedTables(
-  { database, foreignKeys }: Work,
+  { database, foreignKeys }: PreparedLoad,
   tables: readonly { name: string }[],
 ): string[] {
   const pairOf = (end: { database: string; table: string }) =>
@@ -103,7 +107,7 @@ function tiedTables(
 }
 
 function lockStatement(
-  { database, catalog }: Work,
+  { database, catalog }: PreparedLoad,
   jobs: readonly Job[],
   { uses }: RowChecks,
 ): string {

@@ -7,7 +7,7 @@ import { loadDatabase } from './loadDatabase';
 import { loadTables } from './loadTables';
 import { serverObstacles, tableObstacles } from './obstacles';
 import { print } from './print';
-import { workOf, type Work } from './work';
+import { prepareLoad, type PreparedLoad } from './work';
 
 /** For MySQL and MariaDB. */
 export const mysqlEngine: LiveEngine = {
@@ -16,7 +16,7 @@ export const mysqlEngine: LiveEngine = {
   examine,
   print,
   async load(to, request) {
-    const work = await workOf(to, request);
+    const work = await prepareLoad(to, request);
     const taken = takenName(work);
     if (taken !== undefined)
       throw databaseErrors.failed({
@@ -32,7 +32,7 @@ export const mysqlEngine: LiveEngine = {
   },
 };
 
-function takenName({ isWhole, jobs, loads, catalog, database }: Work): string | undefined {
+function takenName({ isWhole, jobs, loads, catalog, database }: PreparedLoad): string | undefined {
   if (!isWhole) return jobs.find(({ mode, present }) => mode === 'create' && present)?.name;
   return loads[0]?.mode === 'create' && catalog.collation !== undefined ? database : undefined;
 }

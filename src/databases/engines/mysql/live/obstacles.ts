@@ -6,7 +6,7 @@ import type { ForeignKey, Table } from './format';
 import { migrationNotes, migrationObstacles, migrationOf } from './migration';
 import { STAGE } from './sql';
 import { matchingKey } from './stage';
-import { jobAt, type Job, type Work } from './work';
+import { jobAt, type Job, type PreparedLoad } from './work';
 
 const RESERVED = ['mysql', 'sys', 'information_schema', 'performance_schema', STAGE];
 const WRITING = ['CREATE', 'INSERT', 'ALTER', 'DROP'];
@@ -15,7 +15,7 @@ const STEP_BYTES = 1024;
 
 const lacks = (text: string): Obstacle => ({ code: 'lacks', text });
 
-export function serverObstacles(work: Work): Obstacle[] {
+export function serverObstacles(work: PreparedLoad): Obstacle[] {
   const { catalog, database, isWhole } = work;
   if (RESERVED.includes(database.toLowerCase()))
     return [lacks(`${database} belongs to the server.`)];
@@ -38,7 +38,7 @@ export function serverObstacles(work: Work): Obstacle[] {
     .map(unmatchedKey);
 }
 
-export function tableObstacles(work: Work, job: Job): Obstacle[] {
+export function tableObstacles(work: PreparedLoad, job: Job): Obstacle[] {
   const obstacles =
     job.present && job.mode !== 'create'
       ? [...againstRows(job, job.present)]
@@ -69,7 +69,7 @@ export function tableObstacles(work: Work, job: Job): Obstacle[] {
 }
 
 /** The triggers that a table has afterwards. */
-export function triggersOf({ catalog, programs }: Work, { mode, name }: Job) {
+export function triggersOf({ catalog, programs }: PreparedLoad, { mode, name }: Job) {
   const all = mode === 'create' ? programs : catalog.programs;
   return all.filter(({ table }) => catalog.isSame(table, name));
 }
@@ -87,7 +87,7 @@ function* againstRows(job: Job, present: Table): Generator<Obstacle> {
     yield { code: 'noKey', text: `${name} has no key that tells which rows are missing.` };
 }
 
-function* againstCreation(work: Work, job: Job): Generator<Obstacle> {
+function* againstCreation(work: PreparedLoad, job: Job): Generator<Obstacle> {
   const { catalog, database, foreignKeys, isWhole } = work;
   const incoming = foreignKeys.filter(
     ({ parent, isInBackup }) => !isInBackup && jobAt(work, parent) === job,
@@ -129,7 +129,7 @@ function unmatchedKey({ child, parent }: ForeignKey): Obstacle {
 }
 
 /** @param jobs those of one load */
-export function* notesOf(work: Work, jobs: readonly Job[]): Generator<string> {
+export function* notesOf(work: PreparedLoad, jobs: readonly Job[]): Generator<string> {
   const { contents, catalog, isWhole } = work;
   const originals = jobs.filter(({ isCopy }) => !isCopy);
   const saved = contents.programs.filter(
@@ -170,7 +170,10 @@ export function* notesOf(work: Work, jobs: readonly Job[]): Generator<string> {
 }
 
 /** Says what a load completes of an interrupted one. */
-export function completionOf({ catalog, isWhole }: Work, jobs: readonly Job[]): string | undefined {
+export function completionOf(
+  { catalog, isWhole }: PreparedLoad,
+  jobs: readonly Job[],
+): string | undefined {
   if (isWhole)
     return catalog.isHalfRestored ? 'An interrupted restore has left it half restored.' : undefined;
   const lost = catalog.lostTriggers.filter(({ table }) =>
@@ -180,7 +183,7 @@ export function completionOf({ catalog, isWhole }: Work, jobs: readonly Job[]): 
   return `It gets back the triggers that an interrupted restore has dropped: ${namesOf(lost)}.`;
 }
 
-function* notesOnDatabase(work: Work): Generator<string> {
+function* notesOnDatabase(work: PreparedLoad): Generator<string> {
   const { catalog, database, extract } = work;
   const newer = catalog.tables.filter(
     ({ name, type }) => type !== 'VIEW' && !jobAt(work, { database, table: name }),

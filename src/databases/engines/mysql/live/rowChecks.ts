@@ -6,7 +6,7 @@ import { drawsNumbers, keptColumns, kindOf } from './migration';
 import { refuseUnless } from './session';
 import { quoted, quotedList, STAGE } from './sql';
 import { isMissing, keyValues, matchingKey, sameKey, stagedColumn, stagedValue } from './stage';
-import { jobAt, type Job, type Work } from './work';
+import { jobAt, type Job, type PreparedLoad } from './work';
 
 type End = ForeignKey['child'];
 
@@ -44,7 +44,7 @@ export class RowChecks {
   readonly checks: RowCheck[];
   readonly links: Link[];
 
-  constructor(private readonly work: Work) {
+  constructor(private readonly work: PreparedLoad) {
     this.checks = [
       ...work.foreignKeys.flatMap((key, at) => this.#orphans(key, at) ?? []),
       ...work.jobs.flatMap((job) =>
@@ -155,7 +155,7 @@ export class RowChecks {
   }
 
   #orphans(
-    { child, parent, isInBackup }: Work['foreignKeys'][number],
+    { child, parent, isInBackup }: PreparedLoad['foreignKeys'][number],
     at: number,
   ): RowCheck | undefined {
     const { database, home, isWhole, isSafetyBackup = false } = this.work;

@@ -9,7 +9,7 @@ import { withoutComments } from '../../../../text/script';
 import { databaseErrors } from '../../../errors';
 import { linesIn, NOT_HELD, runHolding, type Lines } from '../../../hold';
 import type { DumpStream, ServerConnection } from '../../../serverConnection';
-import { rowsOf, Said } from '../../../scripts';
+import { rowsOf, ScriptOutput } from '../../../scripts';
 import client from './client.sh';
 import settings from './settings.sql';
 import { literal, STAGE, unescaped } from './sql';
@@ -121,7 +121,10 @@ function holdSteps({ queries }: Hold): string {
 }
 
 /** Returns the rows that the session has printed, by their first field. Its errors are under `ERROR`. */
-export async function trySession(server: ServerConnection, session: Session): Promise<Said> {
+export async function trySession(
+  server: ServerConnection,
+  session: Session,
+): Promise<ScriptOutput> {
   const { steps, last = [], cleanUp, lockSeconds = READ_LOCK_SECONDS } = session;
   const first = joined([opening(lockSeconds), ...steps]);
   const mark = `DO 0 ${DELIMITER}`;
@@ -149,7 +152,7 @@ export async function trySession(server: ServerConnection, session: Session): Pr
     new RegExp(`^${IGNORED}$.*?^${IGNORED}$`, 'gms'),
     '',
   );
-  const said = new Said();
+  const said = new ScriptOutput();
   for (const row of rowsOf(printed)) said.add(row.map(unescaped));
   for (const error of printed.match(/^ERROR\b.*|^[^\t\n]*not found$/gm) ?? [])
     if (!error.includes(SKIPPED)) said.add([ERROR, withoutValues(error)]);
@@ -163,16 +166,16 @@ export function withoutValues(error: string): string {
 }
 
 /** Whether the session has lasted until its end. */
-export function hasEnded(said: Said): boolean {
+export function hasEnded(said: ScriptOutput): boolean {
   return said.first(END) !== undefined;
 }
 
-export function hasSucceeded(said: Said): boolean {
+export function hasSucceeded(said: ScriptOutput): boolean {
   return said.first(END) === '1';
 }
 
 /** @throws `database.failed` unless each `step` has succeeded */
-export function assertSucceeded(said: Said): void {
+export function assertSucceeded(said: ScriptOutput): void {
   if (hasSucceeded(said)) return;
   const error = said.first(ERROR) ?? 'The session has ended early.';
   if (error.startsWith('ERROR 1205') || said.first(BUSY)) {
@@ -184,7 +187,10 @@ export function assertSucceeded(said: Said): void {
   throw databaseErrors.failed({ message: said.first(REFUSED) ?? `The server reports: ${error}` });
 }
 
-export async function runSession(server: ServerConnection, session: Session): Promise<Said> {
+export async function runSession(
+  server: ServerConnection,
+  session: Session,
+): Promise<ScriptOutput> {
   const said = await trySession(server, session);
   assertSucceeded(said);
   return said;

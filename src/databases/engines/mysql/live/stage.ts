@@ -7,20 +7,20 @@ import { hasLabels, insertRows, isBinary, labelText } from './rows';
 import { refuseUnless, step, type Steps } from './session';
 import { quoted, quotedList, raiseCounter, STAGE } from './sql';
 import { findZones, inEachZone, inServerZone, ZONE, zonedColumns } from './timeZones';
-import { jobAt, type Job, type Work } from './work';
+import { jobAt, type Job, type PreparedLoad } from './work';
 
 /** In a temporary table: the row exists now, so the new columns have its present values. */
 export const IS_PRESENT = `${STAGE}_is_present`;
 export const COPY_ADVICE = 'A copy under another name gets the saved values.';
 
 /** A replica must get the rows, because it lacks our temporary tables. A table must get no key that it did not have. */
-export function begin({ catalog, home }: Work): string {
+export function begin({ catalog, home }: PreparedLoad): string {
   const privileged = `SET binlog_format = 'ROW', innodb_strict_mode = 0
     /*!80013 , sql_require_primary_key = 0 */ /*!80030 , sql_generate_invisible_primary_key = 0 */`;
   return step(`USE ${quoted(home)}`, ...(catalog.isSuperuser ? [privileged] : []));
 }
 
-export function requireUnchanged({ catalog }: Work): string {
+export function requireUnchanged({ catalog }: PreparedLoad): string {
   const sentence = 'Another session has changed the definition of a table during the restore.';
   return refuseUnless(catalog.isUnchanged, sentence);
 }
@@ -82,7 +82,7 @@ function zonesOf(job: Job) {
 export const needsZones = (job: Job): boolean => zonesOf(job).length > 0;
 
 /** The temporary table has the saved columns, and those that the table has now. */
-export function fillTemporary({ extract }: Work, job: Job): Steps {
+export function fillTemporary({ extract }: PreparedLoad, job: Job): Steps {
   const { saved, temporary, migration } = job;
   const staged = storedColumns(job)
     .map((column) => stagedColumn(job, column))
@@ -110,7 +110,7 @@ export function fillTemporary({ extract }: Work, job: Job): Steps {
 }
 
 /** Like `fillTemporary`, with what only a load needs. */
-export function stageForLoad(work: Work, job: Job): Steps {
+export function stageForLoad(work: PreparedLoad, job: Job): Steps {
   const comparing = requireValues(work, job, {
     table: job.temporary,
     columns: storedColumns(job),
@@ -153,12 +153,17 @@ export function requireAllRows({ saved }: Job, table: string): string {
 }
 
 /** A default value names the database of its sequence. */
-export function withSequencesOf(database: string, { extract }: Work, text: string): string {
+export function withSequencesOf(database: string, { extract }: PreparedLoad, text: string): string {
   return text.replaceAll(`val(${quoted(extract.database)}.`, () => `val(${quoted(database)}.`);
 }
 
 /** Creates a table in the current database, with the rows of its temporary table. */
-export function createFromTemporary(work: Work, job: Job, table: string, database: string): Steps {
+export function createFromTemporary(
+  work: PreparedLoad,
+  job: Job,
+  table: string,
+  database: string,
+): Steps {
   const { saved, isCopy } = job;
   const history = work.catalog.loadsHistory && !isCopy ? saved.history : undefined;
   const columns = storedColumns(job).filter(({ generated }) =>
@@ -176,7 +181,12 @@ export function createFromTemporary(work: Work, job: Job, table: string, databas
 }
 
 /** A dropped table may have given out later keys. A new row must not inherit the rows that still refer to them. */
-export function skipReferredKeys(work: Work, job: Job, database: string, table: string): string[] {
+export function skipReferredKeys(
+  work: PreparedLoad,
+  job: Job,
+  database: string,
+  table: string,
+): string[] {
   const counter = job.saved.columns.find(drawsNumbers);
   if (counter === undefined || job.isCopy) return [];
   return work.catalog.foreignKeys

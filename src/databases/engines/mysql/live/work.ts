@@ -34,7 +34,7 @@ export interface Job {
 }
 
 /** A request, with what its extract and its target contain. */
-export interface Work extends LoadRequest {
+export interface PreparedLoad extends LoadRequest {
   isWhole: boolean;
   contents: Contents;
   catalog: Catalog;
@@ -47,7 +47,10 @@ export interface Work extends LoadRequest {
   foreignKeys: (ForeignKey & { isInBackup: boolean })[];
 }
 
-export async function workOf(to: ServerConnection, request: LoadRequest): Promise<Work> {
+export async function prepareLoad(
+  to: ServerConnection,
+  request: LoadRequest,
+): Promise<PreparedLoad> {
   const { extract, database, loads } = request;
   const contents = await readContents(extract);
   const names = loads.flatMap(({ table, copyAs }) => copyAs ?? table ?? []);
@@ -82,7 +85,7 @@ export async function workOf(to: ServerConnection, request: LoadRequest): Promis
   return { ...work, programs: await programsOf(to, work), foreignKeys: foreignKeysOf(work) };
 }
 
-type Base = Omit<Work, 'programs' | 'foreignKeys'>;
+type Base = Omit<PreparedLoad, 'programs' | 'foreignKeys'>;
 
 export function jobAt(
   { catalog, database, jobs }: Base,
@@ -139,7 +142,7 @@ async function programsOf(to: ServerConnection, work: Base): Promise<Program[]> 
   );
 }
 
-function foreignKeysOf(work: Base): Work['foreignKeys'] {
+function foreignKeysOf(work: Base): PreparedLoad['foreignKeys'] {
   const { contents, catalog, database, extract, isWhole } = work;
   const moved = (end: ForeignKey['child']) =>
     end.database === extract.database ? { ...end, database } : end;

@@ -13,7 +13,7 @@ import {
   sameKey,
   sameValues,
 } from './stage';
-import type { Job, Work } from './work';
+import type { Job, PreparedLoad } from './work';
 
 /** A changed row is deleted and inserted again, so its values in the new columns join the saved ones first. */
 export function keepNewColumns(job: Job): string[] {
@@ -27,7 +27,7 @@ export function keepNewColumns(job: Job): string[] {
   ];
 }
 
-export function writeRows(work: Work, job: Job): string[] {
+export function writeRows(work: PreparedLoad, job: Job): string[] {
   return job.mode === 'add' ? addRows(work, job) : replaceRows(work, job);
 }
 
@@ -38,7 +38,7 @@ function insertMissing(job: Job): string[] {
 }
 
 /** Rows that are as in the backup stay, which keeps the lock short and the binary log small. */
-function replaceRows(work: Work, job: Job): string[] {
+function replaceRows(work: PreparedLoad, job: Job): string[] {
   const { migration, temporary } = job;
   const table = quoted(job.name);
   const key = matchingKey(job);
@@ -56,7 +56,7 @@ function replaceRows(work: Work, job: Job): string[] {
 }
 
 /** The table keeps other rows, so no checksum applies. Instead, no more rows may differ in a computed column than before. */
-function addRows(work: Work, job: Job): string[] {
+function addRows(work: PreparedLoad, job: Job): string[] {
   const table = quoted(job.name);
   const key = matchingKey(job);
   const computed = recomputedColumns(job.migration);

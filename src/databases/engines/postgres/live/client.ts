@@ -6,7 +6,7 @@ import { shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 import { databaseErrors, failAsUnknown } from '../../../errors';
 import { runHolding } from '../../../hold';
-import { Said } from '../../../scripts';
+import { ScriptOutput } from '../../../scripts';
 import type { DumpStream, ScriptInput, ServerConnection } from '../../../serverConnection';
 import access from './access.sql';
 import catalogViews from './catalogViews.sql';
@@ -76,7 +76,7 @@ export async function outcomeOf<T>(
     for await (const chunk of output) chunks.push(chunk);
     return parse(Buffer.concat(chunks).toString());
   } catch (error) {
-    const said = new Said(Buffer.concat(chunks).toString());
+    const said = new ScriptOutput(Buffer.concat(chunks).toString());
     if (said.first('refused') && !said.first('committed')) throw error;
     return failAsUnknown('The load may have been committed')(error);
   }

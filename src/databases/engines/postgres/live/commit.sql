@@ -3,7 +3,7 @@ SELECT pg_temp.adopt(:'former', false) WHERE :'is_superuser' AND pg_temp.given('
 SELECT pg_temp.run(array_agg(granting)) FROM pg_temp.withheld;
 -- Adding a foreign key locks both tables, so it reads no row and the commit follows at once. Before version 18, the key
 -- of a partitioned table must be valid from the start.
-SELECT pg_temp.patiently(array_agg(format('ALTER TABLE %1$s ADD CONSTRAINT %2$I %3$s %4$s; COMMENT ON CONSTRAINT %2$I ON %1$s IS %5$L',
+SELECT pg_temp.retry_until_locked(array_agg(format('ALTER TABLE %1$s ADD CONSTRAINT %2$I %3$s %4$s; COMMENT ON CONSTRAINT %2$I ON %1$s IS %5$L',
   child, name, definition, CASE WHEN relkind = 'r' OR :SERVER_VERSION_NUM >= 180000 THEN 'NOT VALID' END, comment)))
 FROM pg_temp.pending_keys JOIN pg_class ON oid = child_id \; COMMIT;
 \echo 'committed\tyes'

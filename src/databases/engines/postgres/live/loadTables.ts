@@ -160,12 +160,12 @@ export async function loadTables(client: Client, request: LoadRequest): Promise<
   const holding = [
     ...start,
     write,
-    "SELECT pg_temp.patiently(ARRAY['SELECT pg_temp.hold_writers()']);",
+    "SELECT pg_temp.retry_until_locked(ARRAY['SELECT pg_temp.hold_writers()']);",
   ];
   // A new definition can take locks that would keep the safety backup from reading.
   const changing = [
     ...creating,
-    "SELECT pg_temp.patiently(ARRAY['SELECT pg_temp.write_tables()']);",
+    "SELECT pg_temp.retry_until_locked(ARRAY['SELECT pg_temp.write_tables()']);",
     // A view that no longer fits its other tables must not keep this table missing. commit.sql reports it.
     "SET lock_timeout = '500ms';",
     '\\set ON_ERROR_STOP off \\set ON_ERROR_ROLLBACK on',

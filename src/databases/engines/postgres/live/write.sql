@@ -1,7 +1,7 @@
 -- Functions that write the saved rows into their tables. It needs compare.sql.
 
 -- Others queue behind a session that waits for a lock. So each attempt is short, and a failed one releases its locks.
-CREATE FUNCTION pg_temp.patiently(statements text[]) RETURNS void LANGUAGE plpgsql SET lock_timeout = '100ms' AS $$
+CREATE FUNCTION pg_temp.retry_until_locked(statements text[]) RETURNS void LANGUAGE plpgsql SET lock_timeout = '100ms' AS $$
 DECLARE
   deadline timestamptz;
 BEGIN

@@ -1,5 +1,5 @@
 import type { RunContext } from '../../../../core/ports';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import { imagesSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
@@ -24,7 +24,7 @@ export async function findImages(
   const listed = total === 0 ? new Set<string>() : await listImageNames(reached, signal);
   for (const name of all) if (listed.has(listedName(name))) found.set(name, 'found');
   const unlisted = all.filter((name) => !found.has(name));
-  await mapTogether(unlisted, LOOKUP_CONCURRENCY, async (name) => {
+  await mapConcurrently(unlisted, LOOKUP_CONCURRENCY, async (name) => {
     progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });
     found.set(name, (await imageExists(name, reached, signal)) ? 'found' : 'missing');
   });

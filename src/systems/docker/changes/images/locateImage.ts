@@ -1,6 +1,6 @@
 import type { RestoreChoices } from '../../../../core/model/model';
 import type { RunContext } from '../../../../core/ports';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import type { NodeEngine } from '../../cluster/engines';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { acceptsBlocker, answeredYes, BLOCKER_CODES, type PlanInput } from '../model';
@@ -53,7 +53,7 @@ export async function locateImages(
   const found = new Map<string, ImageLocation>();
   const lookups = new Map<string, Promise<ImageLocation>>();
   const total = containers.length;
-  await mapTogether(containers, LOOKUP_CONCURRENCY, async (container) => {
+  await mapConcurrently(containers, LOOKUP_CONCURRENCY, async (container) => {
     const on = engineOf(container);
     if (on === undefined) return;
     progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });

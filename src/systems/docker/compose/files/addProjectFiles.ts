@@ -15,7 +15,7 @@ import { readProjectFiles, type ProjectFiles, type FileMachine } from './readPro
 import { includesProjectSecrets } from './secretRule';
 import type { WantedFile } from './wantedFiles';
 import { composeCallOf } from '../../objects/containers/composeCall';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 
 /** A backup of only these kinds contains no project file and no folder. */
 const KINDS_WITHOUT_FILES = ['volume', 'network', 'node'];
@@ -49,28 +49,32 @@ export async function addProjectFiles(
     only.length === 0 || only.some(({ kind }) => !KINDS_WITHOUT_FILES.includes(kind));
   const run = connections.helpersFor('backup', log);
   const paths = new Map<string, PathReader>();
-  const ofNodes = await mapTogether(needsFiles ? reached.all : [], PARALLEL_NODES, async (on) => {
-    const node = engineNodeName(on, cluster.nodes);
-    const users = cluster.definitions.filter(
-      (one) => one.kind === 'service' || (one.kind === 'container' && one.node === node),
-    );
-    const selected = selectedFiles(only, node);
-    const known = (scope?.secretFiles ?? []).flatMap((name) => pathOn(node, name) ?? []);
-    const hasProject = users.some(({ value }) => composeCallOf(containerLabels(value)));
-    if (!hasProject && selected.length + known.length === 0) return [];
-    const helpers = await run.on(on.engine);
-    const machine = {
-      node,
-      engine: on.engine,
-      files: new MachineFiles(new PathReader(helpers, signal), helpers, signal),
-      own: await findMachinePaths(connections, on, signal),
-      exclude: connections.folders.exclude,
-      skipsParents,
-      withValues: includesProjectSecrets(connections, request),
-    };
-    paths.set(node, machine.files.paths);
-    return [await readProjectFiles(machine, users, { selected, known }, signal)];
-  });
+  const ofNodes = await mapConcurrently(
+    needsFiles ? reached.all : [],
+    PARALLEL_NODES,
+    async (on) => {
+      const node = engineNodeName(on, cluster.nodes);
+      const users = cluster.definitions.filter(
+        (one) => one.kind === 'service' || (one.kind === 'container' && one.node === node),
+      );
+      const selected = selectedFiles(only, node);
+      const known = (scope?.secretFiles ?? []).flatMap((name) => pathOn(node, name) ?? []);
+      const hasProject = users.some(({ value }) => composeCallOf(containerLabels(value)));
+      if (!hasProject && selected.length + known.length === 0) return [];
+      const helpers = await run.on(on.engine);
+      const machine = {
+        node,
+        engine: on.engine,
+        files: new MachineFiles(new PathReader(helpers, signal), helpers, signal),
+        own: await findMachinePaths(connections, on, signal),
+        exclude: connections.folders.exclude,
+        skipsParents,
+        withValues: includesProjectSecrets(connections, request),
+      };
+      paths.set(node, machine.files.paths);
+      return [await readProjectFiles(machine, users, { selected, known }, signal)];
+    },
+  );
   const found = ofNodes.flat();
   const all = [cluster, ...found].flatMap(({ definitions }) => definitions);
   return {

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import type { BackupRequest, RunContext } from '../../../../core/ports';
 import { isChosen } from '../../../../core/model/restoreChoices';
 import type { RunHelpers } from '../../helperContainers/runHelpers';
@@ -43,12 +43,12 @@ export async function compareMountedFiles(
   const { connections, live } = comparison;
   const facts = new Map<string, FileFact>();
   const chosen = filesToCompare(input);
-  await mapTogether(live.engines, CONCURRENCY, async ([node, on]) => {
+  await mapConcurrently(live.engines, CONCURRENCY, async ([node, on]) => {
     const here = chosen.filter((one) => targetNodeFor(one.node ?? '', input)?.name === node);
     if (here.length === 0) return;
     const { helpers, paths, own } = await openMachine(connections, on, comparison.helpers, signal);
     const files = new MachineFiles(paths, helpers, signal);
-    await mapTogether(here, CONCURRENCY, async (definition) => {
+    await mapConcurrently(here, CONCURRENCY, async (definition) => {
       const path = machinePathOf(definition);
       const content = contentInBackup(definition, input.source);
       const found = await files.read(path);

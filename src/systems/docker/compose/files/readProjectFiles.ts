@@ -18,7 +18,7 @@ import { wantedFilesOf, type Deployment, type WantedFile } from './wantedFiles';
 import { DEPLOY_LABELS } from '../../data/dumps/dumpOwners';
 import { composeCallOf } from '../../objects/containers/composeCall';
 import { isWithin } from '../../../../core/util/posixPaths';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 
 /** How many files of one machine are read in parallel. */
 const CONCURRENCY = 4;
@@ -173,9 +173,9 @@ async function readFiles(
       entry: { id: definitionId(kind, mountedFileName(path), machine.node), cause: 'intended' },
     });
   }
-  await mapTogether([...wanted.values()], CONCURRENCY, (file) => addFile(found, machine, file));
+  await mapConcurrently([...wanted.values()], CONCURRENCY, (file) => addFile(found, machine, file));
   // Reads ahead for the loop, whose order matters.
-  await mapTogether(found.definitions, CONCURRENCY, (one) =>
+  await mapConcurrently(found.definitions, CONCURRENCY, (one) =>
     machine.files.paths.realPath(machinePathOf(one)),
   );
   for (const link of [...found.definitions]) {
@@ -231,7 +231,7 @@ function readDeployments({ files }: FileMachine, containers: readonly Definition
     const others = byCall.get(JSON.stringify(call))?.containers ?? [];
     byCall.set(JSON.stringify(call), { call, containers: [...others, container] });
   }
-  return mapTogether([...byCall.values()], CONCURRENCY, async (one): Promise<Deployment> => {
+  return mapConcurrently([...byCall.values()], CONCURRENCY, async (one): Promise<Deployment> => {
     // The model asks for its first Compose file only after it has the variables.
     const [first = ''] = one.call.composeFiles;
     const [model] = await Promise.all([

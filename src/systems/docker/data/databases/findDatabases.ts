@@ -3,7 +3,7 @@ import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { SQLITE } from '../../../../core/protection/databaseFiles';
 import { defined } from '../../../../core/util/defined';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import { mountWith } from '../../../../databases/files/dataFiles';
 import { serverSettingsOf, type DatabasesField } from '../../../../databases/field';
 import {
@@ -87,7 +87,7 @@ export async function findDatabases(
 ): Promise<{ servers: DockerServer[]; unasked: Unasked[]; saveFolders: SaveFolder[] }> {
   if (!search.field) return { servers: [], unasked: [], saveFolders: [] };
   context.progress({ phase: 'Looking for databases' });
-  const all = await mapTogether(candidatesOf(search), CONCURRENCY, (candidate) =>
+  const all = await mapConcurrently(candidatesOf(search), CONCURRENCY, (candidate) =>
     lookInto(candidate, search, context).catch((error: unknown) => {
       throwIfCancelled(context.signal);
       // The container may have no shell, or may have ended. The files of a database are noticed anyway.

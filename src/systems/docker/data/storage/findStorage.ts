@@ -1,6 +1,6 @@
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import type { Definition } from '../../archive/layout';
 import { PARALLEL_NODES } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
@@ -37,7 +37,7 @@ export async function findStorage(
     return storageAt(await paths.realPath(path), node, mounts);
   };
   const entryOf = async (place: Definition) => [place.id, await find(place)] as const;
-  return new Map(await mapTogether(places, PARALLEL_REQUESTS, entryOf));
+  return new Map(await mapConcurrently(places, PARALLEL_REQUESTS, entryOf));
 }
 
 function pathOf(place: Definition): string | undefined {
@@ -48,7 +48,7 @@ async function readAllMounts(
   { engines, helpers }: Nodes,
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
 ): Promise<Map<string, NodeMounts>> {
-  const found = await mapTogether(engines, PARALLEL_NODES, async ([node, engine]) => {
+  const found = await mapConcurrently(engines, PARALLEL_NODES, async ([node, engine]) => {
     try {
       return [[node, await readMounts(engine, await helpers.on(engine), signal)] as const];
     } catch (error) {

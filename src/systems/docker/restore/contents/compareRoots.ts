@@ -15,7 +15,7 @@ import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import type { RunHelpers } from '../../helperContainers/runHelpers';
 import { compareTar, type Root } from './root';
 import { isWithin } from '../../../../core/util/posixPaths';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 
 /** The default limit on the bytes that are read for comparisons. */
 const DEFAULT_COMPARE_BYTES = 2 ** 30;
@@ -76,7 +76,7 @@ export async function compareRoots(
   const limit = backup.inRepositories.size > 0 ? 1 : PARALLEL_COMPARISONS;
   const undecided = () => comparisons.filter(({ result }) => result === undefined);
   const runStep = (step: (comparison: Comparison) => Promise<void>) =>
-    mapTogether(undecided(), limit, (comparison) =>
+    mapConcurrently(undecided(), limit, (comparison) =>
       step(comparison).catch((error: unknown) => comparison.giveUp(error)),
     );
   await runStep((comparison) =>

@@ -1,6 +1,6 @@
 import type { DataSite } from '../../../../core/ports';
 import { messageOf } from '../../../../core/errors';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import { againAfterBreak } from '../../../shared/http/link';
 import { localRuns } from '../../../shared/localRuns';
 import type { DockerConnections } from '../../cluster/connections';
@@ -32,7 +32,7 @@ export function dockerSite(docker: DockerConnections): DataSite {
     async release(users, context) {
       const reached = await docker.reachAgain(context.signal, context.log);
       const problems = await releaseContainers(reached, users, context);
-      await mapTogether(users, PARALLEL_REQUESTS, async (user) => {
+      await mapConcurrently(users, PARALLEL_REQUESTS, async (user) => {
         const state = serviceStateOf(user);
         if (state === undefined) return;
         await againAfterBreak(() => releaseService(reached, state, context)).catch(

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { RunContext } from '../../../../core/ports';
 import type { User } from '../../../../core/model/restoreRecord';
 import { coreErrors } from '../../../../core/errors';
-import { mapTogether } from '../../../../core/util/together';
+import { mapConcurrently } from '../../../../core/util/concurrent';
 import { textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { callEngine } from '../../engine/callEngine';
@@ -36,7 +36,7 @@ export async function holdServices(
   { signal, log, progress, clock }: RunContext,
 ): Promise<void> {
   const label = { since: clock.now().toISOString(), by: HOLDER };
-  await mapTogether(services, PARALLEL_REQUESTS, async ({ service, name }) => {
+  await mapConcurrently(services, PARALLEL_REQUESTS, async ({ service, name }) => {
     progress({ phase: `Stopping service ${name}` });
     await stopService(managerOf(reached), service, label, signal);
   });

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { throwIfCancelled } from '../../../../core/errors';
 import { maskSharePasswords } from '../../../../core/util/redact';
-import { together } from '../../../../core/util/together';
+import { awaitAll } from '../../../../core/util/concurrent';
 import { linesOf } from '../../../../restic/read/rawPaths';
 import { textAt } from '../../../shared/jsonValues';
 import { volumeId } from '../../archive/storedData';
@@ -67,7 +67,7 @@ export class PodCommands {
   /** A failure in one pod does not end the work in the others. */
   async #inEach(work: (session: Session) => Promise<void>): Promise<void> {
     const all = [...this.#sessions.values()].map(work);
-    await together(all);
+    await awaitAll(all);
   }
 }
 

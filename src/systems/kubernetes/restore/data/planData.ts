@@ -4,7 +4,7 @@ import { applicableLines, info, warning } from '../../../../core/model/planLines
 import { isActiveChange, selectorOf, selectorOfId } from '../../../../core/model/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
 import type { Place, PlannedData } from '../../../../core/ports';
-import { together } from '../../../../core/util/together';
+import { awaitAll } from '../../../../core/util/concurrent';
 import { isLog } from '../../../../databases/record';
 import { pathOf } from '../../objects/paths';
 import { dataNamesOf, newNamespaces } from '../choices';
@@ -176,7 +176,7 @@ async function planFills(
     );
     return limit(() => planFill(fill, repository?.address, planning));
   });
-  await together(all);
+  await awaitAll(all);
 }
 
 /** @param steps tell which claims belong together before their workload exists */

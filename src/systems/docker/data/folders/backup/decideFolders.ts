@@ -7,7 +7,7 @@ import { matchesPatterns } from '../../../../shared/pathPatterns';
 import type { MountedPath } from './findMounts';
 import { folderSourceOf, measureFolder, type FolderMachine, type FolderSize } from './folderSource';
 import { isWithin } from '../../../../../core/util/posixPaths';
-import { mapTogether } from '../../../../../core/util/together';
+import { mapConcurrently } from '../../../../../core/util/concurrent';
 
 /** A project's folder that is larger when it is first seen needs the user's decision. */
 const LARGE_FOLDER_BYTES = 10e9;
@@ -68,7 +68,9 @@ export async function decideFolders(
 ): Promise<DecidedPath[]> {
   const decided: DecidedPath[] = [];
   const include = [...decisions.include];
-  for (const one of await mapTogether(mounted, PATH_CONCURRENCY, (at) => examine(machine, at))) {
+  for (const one of await mapConcurrently(mounted, PATH_CONCURRENCY, (at) =>
+    examine(machine, at),
+  )) {
     if (one.state !== 'included') {
       decided.push(one);
       continue;
@@ -90,7 +92,7 @@ export async function decideFolders(
     decided.push(one);
   }
   const shown = isForDisplay ? decided.filter(({ state }) => state === 'undecided') : [];
-  await mapTogether(shown, PATH_CONCURRENCY, async (one) => {
+  await mapConcurrently(shown, PATH_CONCURRENCY, async (one) => {
     if (one.reason === 'large') one.size ??= { bytes: LARGE_FOLDER_BYTES, isPartial: true };
     else one.size = await sizeOf(machine, one, signal, MEASURING_SECONDS.shown);
   });

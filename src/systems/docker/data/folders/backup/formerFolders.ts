@@ -1,4 +1,4 @@
-import { mapTogether } from '../../../../../core/util/together';
+import { mapConcurrently } from '../../../../../core/util/concurrent';
 import { truncatedListText } from '../../../../../text/figures';
 import { isPlainPath } from '../../../objects/mountedFiles';
 import { examine, PATH_CONCURRENCY, type DecidedPath, type FolderDecisions } from './decideFolders';
@@ -28,7 +28,7 @@ export async function examineFormer(
   former: readonly MountedPath[],
   decided: readonly DecidedPath[],
 ): Promise<DecidedPath[]> {
-  const found = await mapTogether(former, PATH_CONCURRENCY, (one) => examine(machine, one));
+  const found = await mapConcurrently(former, PATH_CONCURRENCY, (one) => examine(machine, one));
   return found.filter(
     ({ state, realPath }) =>
       state === 'included' && !decided.some((one) => one.realPath === realPath),

@@ -11,7 +11,7 @@ import type { FolderDecisions } from './decideFolders';
 import { findServiceUses, mountedPathsOf, type MountedPath } from './findMounts';
 import type { FolderMachine } from './folderSource';
 import type { FolderNames } from '../../../desktop/folderNames';
-import { mapTogether } from '../../../../../core/util/together';
+import { mapConcurrently } from '../../../../../core/util/concurrent';
 
 /** The cluster whose folders are looked at. */
 export interface FolderCluster {
@@ -47,7 +47,7 @@ export async function onEachMachine<T>(
       : await listTasks(reached.manager.engine, signal);
   const placed = new Set(tasks.flatMap(({ ServiceID, NodeID }) => (NodeID && ServiceID) || []));
   const run = connections.helpersFor('backup', log);
-  return mapTogether(reached.all, PARALLEL_NODES, async (on) => {
+  return mapConcurrently(reached.all, PARALLEL_NODES, async (on) => {
     const node = engineNodeName(on, cluster.nodes);
     const ofKind = (...kinds: Definition['kind'][]) =>
       cluster.definitions.filter((one) => one.node === node && kinds.includes(one.kind));

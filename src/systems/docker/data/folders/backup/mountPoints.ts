@@ -12,7 +12,7 @@ import { normalizedPath } from '../../../objects/folders/mounts';
 import { parentPathsOf } from '../pathReader';
 import { PATH_CONCURRENCY } from './decideFolders';
 import { isPlannedFolder } from './planFolders';
-import { mapTogether } from '../../../../../core/util/together';
+import { mapConcurrently } from '../../../../../core/util/concurrent';
 import { PARALLEL_NODES } from '../../../cluster/engines';
 
 interface ReadData {
@@ -34,7 +34,7 @@ export async function findMountPoints(
 ): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   const run = connections.helpersFor('backup', log);
-  await mapTogether(recentEngines, PARALLEL_NODES, async ([node, engine]) => {
+  await mapConcurrently(recentEngines, PARALLEL_NODES, async ([node, engine]) => {
     const places = groups
       .flatMap(({ volumes }) => volumes.filter((one) => one.node === node))
       .flatMap((one) => folderOf(one).map((path) => ({ id: one.id, path })));
@@ -76,7 +76,7 @@ async function mountPointsAmong(
   const container = await helpers.createWithMounts(mounts, signal);
   const stat = (path: string) => statPath(engine, container, path, signal);
   const points = new Set<string>();
-  await mapTogether(paths, PATH_CONCURRENCY, async (path) => {
+  await mapConcurrently(paths, PATH_CONCURRENCY, async (path) => {
     const below = posix.join(targetOf(posix.dirname(path)), posix.basename(path));
     const covered = await stat(below);
     const actual = await stat(targetOf(path));

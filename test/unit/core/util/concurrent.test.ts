@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { mapTogether, runTogether } from '../../../../src/core/util/together';
+import { mapConcurrently, runBothOrCancel } from '../../../../src/core/util/concurrent';
 
 describe('Work that runs at the same time', () => {
   it('keeps the order of its results', async () => {
     const work = async (item: number) => (item === 1 ? nextTurn(item) : item);
-    assert.deepEqual(await mapTogether([1, 2, 3], 2, work), [1, 2, 3]);
+    assert.deepEqual(await mapConcurrently([1, 2, 3], 2, work), [1, 2, 3]);
   });
 
   it('finishes what has begun before a failure is thrown, and begins nothing more', async () => {
     const finished: number[] = [];
-    const working = mapTogether([1, 2, 3], 2, async (item) => {
+    const working = mapConcurrently([1, 2, 3], 2, async (item) => {
       if (item === 2) throw new Error('failed');
       finished.push(await nextTurn(item));
     });
@@ -20,7 +20,7 @@ describe('Work that runs at the same time', () => {
   });
 
   it('throws the failure, and not the cancellation that it causes', async () => {
-    const working = runTogether(
+    const working = runBothOrCancel(
       { signal: new AbortController().signal },
       ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted()),
       () => Promise.reject(new Error('failed')),

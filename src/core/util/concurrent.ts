@@ -1,12 +1,12 @@
 /** As `Promise.all`, but it throws only when all work has ended, so that none goes on during the clean-up. */
-export function together<T extends readonly unknown[] | []>(
+export function awaitAll<T extends readonly unknown[] | []>(
   work: T,
 ): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {
   return Promise.all(work).finally(() => Promise.allSettled(work));
 }
 
-/** As `together`, for up to `limit` items at once. No further item begins after a failure. */
-export async function mapTogether<T, R>(
+/** As `awaitAll`, for up to `limit` items at once. No further item begins after a failure. */
+export async function mapConcurrently<T, R>(
   items: Iterable<T>,
   limit: number,
   work: (item: T) => Promise<R>,
@@ -22,12 +22,12 @@ export async function mapTogether<T, R>(
       next = waiting.length;
     }
   };
-  await together(waiting.slice(0, limit).map(takeTurns));
+  await awaitAll(waiting.slice(0, limit).map(takeTurns));
   return results;
 }
 
-/** As `together`, but a failure cancels the other work, which could take minutes. */
-export function runTogether<Context extends { signal: AbortSignal }, A, B>(
+/** As `awaitAll`, but a failure cancels the other work, which could take minutes. */
+export function runBothOrCancel<Context extends { signal: AbortSignal }, A, B>(
   context: Context,
   first: (context: Context) => Promise<A>,
   second: (context: Context) => Promise<B>,
@@ -36,5 +36,5 @@ export function runTogether<Context extends { signal: AbortSignal }, A, B>(
   const inner = { ...context, signal: AbortSignal.any([context.signal, stop.signal]) };
   const both = [first(inner), second(inner)] as const;
   Promise.all(both).catch(() => stop.abort());
-  return together(both);
+  return awaitAll(both);
 }
