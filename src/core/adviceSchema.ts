@@ -13,3 +13,18 @@ export const adviceSchema = z
   )
   .optional()
   .catch(undefined);
+
+const errorFixSchema = z.enum([
+  ...COMMAND_TYPES,
+  'enterSecrets',
+  'openConfiguration',
+  'showActivity',
+  'trustWorkspace',
+  'updateServer',
+]);
+
+/** The actions that an error can declare. */
+export type ErrorFix = z.infer<typeof errorFixSchema>;
+
+/** The `fix` of an error. An action that only a later version has is dropped, and the error is still read. */
+export const fixSchema = errorFixSchema.optional().catch(undefined);

@@ -7,6 +7,7 @@ import {
   type NextStep,
   perCaller,
 } from './advice';
+import type { ErrorFix } from './adviceSchema';
 import { defined } from './util/defined';
 import type { ChangeResult } from './model/changeResult';
 import type { UnfinishedRestore } from './model/restoreRecord';
@@ -26,6 +27,8 @@ export interface ErrorInfo extends NextStep {
   message: string;
   /** The message without the cluster and its address, for a single line that would cut off the cause. */
   brief?: string;
+  /** The action that the error's table declares. Read it with `fixForError`, because earlier releases send none. */
+  fix?: ErrorFix | undefined;
   /** For the log channel only: causes, stacks, raw replies (masked). */
   detail?: string;
   /** The result of each change of a restore that did not finish. */
@@ -49,6 +52,7 @@ export class ClusterBackupError extends Error {
   readonly brief: string | undefined;
   readonly next: string;
   readonly advice: Advice | undefined;
+  readonly fix: ErrorFix | undefined;
   /** The code that threw gave no next step of its own. */
   readonly hasDefaultNext: boolean;
   readonly changes: ChangeResult[] | undefined;
@@ -68,6 +72,7 @@ export class ClusterBackupError extends Error {
     this.brief = info.brief;
     this.next = info.next;
     this.advice = info.advice;
+    this.fix = info.fix;
     this.hasDefaultNext = options?.hasDefaultNext ?? false;
     this.changes = info.changes;
     this.safetyBackup = info.safetyBackup;
@@ -79,6 +84,11 @@ export class ClusterBackupError extends Error {
 
 interface ErrorKind {
   category: ErrorCategory;
+  /**
+   * The action that helps with each error of this code, whatever its next step says. The editor shows it as a button.
+   * With `planRestore` or `showActivity`, the work may have been done, so the editor does not offer to try again.
+   */
+  fix?: ErrorFix;
   /** The default next step. The code that throws may give a better one. */
   next: string | Advice;
 }
@@ -103,7 +113,7 @@ export type ErrorTable<K extends string> = Readonly<Record<K, ErrorFactory>> & {
  * each error into the reference.
  *
  * @param area the first part of the code, e.g. `consul`
- * @param kinds the category and default next step of each reason
+ * @param kinds the category, fix and default next step of each reason
  */
 export function errorTable<K extends string>(
   area: string,
@@ -118,7 +128,7 @@ export function errorTable<K extends string>(
           category: kind.category,
           message,
           ...nextStep(next ?? kind.next),
-          ...defined({ brief, changes, serverLoss }),
+          ...defined({ fix: kind.fix, brief, changes, serverLoss }),
         },
         { ...defined({ cause }), hasDefaultNext: next === undefined },
       ),
@@ -151,15 +161,21 @@ export const coreErrors = errorTable('core', {
   /** The configuration file has no cluster of that name. */
   unknownCluster: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: advise`Use the name of a cluster in cluster-backup.jsonc.${perCaller(' To use another file, add --config.')}`,
   },
   /** The cluster's `system` is not known to this version. */
-  unknownSystem: { category: 'usage', next: 'Use a cluster type that this version supports.' },
+  unknownSystem: {
+    category: 'usage',
+    fix: 'openConfiguration',
+    next: 'Use a cluster type that this version supports.',
+  },
   /** The system can't do this, e.g. it has no such backup mode. */
   unsupported: { category: 'usage', next: 'Use a cluster type or backup mode that supports this.' },
   /** A part of the backup may only be stored encrypted, and the cluster's backups are not. */
   needsEncryption: {
     category: 'refused',
+    fix: 'encrypt',
     next: 'Turn encryption on for this cluster, then back up again.',
   },
   /** The backup changed between the plan and the restore, or the plan is for another cluster. Nothing was restored. */
@@ -180,6 +196,7 @@ export const coreErrors = errorTable('core', {
    */
   needsKey: {
     category: 'refused',
+    fix: 'openConfiguration',
     next: advise`Set the private key of a recipient: \`privateKeyFile\` in the configuration.${perCaller(' You can also use --private-key.')}`,
   },
   /**
@@ -318,6 +335,7 @@ export function toErrorInfo(error: unknown): ErrorInfo {
         changes,
         safetyBackup,
         unfinished,
+        fix: error.fix,
         isPlanOutdated: error.isPlanOutdated,
         serverLoss: error.serverLoss,
       }),

@@ -28,10 +28,15 @@ export const serverErrors = errorTable('server', {
     next: "Log in once with ssh in a terminal, and compare the key's fingerprint with that of the server.",
   },
   /** Cluster Backup is not installed on the server, or does not start. */
-  notInstalled: { category: 'refused', next: 'Update the server to install it.' },
+  notInstalled: {
+    category: 'refused',
+    fix: 'updateServer',
+    next: 'Update the server to install it.',
+  },
   /** The server has an older version of Cluster Backup, which does not fit this one. */
   outdated: {
     category: 'refused',
+    fix: 'updateServer',
     next: 'Update the server. Its schedules keep running until then.',
   },
   /** The server has a newer version of Cluster Backup, which does not fit this one. */
@@ -41,16 +46,19 @@ export const serverErrors = errorTable('server', {
   /** The connection was lost during work that the server finishes by itself. Its result is not known here. */
   goesOn: {
     category: 'failed',
+    fix: 'showActivity',
     next: 'When the server responds again, see its activity log for the result.',
   },
   /** The process that did the work on the server ended without a result, for example in a restart. */
   interrupted: {
     category: 'failed',
+    fix: 'showActivity',
     next: "Check the cluster's status, which says what is left to do.",
   },
   /** A message is too large, or is not one of Cluster Backup. */
   badMessage: {
     category: 'failed',
+    fix: 'updateServer',
     next: 'Select less data. If that does not help, update the server.',
   },
   /** The server has passed a limit of bytes, values or time, so its connection was closed. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { adviceSchema } from '../core/adviceSchema';
+import { adviceSchema, fixSchema } from '../core/adviceSchema';
 import { VERSION } from '../core/version';
 import type { CallerMessage } from '../runtime/messages/workerMessages';
 import { machineIdentitySchema } from '../core/model/machineIdentity';
@@ -53,6 +53,7 @@ export const errorInfoSchema = z.object({
   message: z.string(),
   next: z.string(),
   advice: adviceSchema,
+  fix: fixSchema,
   brief: z.string().optional(),
   detail: z.string().optional(),
   changes: z.array(z.looseObject({})).optional(),

@@ -5,6 +5,7 @@ export const editorErrors = errorTable('editor', {
   /** The workspace is not trusted. */
   untrusted: {
     category: 'refused',
+    fix: 'trustWorkspace',
     next: 'Trust the workspace first (command "Workspaces: Manage Workspace Trust").',
   },
   /**
@@ -12,6 +13,7 @@ export const editorErrors = errorTable('editor', {
    */
   notAllowed: {
     category: 'refused',
+    fix: 'backUp',
     next: 'Run “Back Up Now” for this cluster once, and choose “Allow”.',
   },
   /** The editor has stored different secrets that an agent would read from the same variable. */
@@ -58,5 +60,9 @@ export const editorErrors = errorTable('editor', {
     next: 'Fix the problem in the message, then delete the backup again.',
   },
   /** The cluster has no backup to choose. */
-  noBackups: { category: 'usage', next: 'Back up the cluster first, or choose a file.' },
+  noBackups: {
+    category: 'usage',
+    fix: 'backUp',
+    next: 'Back up the cluster first, or choose a file.',
+  },
 });

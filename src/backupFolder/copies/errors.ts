@@ -6,6 +6,7 @@ export const copyErrors = errorTable('copies', {
   /** An address in `copies`, or one that was typed, is not a valid location. */
   badAddress: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Write s3://BUCKET/PREFIX, rclone:REMOTE:PATH or the path of a folder.',
   },
   /** The location does not respond. */

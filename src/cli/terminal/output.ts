@@ -136,7 +136,9 @@ export class Output {
     return JSON.stringify(
       value,
       (_, v: unknown) =>
-        typeof v === 'string' ? this.mask(v) : withRenderedAdvice(withoutBrief(v), this.adviceText),
+        typeof v === 'string'
+          ? this.mask(v)
+          : withRenderedAdvice(withoutEditorMembers(v), this.adviceText),
       2,
     );
   }
@@ -253,9 +255,9 @@ export class Output {
   }
 }
 
-/** An error's `brief` is only for the editor. Documents also contain data from clusters, which stays as it is. */
-function withoutBrief(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || !('brief' in value)) return value;
-  const { brief: _, ...rest } = value;
-  return ['code', 'category', 'message', 'next'].every((key) => key in rest) ? rest : value;
+/** An error's `brief` and `fix` are only for the editor. Documents also contain data from clusters, which stays as it is. */
+function withoutEditorMembers(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const isError = ['code', 'category', 'message', 'next'].every((key) => key in value);
+  return isError ? { ...value, brief: undefined, fix: undefined } : value;
 }

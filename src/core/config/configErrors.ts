@@ -5,7 +5,11 @@ export const configErrors = errorTable('config', {
   /** A file can't be read: the configuration, a key file or a snapshot. */
   unreadable: { category: 'usage', next: 'Check that the file exists and that you may read it.' },
   /** The configuration is not valid. The message names the file and the line. */
-  invalid: { category: 'usage', next: 'Open the file and fix the line in the message.' },
+  invalid: {
+    category: 'usage',
+    fix: 'openConfiguration',
+    next: 'Open the file and fix the line in the message.',
+  },
   /** The file is larger than 8 MB, which is too large for a configuration. */
   tooLarge: {
     category: 'usage',
@@ -23,6 +27,7 @@ export const configErrors = errorTable('config', {
    */
   badSecret: {
     category: 'refused',
+    fix: 'openConfiguration',
     next: 'Save the secret again, as plain UTF-8 text, or enter it once more.',
   },
   /** Some backups open with neither the current passphrase nor a known previous one. Nothing was changed. */
@@ -38,6 +43,7 @@ export const configErrors = errorTable('config', {
   /** A secret that the configuration refers to is missing. */
   secretMissing: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: 'Set the environment variable, or enter the secret when asked.',
   },
 });

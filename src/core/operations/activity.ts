@@ -120,11 +120,12 @@ export async function recordActivity<T>(
     if (key !== undefined) knownSecrets.push(key);
     return key;
   };
-  const maskedInfo = ({ code, category, message, next, advice }: ErrorInfo) => ({
+  const maskedInfo = ({ code, category, message, next, advice, fix }: ErrorInfo) => ({
     code,
     category,
     message: mask(message),
     next: mask(next),
+    ...defined({ fix }),
     // A secret could span two parts, so advice that contains one is kept only as masked text.
     ...(advice && mask(next) === next && { advice }),
   });

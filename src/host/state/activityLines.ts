@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { adviceSchema } from '../../core/adviceSchema';
+import { adviceSchema, fixSchema } from '../../core/adviceSchema';
 import { defined } from '../../core/util/defined';
 import { errorTable } from '../../core/errors';
 import type { Activity } from '../../core/operations/activity';
@@ -55,6 +55,7 @@ const endLine = z.object({
       message: z.string(),
       next: z.string(),
       advice: adviceSchema,
+      fix: fixSchema,
     })
     .optional(),
 });

@@ -14,6 +14,7 @@ export const consulErrors = errorTable('consul', {
   /** The configuration of the cluster is not valid: its address, or a file that it names. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc.',
   },
   /** The server of a rehearsal could not be started. */
@@ -29,11 +30,13 @@ export const consulErrors = errorTable('consul', {
   /** The token does not exist in this Consul cluster. */
   tokenUnknown: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: `Enter a token that is valid in this cluster. ${BOOTSTRAP_ACLS}`,
   },
   /** The cluster has no leader, so consistent backups and restores are not possible. */
   noLeader: {
     category: 'refused',
+    fix: 'recover',
     next: 'Start enough servers to elect a leader, or back up in mode "stale" to save the data of a follower.',
   },
   /** The agent is not in the configured `datacenter`, and has no route to it. */
@@ -92,11 +95,13 @@ export const consulErrors = errorTable('consul', {
    */
   restoreUnchecked: {
     category: 'failed',
+    fix: 'planRestore',
     next: 'The restore is complete: do not repeat it. Set a token from the time of the backup in the configuration, and compare with a restore plan (--dry-run).',
   },
   /** Consul received the whole snapshot, but did not confirm the restore. It may or may not have been applied. */
   restoreUnconfirmed: {
     category: 'failed',
+    fix: 'planRestore',
     next: UNCONFIRMED_RESTORE_ADVICE,
   },
 });

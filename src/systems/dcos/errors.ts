@@ -5,16 +5,19 @@ export const dcosErrors = errorTable('dcos', {
   /** The configuration of the cluster is incomplete or not valid. It needs exactly one way to log in. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc.',
   },
   /** DC/OS does not accept this user or service account. */
   badLogin: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: 'Correct the user or service account in the configuration, or enter its password or private key again.',
   },
   /** The configured token has expired, and can't be renewed. */
   tokenExpired: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: 'Log in again with "dcos auth login" and enter the output of "dcos config show core.dcos_acs_token", or configure a user or service account instead of a token.',
   },
   /** The login is valid, but does not have the permission. */
@@ -76,6 +79,7 @@ export const dcosErrors = errorTable('dcos', {
   /** The restore was requested, but the service never reported its result. */
   restoreUnconfirmed: {
     category: 'failed',
+    fix: 'planRestore',
     next: 'Before you restore again, check what Marathon is running, and the log of dcos-backup-master on the masters.',
   },
   /** The request to delete a backup got no response, and it is not known whether the backup was deleted. */

@@ -29,6 +29,7 @@ export const swarmErrors = errorTable('swarm', {
   /** The swarm has lost its quorum, so its managers can't process requests. */
   noLeader: {
     category: 'refused',
+    fix: 'recover',
     next: 'Start enough managers, or recover this cluster.',
   },
   /** An engine under `engines` belongs to a different node than its `node` field names. */

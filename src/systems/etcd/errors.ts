@@ -5,6 +5,7 @@ export const etcdErrors = errorTable('etcd', {
   /** An address of the cluster, its login, or a file that its settings name, can't be used. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc, or the ETCDCTL_ variables.',
   },
   /** The server at this address does not respond like etcd's gRPC API. */
@@ -20,6 +21,7 @@ export const etcdErrors = errorTable('etcd', {
   /** No member that responds has a leader. */
   noLeader: {
     category: 'refused',
+    fix: 'recover',
     next: 'Start enough members to elect a leader, or back up in mode "stale" to save the data of one member.',
   },
   /** The addresses of a cluster lead to different clusters. */

@@ -6,6 +6,7 @@ export const nomadErrors = errorTable('nomad', {
   /** The address of the cluster, or a file that its settings name, can't be used. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc, or the NOMAD_ variables.',
   },
   /** The server at this address does not respond like Nomad's HTTP API. */
@@ -21,6 +22,7 @@ export const nomadErrors = errorTable('nomad', {
   /** The cluster has no leader, so consistent backups and restores are not possible. */
   noLeader: {
     category: 'refused',
+    fix: 'recover',
     next: 'Start enough servers to elect a leader, or back up in mode "stale" to save the data of a follower.',
   },
   /** An undo did not purge a job, because Nomad was still placing it. That can crash a server. */
@@ -65,11 +67,13 @@ export const nomadErrors = errorTable('nomad', {
   /** Nomad received the whole snapshot, but did not confirm the restore. It may or may not have been applied. */
   restoreUnconfirmed: {
     category: 'failed',
+    fix: 'planRestore',
     next: UNCONFIRMED_RESTORE_ADVICE,
   },
   /** The restore is complete, but the result could not be compared with the backup, usually for lack of a valid token. */
   restoreUnchecked: {
     category: 'failed',
+    fix: 'planRestore',
     next: 'The restore is complete: do not repeat it. Set a management token from the time of the backup in the configuration, and compare with a restore plan (--dry-run).',
   },
   /** The server of a rehearsal could not be started. */

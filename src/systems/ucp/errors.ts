@@ -76,6 +76,7 @@ export const ucpErrors = errorTable('ucp', {
   /** The file that `apiCaFile` names can't be read. */
   badCaFile: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Set `apiCaFile` to a file with PEM certificates.',
   },
   /**

@@ -5,11 +5,13 @@ export const upsunErrors = errorTable('upsun', {
   /** The configuration of the cluster is incomplete or not valid. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc.',
   },
   /** The platform does not accept the API token. */
   badToken: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: 'Create a new API token in the console (My profile, API tokens) and enter it.',
   },
   /** The user of the token does not have permission. */

@@ -21,6 +21,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The configuration of the cluster is not valid: its address, its login, or a file that it names. */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Correct the settings of the cluster in cluster-backup.jsonc.',
   },
   /** The token lacks a permission, or no token is set. */
@@ -41,6 +42,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The server is sealed. */
   sealed: {
     category: 'refused',
+    fix: 'recover',
     next: sealedAdvice('CLUSTER'),
   },
   /** The server is not initialized, so it has no data. */
@@ -51,6 +53,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The cluster has no leader, so backups and restores are not possible. */
   noLeader: {
     category: 'refused',
+    fix: 'recover',
     next: 'Start and unseal more than half of the servers, then try again.',
   },
   /** The server is a standby, and the address of its leader is not one that may get the token. */
@@ -89,11 +92,13 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** Vault received the snapshot, and may or may not have applied it. */
   restoreUnconfirmed: {
     category: 'failed',
+    fix: 'planRestore',
     next: `Check the leader's log and "vault status" on each server before you restore again.`,
   },
   /** Vault accepted the snapshot, and serves no requests until it is unsealed. */
   restoreSealed: {
     category: 'failed',
+    fix: 'recover',
     next: 'Unseal each server with the unseal keys of the backup.',
   },
   /** A server refused an unseal key, or the keys do not belong together. */

@@ -80,8 +80,8 @@ export async function showCommandError(
 }
 
 /** An invalid request would only fail again. */
-function canTryAgain({ category, code }: ErrorInfo): boolean {
-  return category !== 'usage' && !mayBeRestored(code) && !isResultUnknown(code);
+function canTryAgain(error: ErrorInfo): boolean {
+  return error.category !== 'usage' && !mayBeRestored(error) && !isResultUnknown(error);
 }
 
 /**

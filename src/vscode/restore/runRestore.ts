@@ -35,7 +35,7 @@ import {
   type PlanPage,
   untilAnswered,
 } from './planRun';
-import { errorReason, isResultUnknown } from '../../core/errorFixes';
+import { fixForError, isResultUnknown } from '../../core/errorFixes';
 
 /** A plan's page, and what it restores. */
 export interface ShownRestore extends PlanPage<AnyRestorePlan> {
@@ -148,9 +148,9 @@ async function reportFailure(
   page.setOutcome({ ...outcome, revert });
   // The page does not offer to repeat a restore of a whole cluster.
   const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
-  // A sealed cluster accepts no other restore, so the notification offers to recover it instead.
-  if (errorReason(code) === 'restoreSealed') throw error;
-  if (isResultUnknown(code)) {
+  // A cluster that is sealed or has no leader accepts no other restore, so the notification offers to recover it.
+  if (isWhole && fixForError(info) === 'recover') throw error;
+  if (isResultUnknown(info)) {
     void showCommandError(services, commands.restoreBackup, info);
     return 'over';
   }

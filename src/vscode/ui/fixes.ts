@@ -5,7 +5,7 @@ import { MACHINE_SILENT, isClusterMissing } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { FIX_BUTTONS } from './messages/fixButtons';
 import { selectorOfId } from '../../core/model/restoreChoices';
-import { fixForCode } from '../../core/errorFixes';
+import { fixForError } from '../../core/errorFixes';
 
 /** A button that fixes a problem. */
 export interface Fix {
@@ -49,7 +49,7 @@ export function silenceFixes({ server, silence }: Pick<ClusterEntry, 'server' | 
       fix('Open Configuration', commands.openConfig),
     ];
   if (silence.error.code === 'server.notInstalled') return [fix('Install…', commands.updateServer)];
-  if (fixForCode(silence.error.code) === 'updateServer')
+  if (fixForError(silence.error) === 'updateServer')
     return [fix('Update Server…', commands.updateServer)];
   const connect = fix('Connect', commands.connectServer);
   const mayBeLost =

@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ErrorTable, exitCode } from '../../../src/core/errors';
+import type { FixType } from '../../../src/core/fixAction';
 import { repositoryRoot } from '../../programs/folders';
 import { BLOCKERS } from './blockers';
 import { contents, prose } from './markdown';
@@ -10,6 +11,7 @@ interface ErrorCode {
   exit: number;
   happened: string;
   next: string;
+  fix: FixType | undefined;
 }
 
 interface Area {
@@ -47,6 +49,11 @@ ${sections.join('\n')}
 ${BLOCKERS}`;
 }
 
+/** Returns the entries of all tables of errors. */
+export async function declaredErrors(): Promise<ErrorCode[]> {
+  return (await readAreas()).flatMap(({ codes }) => codes);
+}
+
 async function readAreas(): Promise<Area[]> {
   const areas = new Map<string, Area>();
   for (const file of sources()) {
@@ -69,6 +76,7 @@ async function readAreas(): Promise<Area[]> {
           exit: exitCode(error.category),
           happened: said(what, `${file}: "${reason}"`),
           next: error.next,
+          fix: error.fix,
         });
       }
     }

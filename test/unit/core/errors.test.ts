@@ -5,13 +5,17 @@ import {
   exitCode,
   fromErrorInfo,
   isCancellation,
+  rewordError,
   toErrorInfo,
 } from '../../../src/core/errors';
+import { errorInfoSchema } from '../../../src/servers/protocol';
 import { labelProblem } from '../../../src/core/model/model';
 import { redact } from '../../../src/core/util/redact';
 
 describe('errors', () => {
-  const table = errorTable('area', { reason: { category: 'refused', next: 'Do this.' } });
+  const table = errorTable('area', {
+    reason: { category: 'refused', fix: 'enterSecrets', next: 'Do this.' },
+  });
 
   it('carry a stable code, a next step and their cause', () => {
     const error = table.reason({ message: 'It failed.', cause: new Error('deep') });
@@ -28,6 +32,19 @@ describe('errors', () => {
     assert.equal(back.code, 'area.reason');
     assert.equal(back.next, 'N');
     assert.equal(back.message, 'M');
+  });
+
+  it('keep their fix with another next step, and in the message of a server', () => {
+    const reworded = rewordError(table.reason({ message: 'M' }), () => ({ next: 'Wait.' }));
+    const sent = toErrorInfo(reworded);
+    assert.equal(fromErrorInfo(sent).fix, 'enterSecrets');
+    assert.equal(errorInfoSchema.parse(sent).fix, 'enterSecrets');
+  });
+
+  it('are read without their fix if only a later version has that action', () => {
+    const sent = { ...toErrorInfo(table.reason({ message: 'M' })), fix: 'laterAction' };
+    const { code, fix } = errorInfoSchema.parse(sent);
+    assert.deepEqual([code, fix], ['area.reason', undefined]);
   });
 
   it('are made from any thrown value, and an AbortError counts as a cancellation', () => {

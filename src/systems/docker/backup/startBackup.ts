@@ -1,6 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import {
-  ClusterBackupError,
+  type ClusterBackupError,
   coreErrors,
   isClusterBackupError,
   rewordError,
@@ -71,16 +71,11 @@ export async function startBackup(
 }
 
 /** Extends the error for an unreachable engine with how to back up the Raft state of a stopped engine. */
-function withColdBackupHint({
-  code,
-  category,
-  message,
-  next,
-}: ClusterBackupError): ClusterBackupError {
+function withColdBackupHint(error: ClusterBackupError): ClusterBackupError {
   const cold =
     'To copy the Raft state while the engine is stopped, back up only this part (`--part raft --no-part definitions ' +
     '--no-part volumes`), with `swarmFolder` set in the cluster’s entry.';
-  return new ClusterBackupError({ code, category, message, next: `${next} ${cold}` });
+  return rewordError(error, ({ next }) => ({ next: `${next} ${cold}` }));
 }
 
 function safetyBackupError(cause: Error): Error {

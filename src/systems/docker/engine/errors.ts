@@ -24,6 +24,7 @@ export const dockerErrors = errorTable('docker', {
    */
   badConnection: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: "Correct the engine's entry in cluster-backup.jsonc. docs/docker.md describes its fields.",
   },
   /** The Docker context does not exist or names no engine, or Docker's `config.json` can't be read. */

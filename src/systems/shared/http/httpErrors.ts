@@ -74,6 +74,7 @@ export const httpErrors = errorTable('http', {
   /** The file with CA certificates can't be read, or contains none. */
   badCaFile: {
     category: 'usage',
+    fix: 'openConfiguration',
     next: 'Set `caFile` to a file with PEM certificates.',
   },
   /** HTTPS_PROXY or HTTP_PROXY is not the address of an HTTP proxy. Most cluster types do not support SOCKS. */

@@ -37,6 +37,7 @@ export const ucpApiErrors = errorTable('ucp', {
   /** UCP does not accept the user's name or password. */
   apiLogin: {
     category: 'refused',
+    fix: 'enterSecrets',
     next: 'Correct `apiUser`, or enter the password for `apiPassword` again.',
   },
   /** The HTTP API of this UCP version does not support backups. */

@@ -3,17 +3,20 @@ import type { Notice } from '../../../core/model/sheet';
 import type { ErrorInfo } from '../../../core/errors';
 import { type Message, messageFrom } from './message';
 import type { CommandButton } from './notify';
-import { errorReason, fixForCode } from '../../../core/errorFixes';
+import { fixForError } from '../../../core/errorFixes';
 import type { FixType } from '../../../core/fixAction';
 import { FIX_BUTTONS, paletteTitle } from './fixButtons';
 
-type Shown = Pick<ErrorInfo, 'message' | 'next' | 'advice' | 'code'>;
+type Shown = Pick<ErrorInfo, 'message' | 'next' | 'advice' | 'code' | 'fix'>;
 
 /** By the reason in the code: errors whose first sentence would hide what matters most. */
 const HEADLINES: Readonly<Record<string, string>> = {
   restoreUnconfirmed: 'The restore may have been applied, so check the cluster first.',
   restoreIncomplete: 'Only a part of the changes was made.',
 };
+
+/** Returns the part of a code after its area. */
+const errorReason = (code: string): string => code.slice(code.indexOf('.') + 1);
 
 const actionText = (action: FixType) => `“${paletteTitle(action)}”`;
 
@@ -39,7 +42,7 @@ export function errorMessage(
 
 /** Returns the command that helps with an error, if trying again is not enough. */
 export function nextStepOf(error: Shown): CommandButton | undefined {
-  const action = fixForCode(error.code) ?? adviceOf(error).find((part) => part.action)?.action;
+  const action = fixForError(error) ?? adviceOf(error).find((part) => part.action)?.action;
   const button = action && FIX_BUTTONS[action];
   return button && [button.title, button.command];
 }

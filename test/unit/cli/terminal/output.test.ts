@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { coreErrors } from '../../../../src/core/errors';
 import { backupFolderErrors } from '../../../../src/host/fs/errors';
 import type { RunContext } from '../../../../src/core/ports';
 import { backup, type CliScenario, cluster, ID, OTHER_ID, paramsOfCall, run } from '../mocks';
@@ -116,6 +117,13 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB        3272  consis
     assert.equal((await run(['list', 'never'], { backups })).code, 2);
     const empty = await run(['list', 'prod'], { backups });
     assert.deepEqual([empty.code, empty.out, empty.err], [0, '', 'No backups.\n']);
+  });
+
+  it('prints an error in JSON without the members that are for the editor', async () => {
+    const status = () => Promise.reject(coreErrors.needsKey({ message: 'No key.', brief: 'Key' }));
+    const { out } = await run(['clusters', '--json'], { operations: { status } });
+    assert.match(out, /"code": "core.needsKey"/);
+    assert.doesNotMatch(out, /"(fix|brief)"/);
   });
 
   it('shows responding, failing and timed-out clusters in one list', async () => {

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { appendFile, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { coreErrors } from '../../../../src/core/errors';
+import { recordActivity } from '../../../../src/core/operations/activity';
 import { openActivityFolder } from '../../../../src/host/state/activityFolder';
+import { coreContext } from '../../core/mocks';
 
 describe('the activity log', () => {
   let folder: string;
@@ -18,6 +21,15 @@ describe('the activity log', () => {
     await activity.finish({ state: 'done' });
     assert.ok((await stat(join(folder, `${activity.id}.jsonl`))).size < 16 * 1024 ** 2);
     assert.match((await activities.log(activity.id)).slice(-200), /15 MiB.*\n.*ended: done$/);
+  });
+
+  it('stores the fix of an error', async () => {
+    const activities = openActivityFolder({ folder, clock: { now: () => new Date() } });
+    const activity = { kind: 'backup', cluster: 'prod', by: 'me' } as const;
+    const fail = () => Promise.reject(coreErrors.needsEncryption({ message: 'Not encrypted.' }));
+    await assert.rejects(recordActivity(activities, activity, [], coreContext(), fail));
+    const [listed] = await activities.list();
+    assert.equal(listed?.error?.fix, 'encrypt');
   });
 
   it('lists only the activities since a time', async () => {
