@@ -6,7 +6,7 @@ export const databasePlanCodes = {
     lenient: 'Errors are ignored while a dump is loaded.',
     load: 'Databases are loaded from dumps before anything starts.',
     lostKeys: 'A key-value store that saves nothing has to stop, and would lose its keys.',
-    moved: 'A database no longer uses the restored place.',
+    moved: 'A database no longer uses the restored volume, folder or claim.',
     needsLog: 'The files of a database only work together with its log.',
     needsStop: "A running server can't load this, because of its login or an extension.",
     noServer: 'No running server was found for a table or a database.',
@@ -19,7 +19,7 @@ export const databasePlanCodes = {
     running: 'Tables or databases go into a server that keeps running.',
     severalServers: 'Several running servers could get a table or a database.',
     single: 'A single database can be restored instead.',
-    split: 'A database has files in several places.',
+    split: 'A database has files in several volumes, folders or claims.',
     stopped:
       "Single databases can't go into a running server, so they are loaded into a stopped one.",
     tablesInstead: 'The missing or changed tables can be restored instead of their whole server.',

@@ -70,7 +70,7 @@ const SEVERITY_RANKS = { bad: 0, warning: 1, none: 2 };
 /** The problems of a policy that do not always change the verdict. For all others, the verdict has its own reason. */
 const POLICY_PROBLEMS: Readonly<Record<string, [label: string, fix: FixOrType]>> = {
   failed: ['last run failed', 'backUp'],
-  missed: ['backup missed', 'backUp'],
+  missed: ['backup overdue', 'backUp'],
   // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
   damaged: ['backup damaged', 'openDamaged'],
   missing: ['backup file missing', 'acceptLoss'],

@@ -8,7 +8,7 @@ import type { Recovery } from '../../core/ports';
 
 /** The actions that `repair` can run. The others need a person. */
 const STEP_TITLES = {
-  acceptAsNormal: 'Accept this as normal for this place',
+  acceptAsNormal: 'Accept this as normal for this data',
   acceptLoss: 'Accept the loss',
   acknowledge: 'Accept this as intended',
   allowPause: 'Allow a short pause',

@@ -171,7 +171,7 @@ export class ClusterNotifier {
       report(text, isNews, items);
     } else if (this.problems.unreported('verdict', overdue).length > 0) {
       // No run of ours fails, so nothing else reports it.
-      const text = `The platform has missed a backup of "${this.name}".`;
+      const text = `The platform's backup of "${this.name}" is overdue.`;
       report(text, true);
     } else if (hasNewTestFailure) {
       report(`The schedules of "${this.name}" have found a problem.`, true);

@@ -153,7 +153,7 @@ export const policySchema = z
       .array(notificationHookSchema)
       .optional()
       .describe(
-        'Notifications: sent for failed, missed and damaged backups, and when the problem is solved.',
+        'Notifications: sent for failed, overdue and damaged backups, and when the problem is solved.',
       ),
     heartbeat: addressOrSecretSchema
       .optional()

@@ -58,7 +58,8 @@ export const policyPlanCodes = {
 export const backupFolderPlanCodes = {
   lines: {
     copiesKept: 'The copies of the backup are kept.',
-    lastOfPlace: 'This is the last backup with the contents of a place.',
+    lastOfPlace:
+      'This is the last backup with the contents of a volume, folder, claim or database.',
     lastRestored: 'This is the backup from which the cluster was last restored.',
     lastWhole: 'This is the last backup in the backup folder that can be restored.',
     neededByRestore: 'An unfinished restore needs this backup.',

@@ -109,8 +109,8 @@ export function lossReason(
     : '';
   const normal = mayBeNormal
     ? perCaller(
-        ' If it is normal for this place, add --always.',
-        ' If it is normal for this place, select "Normal for This Place".',
+        ' If it is normal for this data, add --always.',
+        ' If it is normal for this data, select "Always Acknowledge".',
       )
     : '';
   const hasConflicts = restores.length > 0 && losses.every(({ loss }) => loss.hasConflicts);

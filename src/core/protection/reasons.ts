@@ -103,7 +103,7 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
   },
   rewritten: {
     label: 'files changed while read',
-    text: 'Files in these places were rewritten while they were read, so a restore may give damaged data',
+    text: 'Files in these volumes, folders or claims were rewritten while they were read, so a restore may give damaged data',
     fix: 'Let backups pause or stop their programs',
   },
   databaseCrashed: {
@@ -169,7 +169,7 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
   noSecretValue: {
     label: 'secret without its value',
     text: 'The backup lacks the values of these secrets, so a restore into a new cluster asks for them',
-    next: 'Store these values in another place.',
+    next: 'Store these values elsewhere.',
   },
   changedWhileRead: {
     label: 'files changed while read',

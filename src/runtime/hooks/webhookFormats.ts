@@ -60,7 +60,7 @@ const TITLES: Readonly<Record<EventKind, string>> = {
   done: 'backup made',
   failed: 'backup failed',
   incomplete: 'backup incomplete',
-  missed: 'backup missed',
+  missed: 'backup overdue',
   damaged: 'backup damaged',
   vanished: 'backups vanished',
   verdictWorse: 'verdict got worse',

@@ -7,7 +7,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { fitSummaryDialog } from '../ui/messages/dialog';
 
 const ONCE = 'Acknowledge';
-const ALWAYS = 'Normal for This Place';
+const ALWAYS = 'Always Acknowledge';
 
 /** Returns the places of a cluster whose state can be acknowledged. */
 function placesToAcknowledge(

@@ -151,7 +151,7 @@ describe('Upsun (mock): schedules and the verdict', function () {
     const command = [process.execPath, '-e', 'fs.appendFileSync(process.argv[1], "x")', file];
     for (let run = 0; run < 2; run++) {
       const { text } = await cli({ notices: [{ command }] }, 'agent', '--once');
-      assert.equal(text.match(/has missed a backup/g)?.length, 1, text);
+      assert.equal(text.match(/platform's backup of \S+ is overdue/g)?.length, 1, text);
     }
     assert.equal(await readFile(file, 'utf8'), 'x');
   });

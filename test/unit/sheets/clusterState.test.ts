@@ -72,7 +72,7 @@ describe('The state of a cluster', () => {
 
   it('has a short label and a fix for each problem of the policy that the verdict does not report', () => {
     const words = Object.entries({
-      missed: ['backup missed', 'backUp'],
+      missed: ['backup overdue', 'backUp'],
       damaged: ['backup damaged', 'openDamaged'],
       missing: ['backup file missing', 'acceptLoss'],
       checkOverdue: ['verification overdue', 'verify'],

@@ -53,7 +53,7 @@ export function withAcknowledgeOptions(command: Command): Command {
     .addOption(
       new Option(
         '--always',
-        'with --acknowledge: such a loss is normal for these places',
+        'with --acknowledge: such a loss is normal for this data, so do not report it again',
       ).conflicts('undo'),
     )
     .option('--cause <cause>', 'with --acknowledge: only this cause, if an ID has several')

@@ -66,7 +66,7 @@ export async function applyExportChanges(
       const target = targetOf(content, head, survey, choices);
       if (target === undefined)
         throw coreErrors.planChanged({
-          message: `${environment.id} no longer has a place for ${content.id}.`,
+          message: `${environment.id} no longer has a database or mount for ${content.id}.`,
           changes: results,
         });
       const paths = ids

@@ -74,7 +74,7 @@ export async function planExportRestore(
         blocker(
           'upsun.samePlace',
           `Two objects would be restored into ${twice.id}`,
-          'Leave one out, or select another place for it.',
+          'Leave one out, or select another database or mount for it.',
         ),
       unknownPathsLine(request, changes),
       ...variableLines(variables, planning.survey, request.safetyBackup),

@@ -63,7 +63,7 @@ export async function planContent(
   if (target === undefined || (target.type !== 'mount' && !target.isAdmin)) {
     const reason = target
       ? 'No app has a relationship with admin privileges for this database'
-      : `${survey.environment.id} has no place for it`;
+      : `${survey.environment.id} has no database or mount for it`;
     return {
       items,
       changes: [{ ...whole, action: 'cannot', code: target ? 'readOnly' : 'noTarget', reason }],
@@ -175,7 +175,7 @@ function targetLine(content: Content, target: LivePlace | undefined, survey: Sur
     : blocker(
         'upsun.noPlace',
         `${survey.environment.id} has no ${content.id} that an app can reach`,
-        `${fix}, select another place for it, or leave it out.`,
+        `${fix}, select another database or mount for it, or leave it out.`,
         more,
       );
 }
