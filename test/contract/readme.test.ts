@@ -120,7 +120,7 @@ describe("The README and the extension's page", () => {
 });
 
 describe('The glossary for users', () => {
-  it('explains only words of the glossary for contributors, and the agent', () => {
+  it('explains only words of the glossary for contributors', () => {
     const binding = tableOf('CONTRIBUTING.md', '## Texts')
       .map(([, words]) => words)
       .join(' ');
@@ -129,7 +129,7 @@ describe('The glossary for users', () => {
       .flatMap(([cell = '']) => cell.toLowerCase().split(', '));
     assert.deepEqual(
       words.filter((word) => !new RegExp(`\\b${word}\\b`, 'i').test(binding)),
-      ['agent'],
+      [],
     );
   });
 });

@@ -55,6 +55,11 @@ const RETIRED = [
   'filled with its content',
   'looking whether',
   '(may be unreadable)',
+  'backup missed',
+  'missed backup',
+  'missed a backup',
+  'this place',
+  'these places',
 ];
 
 /** Files whose texts are not rewritten yet, and pages generated from them. */
@@ -146,13 +151,10 @@ describe('the texts for users', () => {
       });
     const pages = ['README.md', ...filesIn('docs', '.md'), ...filesIn('media', '.md')];
     const code = ['package.nls.json', ...filesIn('src', '.ts'), ...filesIn('src', '.tsx')];
-    // The steps of an upgrade also say what earlier releases had.
-    const current = pages.filter((page) => !page.endsWith('upgrade.md'));
     const named = [
       ...found(code, calls),
       ...(advised.join('\n').match(calls) ?? []),
-      ...found(pages, calls),
-      ...found(current, quoted),
+      ...found(pages, calls, quoted),
     ];
     assert.deepEqual(named, []);
   });
