@@ -10,7 +10,7 @@ import { askMissingBucketKeys } from './bucketKeys';
 import type { Cli } from './cli';
 import { copyBusyText, copyToLocations } from './copyToLocations';
 import { flushStream } from './terminal/terminal';
-import { programCall } from './terminal/programCall';
+import { actionCommand } from './terminal/programCall';
 
 /** A backup that this command has made. */
 export interface NewBackup {
@@ -73,7 +73,7 @@ async function printCopyResult(
   const result = copied.includes(id)
     ? `${backup} was copied to ${location}, but other work at this location failed.`
     : `${backup} was not copied to ${location}.`;
-  const command = `run "${programCall()} manage copy ${config.name}"`;
+  const command = `run "${actionCommand('copy', config.name)}"`;
   const retryHint = (await hasActiveAgent(cli, config))
     ? `The agent will try again. To try again now, ${command}.`
     : `To try again, ${command}.`;
@@ -98,7 +98,7 @@ export async function cancelledAfterBackupsError(
   );
   const [first] = notFullyCopied;
   if (first === undefined) return coreErrors.cancelled({ message });
-  const command = `${programCall()} manage copy${notFullyCopied.length === 1 ? ` ${first.name}` : ''}`;
+  const command = actionCommand('copy', notFullyCopied.length === 1 ? first.name : undefined);
   const next = (await hasActiveAgent(cli, first))
     ? `The agent will continue copying. To continue now, run "${command}".`
     : `To continue copying, run "${command}".`;

@@ -7,7 +7,7 @@ import type { CopyTarget } from '../core/config/policy';
 import type { Operations } from '../runtime/operations';
 import type { RunContext } from '../core/ports';
 import type { Cli } from './cli';
-import { programCall } from './terminal/programCall';
+import { actionCommand } from './terminal/programCall';
 
 /** A cluster whose backups are to be copied, and the locations to copy them to. */
 export interface CopyJob {
@@ -71,7 +71,7 @@ export async function copyToLocations<J extends CopyJob>(
   if (context.signal.aborted) {
     throw coreErrors.cancelled({
       message: 'Cancelled. Finished copies are kept.',
-      next: `To continue copying, run "${programCall()} manage copy".`,
+      next: `To continue copying, run "${actionCommand('copy')}".`,
     });
   }
   return results.map(({ job, reports }) => job.targets.flatMap(({ to }) => reports.get(to) ?? []));

@@ -33,7 +33,7 @@ import {
 import { backupDocument, unreadableDocument } from '../lookup/backupOutput';
 import { parseLocationOption, parsePositiveInteger } from '../options/optionValues';
 import { GROUP_HELP, stateOption } from './onPlatform';
-import { programCall } from '../terminal/programCall';
+import { actionCommand, programCall } from '../terminal/programCall';
 import { otherLineText } from '../../core/backups/ownLine';
 
 export function listCommand(program: Command, withCli: WithCli): void {
@@ -201,7 +201,7 @@ function warnAboutCluster({ out }: Cli, list: ClusterBackups, isFolderFilled: bo
   if (vanished.length === 0 || cluster.system === '') return;
   const ids = truncatedListText(vanished.map(({ id }) => id));
   out.warn(
-    `${counted(vanished.length, 'backup')} of "${cluster.name}" vanished from the backup folder: ${ids}. To see them and accept the loss, run "${programCall()} repair ${cluster.name} --acknowledge".`,
+    `${counted(vanished.length, 'backup')} of "${cluster.name}" vanished from the backup folder: ${ids}. To see them and accept the loss, run "${actionCommand('acceptLoss', cluster.name)}".`,
   );
 }
 

@@ -9,7 +9,7 @@ import { ageText, counted, truncatedListText } from '../../text/figures';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { CheckFinding } from './check';
 import { LASTING } from '../../core/protection/reasons';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 
 const STATES = {
   restorable: 'ok',
@@ -88,8 +88,8 @@ export function checkDamagedBackups({ list }: JudgedBackups): CheckFinding[] {
   if (damaged.length === 0) return [];
   const ids = truncatedListText(damaged.map(({ id }) => id));
   const step = damaged.some(mayReplace)
-    ? `To replace a damaged backup from its copy, run "${programCall()} repair --refill".`
-    : `To delete a damaged backup, run "${programCall()} manage delete ID".`;
+    ? `To replace a damaged backup from its copy, run "${actionCommand('refill')}".`
+    : `To delete a damaged backup, run "${actionCommand({ type: 'delete', id: 'ID' })}".`;
   return [
     {
       state: 'warning',

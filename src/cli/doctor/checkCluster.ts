@@ -21,7 +21,7 @@ import { checkRestore } from './checkRestore';
 import { checkInterruptedRuns, checkSchedules, checkUnfinishedFiles } from './checkRuns';
 import type { Check, CheckFinding } from './check';
 import { checkIncremental } from './checkIncremental';
-import { programCall } from '../terminal/programCall';
+import { actionCommand, programCall } from '../terminal/programCall';
 import { replacePassphraseStep } from './storedPassphrase';
 
 /**
@@ -108,7 +108,7 @@ export function checkConnection(
   if (health === 'healthy')
     return { ...check, state: warnings.length === 0 ? 'ok' : 'warning', message };
   const next = definition?.capabilities.recovery
-    ? `Run "${programCall()} repair ${clusterName}".`
+    ? `Run "${actionCommand('repair', clusterName)}".`
     : 'Check the cluster in the console of its platform.';
   return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
 }
@@ -204,7 +204,7 @@ function checkRehearsals(
     .flatMap(filesInFolder)
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];
-  const next = `Run "${programCall()} verify ${name} --restore".`;
+  const next = `Run "${actionCommand('rehearse', name)}".`;
   if (last === undefined) {
     const message = 'No restore has been rehearsed yet.';
     return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];

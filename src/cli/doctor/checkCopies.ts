@@ -9,7 +9,7 @@ import type { Check } from './check';
 import type { Cli } from '../cli';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { BackupFolder } from '../../core/ports';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 import { sameDiskNote } from '../../core/verdict/notes';
 import { isOnSameDisk } from '../../runtime/storage/sameDisk';
 
@@ -51,17 +51,17 @@ export async function checkCopies(
             ...check,
             state: 'warning',
             message: `${location} responds, but has no ${wanted ? `copy of backup ${wanted.id}` : 'complete backup'}, and there is nothing to copy.`,
-            next: `Run "${programCall()} backup ${name}".`,
+            next: `Run "${actionCommand('backUp', name)}".`,
           };
         }
         if (copyStatus === 'hidden') {
           const message = `Someone has deleted or overwritten the newest backup at ${location}. The bucket has kept a hidden version.`;
-          const next = `Find out who has the keys of the bucket. Then run "${programCall()} manage copy ${name}" with a key that may write.`;
+          const next = `Find out who has the keys of the bucket. Then run "${actionCommand('copy', name)}" with a key that may write.`;
           return { ...check, state: 'warning', message, next };
         }
         if (copyStatus === 'missing') {
           const message = `${location} responds, but does not have the newest backup.`;
-          const next = `Run "${programCall()} manage copy ${name}", or start the agent.`;
+          const next = `Run "${actionCommand('copy', name)}", or start the agent.`;
           return { ...check, state: 'warning', message, next };
         }
         const record = newest.manifest.copies?.find(({ at }) => at === to);
@@ -80,7 +80,7 @@ export async function checkCopies(
         const { locked, made = now } = record ?? {};
         if (locked === undefined && isActive(lockFrom(lock, new Date(made))?.until)) {
           const message = `${location} has the newest backup, but its copy has no confirmed lock.`;
-          const next = `To lock it, or to see why that fails, run "${programCall()} manage copy ${name}".`;
+          const next = `To lock it, or to see why that fails, run "${actionCommand('copy', name)}".`;
           return { ...check, state: 'warning', message, next };
         }
         const message = [
@@ -100,7 +100,7 @@ export async function checkCopies(
           ...check,
           state: 'warning',
           message: `${message} ${counted(unreadable, 'other copy', 'other copies')} there can't be read.`,
-          next: `To see why, run "${programCall()} manage copy ${name}".`,
+          next: `To see why, run "${actionCommand('copy', name)}".`,
         };
       } catch (error) {
         const { message, next } = toErrorInfo(error);

@@ -11,7 +11,7 @@ import { withCopiesAsBackupFolder } from './checkCopies';
 import type { Cli } from '../cli';
 import { resolveDecryptionSecrets } from '../secrets';
 import type { PasswordKeys } from '../../restic/passwords';
-import { programCall } from '../terminal/programCall';
+import { actionCommand, programCall } from '../terminal/programCall';
 
 /** Limited because each is read to its end. */
 const MAX_FILES_READ = 20;
@@ -24,7 +24,7 @@ export async function checkRestore(
 ): Promise<CheckFinding> {
   const { name, encryption } = cluster;
   if (backup === undefined) {
-    const next = `Run "${programCall()} backup ${name}".`;
+    const next = `Run "${actionCommand('backUp', name)}".`;
     return { state: 'bad', message: 'No restorable backup was found.', next };
   }
   const { id, created, undated } = backup;
@@ -69,7 +69,7 @@ export async function findDamage(
   const { findStoredDamage } = await import('../../core/operations/verifySource');
   const { recordDamage } = await import('../../core/operations/verify/recordDamage');
   const backupFolder = await services.openFolderOrCopies(cluster.backupFolder, context.log);
-  const next = `Check the disk of the backup folder, then run "${programCall()} backup ${cluster.name}".`;
+  const next = `Check the disk of the backup folder, then run "${actionCommand('backUp', cluster.name)}".`;
   const checks: Check[] = [];
   // `checkBackupFolder` reports this error.
   let files = await backupFolder.list(cluster.name).catch(() => []);

@@ -14,7 +14,7 @@ import type { CheckFinding } from './check';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import { startAgentStep } from '../terminal/laptop';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 import { START_CRON } from '../../host/environment/cronDaemon';
 import type { ScheduleRecord } from '../../core/model/scheduleRecord';
 import { lastTestText, olderVersionWarning, scheduleReportOf } from './scheduleReport';
@@ -127,7 +127,7 @@ export async function checkUnfinishedFiles({
     {
       state: 'warning',
       message,
-      next: `Run "${programCall()} backup ${name}": each backup cleans up first.`,
+      next: `Run "${actionCommand('backUp', name)}": each backup cleans up first.`,
     },
   ];
 }

@@ -8,7 +8,7 @@ import { warnOfUndecided } from '../../flows/folders/decideFolders';
 import type { NewCluster } from '../../flows/setup/addingCaller';
 import { leftOutWithoutEncryption } from '../../flows/setup/entryRows';
 import type { Cli } from '../cli';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 import { terminalDialog } from '../terminal/terminalDialog';
 import { foldersTable, undecidedRows } from './decideFolders';
 import { printDatabases } from './printDatabases';
@@ -33,7 +33,7 @@ function printSettings({ out }: Cli, config: ClusterConfig, { system }: NewClust
   const leftOut = config.encryption === 'none' ? leftOutWithoutEncryption(system) : undefined;
   if (leftOut !== undefined) {
     out.note(leftOut);
-    out.note(`  To turn it on, run "${programCall()} manage passphrase ${config.name} --turn-on".`);
+    out.note(`  To turn it on, run "${actionCommand('encrypt', config.name)}".`);
   }
   if (system.capabilities.databases && isPauseOn(config)) out.note(newPauseText(system));
 }

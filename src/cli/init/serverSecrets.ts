@@ -23,7 +23,7 @@ import { promptHidden, requireSystem, tryOnNewestBackup, variableOf } from '../s
 import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
 import { isAgentPod } from '../agent/startSchedules';
 import { capitalised } from '../../text/figures';
-import { programCall } from '../terminal/programCall';
+import { actionCommand, programCall } from '../terminal/programCall';
 
 // How a user at a laptop enters and replaces the secrets that this server stores.
 
@@ -125,7 +125,7 @@ async function problemOf(cli: Cli, secret: Secret, typed: string, known: string[
   if (secret.encrypts.length === 0) return undefined;
   const [refused] = await clustersThatRefuse(cli, secret, [typed, ...known]);
   if (refused !== undefined)
-    return `This passphrase does not open the newest backup of "${refused}". Enter the passphrase of that backup. If it is lost, first run "${programCall()} backup ${refused} --new-passphrase".`;
+    return `This passphrase does not open the newest backup of "${refused}". Enter the passphrase of that backup. If it is lost, first run "${actionCommand('backUp', refused, '--new-passphrase')}".`;
   if ((await tryOnNewestBackup(cli, secret.opens, typed))?.opens === 'present') return undefined;
   const weakness = newPassphraseProblem(typed, secret.rule);
   if (weakness !== undefined) return `This can't be a new passphrase. ${weakness}`;

@@ -37,7 +37,7 @@ import { failureOf, listStoredBackups, unknownTexts } from './allBackups';
 import type { ClusterBackups } from './lookupTypes';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
 import { listAllHostedBackups, resolveHostedCluster } from './hostedBackups';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 
 /** The commands that also take a backup on a platform. The others use the backup folder of such a cluster. */
 const PLATFORM_COMMANDS = ['show', 'restore', 'rehearse', 'delete'];
@@ -123,7 +123,7 @@ export async function chooseBackup(
   if ('problem' in choice && stored?.backups.length === 0 && isHostedByDefault(definition)) {
     throw coreErrors.unknownBackup({
       message: `"${cluster}" has no export, and this command can't read backups on the platform.`,
-      next: `Make an export: run "${programCall()} backup ${cluster} --mode export".`,
+      next: `Make an export: run "${actionCommand({ type: 'backUp', mode: 'export' }, cluster)}".`,
     });
   }
   if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
@@ -164,7 +164,7 @@ function assertConfirmed(cluster: string, { observed }: BackupList, used: Backup
   if (other === undefined || used.copyOnly !== undefined) return;
   throw coreErrors.unknownBackup({
     message: `${otherClusterText(cluster, other)} Backup ${used.id} is of the new cluster, which is not confirmed.`,
-    next: `Use the ID of the right backup. For the other cluster, run "${programCall()} restore ${other.id}".`,
+    next: `Use the ID of the right backup. For the other cluster, run "${actionCommand({ type: 'restore', id: other.id })}".`,
   });
 }
 
@@ -199,7 +199,7 @@ function chooseNewest({ backups }: BackupList, request: Request): Choice {
   const used = present.find(({ safety }) => !safety) ?? present[0] ?? backups[0];
   if (used !== undefined) return describeChoice(used, 'newest backup', request);
   const { name } = request.config;
-  const next = `Make a backup: run "${programCall()} backup ${name}".`;
+  const next = `Make a backup: run "${actionCommand('backUp', name)}".`;
   return { problem: { message: `The backup folder has no backup of "${name}".`, next } };
 }
 

@@ -10,7 +10,7 @@ import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
 import { applicableEntries } from '../../core/model/sheet';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
-import { programCall } from '../terminal/programCall';
+import { actionCommand, programCall } from '../terminal/programCall';
 
 /** A cluster whose platform stores backups. */
 export interface HostedCluster {
@@ -167,10 +167,11 @@ export function hostedRefOf({ id, group }: HostedBackup): HostedRef {
 }
 
 function alternativeCommandHint({ restore, download }: HostedCluster['capabilities']): string {
-  if (restore !== undefined) return `To restore a backup, run "${programCall()} restore ID".`;
+  if (restore !== undefined)
+    return `To restore a backup, run "${actionCommand({ type: 'restore', id: 'ID' })}".`;
   if (download !== undefined)
     return `To download a backup to the backup folder, run "${programCall()} manage download ID".`;
-  return `To see the details of a backup, run "${programCall()} show ID".`;
+  return `To see the details of a backup, run "${actionCommand({ type: 'open', id: 'ID' })}".`;
 }
 
 /** A backup on a platform, and its cluster. */

@@ -11,7 +11,7 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { commandLine } from '../terminal/commandLine';
 import { tryFindBackup } from './folderBackups';
-import { programCall } from '../terminal/programCall';
+import { actionCommand } from '../terminal/programCall';
 
 /** How many objects of a deleted folder are looked up. */
 const MAX_LOOKUPS = 20;
@@ -53,7 +53,7 @@ export async function absolutePathError(cli: Cli, searched: Searched, path: stri
     next:
       found.length > 0
         ? `Did you mean ${found.map((one) => `"${one}"`).join(' or ')}?`
-        : `Write the path as "${programCall()} ls" shows it.`,
+        : `Write the path as "${actionCommand('browse')}" shows it.`,
   });
 }
 

@@ -1,5 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { commandText } from '../../core/fixAction';
+import {
+  commandArguments,
+  commandText,
+  type CommandType,
+  fixAction,
+  type FixOrType,
+} from '../../core/fixAction';
 
 const serverOfInvocation = new AsyncLocalStorage<string>();
 
@@ -19,6 +25,16 @@ export function programCall(): string {
 /** A whole command, as in `programCall`. */
 export function userCommand(args: readonly string[]): string {
   return commandText([...serverOption(), ...args]);
+}
+
+/** The command of an action, as in `programCall`. */
+export function actionCommand(
+  fix: FixOrType<CommandType>,
+  cluster?: string,
+  ...options: string[]
+): string {
+  const action = fixAction<CommandType>(fix);
+  return userCommand([...commandArguments(action, cluster), ...options]);
 }
 
 /** The user's name for this machine, if it is a server. */

@@ -8,7 +8,7 @@ import { backUpCluster } from '../backup/backup';
 import { loadConfiguration } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
 import { requireSystem } from '../../secrets';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand, programCall } from '../../terminal/programCall';
 import { isScheduled, noteSchedules } from '../../init/noteSchedules';
 import { KEEP_PASSPHRASE } from '../../../flows/encryption/askNewPassphrase';
 import { noteSecrets } from '../../init/noteSecrets';
@@ -61,7 +61,7 @@ async function startOrNoteSchedules(
     out.note(
       isBackedUp
         ? `To see your backups, run "${programCall()} list".`
-        : `To make the first backup, run "${programCall()} backup ${name}".`,
+        : `To make the first backup, run "${actionCommand('backUp', name)}".`,
     );
   }
   if (hasCommand && mayStart && (await offerAgent(cli, [config]))) return;

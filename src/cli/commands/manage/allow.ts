@@ -6,7 +6,7 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { requireSystem } from '../../secrets';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand, programCall } from '../../terminal/programCall';
 
 export function allowCommand(program: Command, withCli: WithCli): void {
   const about =
@@ -41,5 +41,5 @@ export async function allow(cli: Cli, name: string, given: string): Promise<void
   cli.out.document({ cluster: name, file, field });
   cli.out.text(`Set "${field}": true in ${file}\n`);
   cli.out.note(effect);
-  cli.out.note(`New backups ${gain}. To make one, run "${programCall()} backup ${name}".`);
+  cli.out.note(`New backups ${gain}. To make one, run "${actionCommand('backUp', name)}".`);
 }

@@ -13,7 +13,7 @@ import { listStoredBackups } from '../../lookup/allBackups';
 import { requireSystem, resolveClusterSecrets } from '../../secrets';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { survey } from '../../../flows/setup/survey';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 export function databasesCommand(program: Command, withCli: WithCli): void {
   program
@@ -59,7 +59,7 @@ export async function manageDatabases(
   printDatabases(cli, databases);
   const obstacle = dumpsObstacle(config, system);
   if (obstacle !== undefined) out.alert(obstacle);
-  else if (isChange) out.note(`To back them up, run "${programCall()} backup ${name}".`);
+  else if (isChange) out.note(`To back them up, run "${actionCommand('backUp', name)}".`);
   if (!dumps)
     out.note(
       `Database backups are off. To turn them on, run ${out.adviceText([commandPart('dumpDatabases', name)])}.`,

@@ -17,7 +17,7 @@ import {
 import { warnOfUnreachedNodes } from '../../init/warnOfUnreachedNodes';
 import { collectValues } from '../../options/restoreChoices';
 import { requireSystem } from '../../secrets';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 interface Options {
   include?: string[];
@@ -108,5 +108,5 @@ async function printFolders(
 }
 
 function noteBackUp({ out }: Cli, { name }: ClusterConfig): void {
-  out.note(`To back up what you have included, run "${programCall()} backup ${name}".`);
+  out.note(`To back up what you have included, run "${actionCommand('backUp', name)}".`);
 }

@@ -20,7 +20,7 @@ import type { DecryptionOptions } from '../../lookup/source';
 import { resolveClusterSecrets } from '../../secrets';
 import { promptLine } from '../../terminal/prompt';
 import { printRecovery } from './recover';
-import { programCall, userCommand } from '../../terminal/programCall';
+import { actionCommand, userCommand } from '../../terminal/programCall';
 
 export interface OfferOptions extends DecryptionOptions {
   timeout: number;
@@ -116,7 +116,7 @@ async function findingsOf(cli: Cli, report: ClusterReport): Promise<Findings> {
     code: 'health',
     text: recovery.summary,
     next: recovery.steps.some(({ automatic }) => automatic)
-      ? `Follow the steps below. To run a step, use "${programCall()} repair ${name} --step ID".`
+      ? `Follow the steps below. To run a step, use "${actionCommand({ type: 'recover', step: 'ID' }, name)}".`
       : 'Follow the steps below.',
     steps: recoverySteps(name, recovery),
   };

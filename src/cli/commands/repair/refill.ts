@@ -16,7 +16,7 @@ import { unknownTexts } from '../../lookup/allBackups';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { parseLocationOption } from '../../options/optionValues';
 import { availableDecryption } from '../../options/keys';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 export interface RefillOptions {
   from?: string;
@@ -97,7 +97,7 @@ export async function refill(
   if (incomplete.length > 0) {
     throw cliErrors.someFailed({
       message: `Backups of ${listText(incomplete.map(({ cluster }) => cluster))} may still be missing.`,
-      next: `Fix the problems above, and run "${programCall()} repair --refill" again. It continues with what is missing.`,
+      next: `Fix the problems above, and run "${actionCommand('refill')}" again. It continues with what is missing.`,
     });
   }
   if (name === undefined) assertAllClustersValid(cli.out, configuration);

@@ -16,7 +16,7 @@ import { withSecretValueOptions } from '../../options/secretValues';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { WayOutRestores, type WayOutOptions } from './wayOut';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 export interface ResumeOptions extends WayOutOptions {
   finish?: boolean;
@@ -114,7 +114,7 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
       if (way !== undefined && !keep) document.restores ??= [];
     } else if (way !== undefined && !keep) {
       out.alert(
-        `No data of "${name}" is half restored, so nothing is restored. To get the state of a backup, use "${programCall()} restore".`,
+        `No data of "${name}" is half restored, so nothing is restored. To get the state of a backup, use "${actionCommand('restore')}".`,
       );
     } else if (document.done.length + found.length === 0) {
       out.note(

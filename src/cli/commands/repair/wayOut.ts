@@ -19,7 +19,7 @@ import {
 } from '../../lookup/source';
 import { readSecretValues, type SecretValueOptions } from '../../options/secretValues';
 import { runRestore, type RestoreOptions } from '../restore/runRestore';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 export type WayOutOptions = RestoreOptions & DecryptionOptions & SecretValueOptions;
 
@@ -43,7 +43,7 @@ export class WayOutRestores {
     if (file !== undefined && !steps.some(({ choices }) => choices.patch)) {
       throw cliErrors.usage({
         message: 'The record of the unfinished restore has no patches for this way out.',
-        next: `Remove --patch, or use "${programCall()} restore" with --patch and --conflict replace.`,
+        next: `Remove --patch, or use "${actionCommand('restore')}" with --patch and --conflict replace.`,
       });
     }
     this.#payloads ??= await readSecretValues(cli, options, { canAsk: !dryRun && !yes });

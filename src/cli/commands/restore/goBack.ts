@@ -3,7 +3,7 @@ import { staysLine } from '../../../sheets/restoreOutcome';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import type { ResolvedSource } from '../../lookup/source';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 /**
  * Returns what `restore --go-back` selects, and warns of the objects that it can't delete.
@@ -18,7 +18,7 @@ export async function recordedRevert(cli: Cli, source: ResolvedSource, secrets: 
   if (revert === undefined && manifest?.revert === undefined) {
     throw cliErrors.usage({
       message: `${source.name} has no record of a finished restore to go back from.`,
-      next: `Use the ID that the restore has printed. If the restore is unfinished, run "${programCall()} repair".`,
+      next: `Use the ID that the restore has printed. If the restore is unfinished, run "${actionCommand('repair')}".`,
     });
   }
   if (revert === undefined) {

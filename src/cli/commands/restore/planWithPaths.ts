@@ -11,7 +11,7 @@ import {
   withSharesLeftOut,
 } from '../../options/paths';
 import { firstUnknownPath, unknownItemError } from '../../options/restoreChoices';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 import { defined } from '../../../core/util/defined';
 
 /**
@@ -51,6 +51,6 @@ export async function planWithPaths(
     });
   const asTyped = typed.only?.[choices.only?.map(pathOf).indexOf(unknown) ?? -1];
   const path = asTyped === undefined ? unknown : pathOf(asTyped);
-  const next = `Check the path with "${programCall()} ls"${typed.only && !asTyped ? ', and that --only selects it' : ''}.`;
+  const next = `Check the path with "${actionCommand('browse')}"${typed.only && !asTyped ? ', and that --only selects it' : ''}.`;
   throw await explain(path, unknownItemError(path, next));
 }

@@ -20,7 +20,7 @@ import { assertRestorePossible } from '../restore/runRestore';
 import { type RehearseOptions, withRehearseOptions } from './rehearseOptions';
 import { planForms } from '../../../sheets/printedPlan';
 import { BackupArgument } from '../../options/atOption';
-import { programCall } from '../../terminal/programCall';
+import { actionCommand } from '../../terminal/programCall';
 
 export function rehearseCommand(program: Command, withCli: WithCli): void {
   const command = program
@@ -142,7 +142,7 @@ async function rehearseOnPlatform(
   }
   const question = `${backup} will be restored into the new environment ${environment}, which may cost money. Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, question, name);
-  const costWarning = `It may cost money until you remove it: ${programCall()} verify ${name} --restore --remove ${environment}`;
+  const costWarning = `It may cost money until you remove it: ${actionCommand('rehearse', name, '--remove', environment)}`;
   /** Also offered after a failed restore, because the user may want to inspect the environment first. */
   const offerRemoval = async (): Promise<boolean> => {
     const removalQuestion = `You can inspect ${environment} now. Remove it? [y/N] `;
