@@ -133,8 +133,7 @@ export function planCopyVerification(
   const queue = fitting
     .filter((copy) => dueAt(copy) <= now)
     .sort((a, b) => past(a.verified) - past(b.verified) || b.created - a.created);
-  let left = leftOfLimit(schedule, checks, date);
-  const due = queue.filter(({ bytes }) => (left -= bytes) >= 0);
+  const due = firstThatFit(queue, leftOfLimit(schedule, checks, date));
 
   const readable = fitting.filter(({ problem }) => problem === undefined);
   // Younger copies may expire before they are ever due.
@@ -194,3 +193,15 @@ function recentDownloads({ downloaded }: CopyChecks, date: Date): CopyChecks['do
 
 const dayOf = (time: number) => new Date(time).toISOString().slice(0, 10);
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
+
+/** Stops at the first copy that does not fit, so that smaller copies behind it can't make it wait forever. */
+function firstThatFit(queue: readonly KnownCopy[], maxBytes: number): KnownCopy[] {
+  const fitting: KnownCopy[] = [];
+  let totalBytes = 0;
+  for (const copy of queue) {
+    totalBytes += copy.bytes;
+    if (totalBytes > maxBytes) break;
+    fitting.push(copy);
+  }
+  return fitting;
+}
