@@ -233,10 +233,11 @@ describe('"agent setup" with a stand-in for crontab', function () {
     const encryption = { passphrase: { env: 'PW' } };
     const spare = { system: 'consul', address: consul.address, encryption };
     await writeFile(other, JSON.stringify({ clusters: { spare } }));
-    const withOther = `PW='a passphrase of its own' cluster-backup --config ${other}`;
-    const advice = await reader.type(`${withOther} agent secrets`);
-    assert.match(advice.replace(/\s+/g, ' '), /manage passphrase spare --change --config \S+other/);
-    const changed = await reader.type(`${withOther} manage passphrase spare --change </dev/null`);
+    const variable = "PW='a passphrase of its own'";
+    const advice = await reader.type(`${variable} cluster-backup --config ${other} agent secrets`);
+    const [, printed] = /"(cluster-backup [^"]+)"/.exec(advice.replace(/\s+/g, ' ')) ?? [];
+    assert.equal(printed, `cluster-backup manage passphrase spare --change --config ${other}`);
+    const changed = await reader.type(`${variable} ${printed} </dev/null`);
     assert.match(changed.replace(/\s+/g, ' '), /New backups of "spare" and "prod" in \S+ use/);
   });
 });
