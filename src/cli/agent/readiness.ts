@@ -69,18 +69,15 @@ export class ReadinessMonitor {
   private async checkClustersOfBackupFolder(backupFolder: string): Promise<void> {
     const clusters = this.clusters().filter((one) => one.backupFolder === backupFolder);
     for await (const [name, found] of this.check(backupFolder, clusters)) {
-      // The agent reports its own verdict, which is more recent.
-      const checks = found
-        .filter(({ what }) => what !== 'verdict')
-        .map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
-          what,
-          state,
-          backup,
-          at,
-          seconds,
-          freeBytes,
-          runner,
-        }));
+      const checks = found.map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
+        what,
+        state,
+        backup,
+        at,
+        seconds,
+        freeBytes,
+        runner,
+      }));
       this.results.set(name, {
         state: worstState(checks),
         checked: new Date().toISOString(),

@@ -17,6 +17,7 @@ import type { Check } from '../doctor/check';
 import { checkBackupFolder } from '../doctor/checkBackupFolder';
 import { checkCluster } from '../doctor/checkCluster';
 import { queryClusterStatuses } from '../lookup/clusterStatuses';
+import { judgeCluster } from '../lookup/clusterVerdict';
 import { answerSetup } from './firstRun';
 import type { DueTest } from './runTests';
 import { readSmallText } from '../../host/fs/smallFile';
@@ -131,7 +132,7 @@ function quietCliOf(cli: Cli): Cli {
   return { ...cli, interactive: false, context };
 }
 
-/** Runs the checks of `status --deep`, one cluster at a time. */
+/** Runs the checks of `status --deep`, one cluster at a time. The agent has its own verdict, so that check is left out. */
 export async function* runReadinessChecks(
   cli: Cli,
   backupFolder: string,
@@ -141,9 +142,8 @@ export async function* runReadinessChecks(
   const backupFolderChecks = await checkBackupFolder(quietCli, backupFolder, clusters);
   for (const cluster of clusters) {
     const [answer = {}] = await queryClusterStatuses(quietCli, [cluster], READINESS_SECONDS);
-    yield [
-      cluster.name,
-      [...backupFolderChecks, ...(await checkCluster(quietCli, cluster, answer))],
-    ];
+    const judged = await judgeCluster(quietCli, cluster, { platformError: answer.error });
+    const clusterChecks = await checkCluster(quietCli, cluster, answer, judged);
+    yield [cluster.name, [...backupFolderChecks, ...clusterChecks]];
   }
 }

@@ -1,6 +1,6 @@
 import { isStored } from '../../core/backups/backup';
 import { mayReplace } from '../../core/backups/policyBackup';
-import { hasAllData } from '../../core/backups/restorable';
+import { backupFaults } from '../../core/verdict/backupFaults';
 import { verdictReport } from '../../core/verdict/verdictReport';
 import type { ClusterConfig } from '../../core/config/parse';
 import { readLiveText } from '../../core/model/model';
@@ -8,7 +8,6 @@ import { verdictNotice } from '../../sheets/verdict';
 import { ageText, counted, truncatedListText } from '../../text/figures';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { CheckFinding } from './check';
-import { LASTING } from '../../core/protection/reasons';
 import { actionCommand } from '../terminal/programCall';
 
 const STATES = {
@@ -18,6 +17,7 @@ const STATES = {
   unknown: 'bad',
 } as const;
 
+/** Has every reason of the verdict. The other checks add details, and what only a live probe can find. */
 export function checkVerdict({ verdict }: JudgedBackups, now: Date): CheckFinding {
   const { title, text, next } = verdictNotice(verdict, now);
   return {
@@ -32,9 +32,10 @@ export function checkVerdict({ verdict }: JudgedBackups, now: Date): CheckFindin
 /** Checks that the verdict's backup is complete, on schedule, and where backups are made. */
 export function checkBackups(
   cluster: ClusterConfig,
-  { list, verdict: { state, backup, reasons } }: JudgedBackups,
+  { list, verdict }: JudgedBackups,
   now: Date,
 ): CheckFinding {
+  const { state, backup, reasons } = verdict;
   if (backup === undefined) {
     const { length } = list.backups;
     const none =
@@ -58,20 +59,9 @@ export function checkBackups(
     // For the other backups, the check `restore` has these facts.
     ...(backup.hosted && { backup: backup.id, at: new Date(backup.created).toISOString() }),
   });
-  const failing = [
-    'unfinishedRestore',
-    'stopped',
-    'otherCluster',
-    'onlyCopy',
-    'overdue',
-    'platformOverdue',
-    'emptied',
-    'unmounted',
-    ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'halfRestored', 'partial']),
-  ];
-  const problem = reasons.find(({ code }) => failing.includes(code));
-  if (problem !== undefined) return finding('bad', `. ${problem.text}`, problem.next);
-  const gaps = reasons.filter(({ code }) => LASTING.has(code));
+  const { failures, gaps } = backupFaults(verdict, cluster);
+  const [failure] = failures;
+  if (failure !== undefined) return finding('bad', `. ${failure.text}`, failure.next);
   if (gaps.length > 0)
     return finding('warning', `. ${gaps.map(({ text }) => text).join(' ')}`, gaps[0]?.next);
   if (cluster.policy?.schedules !== undefined) return finding('ok', ', on schedule.');

@@ -4,10 +4,10 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
 import { ageText, spanText } from '../../text/figures';
-import { checkBackups, checkDamagedBackups, checkVerdict } from './checkBackups';
+import { checkBackups, checkDamagedBackups } from './checkBackups';
 import { checkCopies } from './checkCopies';
 import { checkCopyVerification } from './checkCopyVerification';
-import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
+import type { JudgedBackups } from '../lookup/clusterVerdict';
 import { type BackupList, scheduleBackupsOf } from '../../core/backups/backupList';
 import { dependsOnPlatform } from '../../runtime/cluster/verdictSources';
 import type { Cli } from '../cli';
@@ -25,18 +25,19 @@ import { actionCommand, programCall } from '../terminal/programCall';
 import { replacePassphraseStep } from './storedPassphrase';
 
 /**
- * Checks whether a cluster could be restored today, and what would prevent it. Used by `status --deep`, the metrics and
- * `/healthz`.
+ * Runs the checks of a cluster besides `checkVerdict`, for `status --deep`, the metrics and `/healthz`.
+ *
+ * @param judged without `withLiveFindings`: a workload that a running backup has stopped must not fail a check
  */
 export async function checkCluster(
   cli: Cli,
   cluster: ClusterConfig,
   statusResult: StatusResult,
+  judged: JudgedBackups,
 ): Promise<Check[]> {
   const { name, system, policy } = cluster;
   const definition = await cli.services.system(system);
   const isHosted = definition !== undefined && isHostedMode({ definition }, policy?.mode);
-  const judged = await judgeCluster(cli, cluster, { platformError: statusResult.error });
   const {
     list,
     verdict: { backup },
@@ -56,7 +57,6 @@ export async function checkCluster(
     checks.push(...[found].flat().map((one) => ({ of: name, what, ...one })));
   };
   const stored = backup && isStored(backup) ? backup : undefined;
-  await addCheck('verdict', () => checkVerdict(judged, now));
   checks.push(checkConnection(name, statusResult, definition));
   await addCheck('encryption', () => checkEncryption(cli, cluster));
   for (const message of await gpgNotes(cli, cluster))
@@ -75,12 +75,7 @@ export async function checkCluster(
   await addCheck('rehearsal', () => checkRehearsalNeeds(cli, cluster, definition));
   if (policy?.schedules !== undefined)
     await addCheck('schedules', () =>
-      checkSchedules(
-        cli,
-        cluster,
-        scheduleBackupsOf(list, isHosted),
-        list.observed?.scheduleRecord,
-      ),
+      checkSchedules(cli, cluster, judged, scheduleBackupsOf(list, isHosted)),
     );
   await addCheck('leftovers', () =>
     checkInterruptedRuns(cli, cluster, statusResult.error === undefined),

@@ -16,15 +16,15 @@ import { resolveClusterSecrets } from '../secrets';
 import { startAgentStep } from '../terminal/laptop';
 import { actionCommand } from '../terminal/programCall';
 import { START_CRON } from '../../host/environment/cronDaemon';
-import type { ScheduleRecord } from '../../core/model/scheduleRecord';
+import type { JudgedBackups } from '../lookup/clusterVerdict';
 import { lastTestText, olderVersionWarning, scheduleReportOf } from './scheduleReport';
 
 /** Checks that something runs the schedules, on any machine that shares the backup folder. */
 export async function checkSchedules(
   cli: Cli,
   cluster: ClusterConfig,
+  { list, verdict }: JudgedBackups,
   backups: PolicyBackup[],
-  record: ScheduleRecord | undefined,
 ): Promise<CheckFinding[]> {
   const { backupFolder, name, policy = {} } = cluster;
   const now = cli.services.clock.now();
@@ -44,21 +44,22 @@ export async function checkSchedules(
   const doubt =
     runner?.cron === 'notKnown' ? ' This machine does not show whether cron is running.' : '';
   if (found.state === 'active') {
+    const record = list.observed?.scheduleRecord;
     const report = scheduleReportOf(cluster, found.runner, record);
     const older = olderVersionWarning(cli, report);
-    const [problem] = record?.problems ?? [];
+    const failedTest = verdict.reasons.find(({ code }) => code === 'testFailed');
     const texts = [
       `The schedules are ${runBy ?? ''}${doubt}`,
       lastTestText(report, now),
-      problem?.message,
+      failedTest?.text,
       older?.message,
     ];
-    const isInDoubt = older !== undefined || record?.result === 'notKnown';
+    const isInDoubt = older !== undefined || (record !== undefined && record.result !== 'passed');
     return [
       {
-        state: problem ? 'bad' : isInDoubt ? 'warning' : 'ok',
+        state: failedTest ? 'bad' : isInDoubt ? 'warning' : 'ok',
         message: texts.filter(Boolean).join(' '),
-        next: (problem ?? older)?.next,
+        next: (failedTest ?? older)?.next,
         runner: report.runner,
       },
     ];

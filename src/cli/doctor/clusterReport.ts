@@ -5,8 +5,6 @@ import { throwIfCancelled, type ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
 import type { Cell, Table } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
-import { withGoneCopies } from '../../core/verdict/goneCopies';
-import { withStopped } from '../../core/verdict/stopped';
 import { verdictReport, type VerdictReport } from '../../core/verdict/verdictReport';
 import { failureLabel, HEALTH_DISPLAY } from '../../sheets/cluster';
 import { storageText } from '../../text/figures';
@@ -14,6 +12,7 @@ import type { Cli } from '../cli';
 import { backupDocument, type BackupDocument } from '../lookup/backupOutput';
 import { queryClusterStatuses, type StatusResult } from '../lookup/clusterStatuses';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
+import { isCronStoppedFor, withLiveFindings } from './liveVerdict';
 import { lookForCopies, type SeenCopy } from './lookForCopies';
 
 /** A cluster in the `--json` output. Fields may be added, never changed. */
@@ -73,9 +72,7 @@ export async function reportClusters(
         ...keys,
       });
   const systems = await cli.services.systems(clusters.map(({ system }) => system));
-  const hasSchedules = clusters.some(({ policy }) => policy?.schedules?.length);
-  const cron = hasSchedules ? await import('./stoppedCron') : undefined;
-  const isCronStopped = await cron?.isCronStopped(cli);
+  const isCronStopped = await isCronStoppedFor(cli, clusters);
   const reports = await pLimit(PARALLEL_LISTINGS).map(clusters, async (config, index) => {
     const result = results[index];
     const { list, verdict } = await judgeCluster(cli, config, {
@@ -89,15 +86,9 @@ export async function reportClusters(
     const seenCopies = withCopies
       ? await lookForCopies(cli, config, verdict.backup, timeout)
       : undefined;
-    const goneAt = (location: string) =>
-      seenCopies?.some(({ at, state }) => at === location && state === 'gone')
-        ? [verdict.backup?.id ?? '']
-        : [];
-    const current = withGoneCopies(verdict, goneAt, config.name);
-    let judged = { list, verdict: withStopped(current, result?.status?.stopped, config.name) };
+    const findings = { status: result?.status, seenCopies, isCronStopped };
+    const judged = await withLiveFindings(cli, config, { list, verdict }, findings);
     const definition = systems.find(({ id }) => id === config.system);
-    if (cron && isCronStopped)
-      judged = cron.withStoppedCron(judged, config, definition, cli.services.clock.now());
     return {
       ...judged,
       config,

@@ -63,6 +63,11 @@ const PROTECTION_REASONS: Record<ProtectionCode, string> = {
   unusedExclusion: 'A pattern in `excludeVolumes` or `exclude` matches nothing',
 };
 
+export const REASON_CODES = Object.keys({
+  ...VERDICT_REASONS,
+  ...PROTECTION_REASONS,
+}) as VerdictReason['code'][];
+
 const NOTES: Record<ClusterNote['code'], string> = {
   largeData:
     'Backups in one file have over 1 GB of data: make them [incremental](../incremental.md)',

@@ -1,7 +1,10 @@
 import type { Command } from 'commander';
-import type { ClusterConfig } from '../../../core/config/parse';
 import { counted } from '../../../text/figures';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
+import { judgeCluster } from '../../lookup/clusterVerdict';
+import { checkVerdict } from '../../doctor/checkBackups';
+import { isCronStoppedFor, withLiveFindings } from '../../doctor/liveVerdict';
+import { lookForCopies } from '../../doctor/lookForCopies';
 import { checkCluster } from '../../doctor/checkCluster';
 import type { Check } from '../../doctor/check';
 import type { Cli, WithCli } from '../../cli';
@@ -44,8 +47,16 @@ export async function checkEverything(
     if (name !== undefined && backupFolder.folder !== clusters[0]?.backupFolder) continue;
     checks.push(...(await checkBackupFolder(cli, backupFolder.folder, backupFolder.clusters)));
   }
-  for (const [at, statusResult] of (await statusResults).entries()) {
-    checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
+  const isCronStopped = await isCronStoppedFor(cli, clusters);
+  for (const [at, cluster] of clusters.entries()) {
+    const result = (await statusResults)[at] ?? {};
+    const judged = await judgeCluster(cli, cluster, { platformError: result.error });
+    const seenCopies = await lookForCopies(cli, cluster, judged.verdict.backup, timeout);
+    const findings = { status: result.status, seenCopies, isCronStopped };
+    const current = await withLiveFindings(cli, cluster, judged, findings);
+    const verdictFinding = checkVerdict(current, cli.services.clock.now());
+    checks.push({ of: cluster.name, what: 'verdict', ...verdictFinding });
+    checks.push(...(await checkCluster(cli, cluster, result, judged)));
   }
   cli.out.document({ checks });
   cli.out.text(checks.map(checkText).join(''));

@@ -48,6 +48,7 @@ describe('The state of copies on the command line', function () {
     const copyFile = join(there, 'prod', file);
     await Promise.all([rm(copyFile), rm(`${copyFile}.manifest.json`)]);
     assert.match(await status(), /^prod +At risk .* 0 of 1 [^]*is no longer at .*\n.*manage copy/m);
+    assert.match(await status('--deep'), /^WARN {2}prod, verdict: .*is no longer at /m);
     const inFolder = await openBackupFolder({ folder: at.backupFolder, clock }).list('prod');
     const request = { cluster: 'prod', inFolder, isNeeded: true, only: id };
     const gone = async () =>

@@ -1,5 +1,80 @@
 import assert from 'node:assert/strict';
-import { backup, cluster, ID, OTHER_ID, run } from '../../mocks';
+import type { Check } from '../../../../../src/cli/doctor/check';
+import { checkBackups, checkVerdict } from '../../../../../src/cli/doctor/checkBackups';
+import type { JudgedBackups } from '../../../../../src/cli/lookup/clusterVerdict';
+import { backupsOf } from '../../../../../src/core/backups/backup';
+import type { BackupFile } from '../../../../../src/core/model/model';
+import type { VerdictReason } from '../../../../../src/core/verdict/verdict';
+import { REASON_CODES } from '../../../../support/reference/reasons';
+import { backup, cluster, ID, NOW, OTHER_ID, run } from '../../mocks';
+
+describe('doctor, on the reasons of the verdict', () => {
+  function atRisk(codes: VerdictReason['code'][], file: BackupFile = backup()): JudgedBackups {
+    const backups = backupsOf([file]);
+    const reasons = codes.map((code) => ({
+      code,
+      label: code,
+      text: `<${code}>`,
+      next: 'Act.',
+      fixes: [],
+    }));
+    return {
+      list: { backups, vanished: [], unknown: [] },
+      verdict: { state: 'atRisk', backup: backups[0] ?? assert.fail(), reasons },
+    };
+  }
+
+  it('leaves none out', () => {
+    const { state, message, verdict } = checkVerdict(atRisk(REASON_CODES), NOW);
+    assert.equal(state, 'warning');
+    assert.deepEqual(
+      verdict?.reasons.map(({ code }) => code),
+      REASON_CODES,
+    );
+    assert.deepEqual(
+      REASON_CODES.filter((code) => !message.includes(`<${code}>`)),
+      [],
+    );
+  });
+
+  it('fails for those that break the policy, and for missing data only without a complete backup', () => {
+    const failing = (file: BackupFile) =>
+      REASON_CODES.filter(
+        (code) => checkBackups(cluster(), atRisk([code], file), NOW).state === 'bad',
+      ).sort();
+    const always = [
+      'emptied',
+      'onlyCopy',
+      'otherCluster',
+      'overdue',
+      'platformOverdue',
+      'stopped',
+      'unfinishedRestore',
+      'unmounted',
+    ];
+    assert.deepEqual(failing(backup()), always);
+    assert.deepEqual(
+      failing(backup({ incomplete: ['volume/data'] })),
+      [...always, 'halfRestored', 'incomplete', 'partial'].sort(),
+    );
+  });
+
+  it('has a reason that only the running cluster reports, as status does', async () => {
+    const status = () =>
+      Promise.resolve({ health: 'healthy' as const, servers: [], warnings: [], stopped: ['db'] });
+    const { out } = await run(['status', '--deep', '--json'], {
+      backups: [backup()],
+      operations: { status },
+    });
+    const { checks } = JSON.parse(out) as { checks: Check[] };
+    const found = checks.find(({ what }) => what === 'verdict');
+    assert.equal(found?.state, 'warning');
+    assert.deepEqual(
+      found.verdict?.reasons.map(({ code }) => code),
+      ['stopped'],
+    );
+  });
+});
 
 describe('doctor, on the newest backup', () => {
   it('names what was read live, and counts the backup as complete', async () => {
