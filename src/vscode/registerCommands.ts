@@ -38,7 +38,7 @@ const fileCommand =
       argument instanceof vscode.Uri
         ? argument
         : await services.ui.openFile({ title: 'Choose a backup file', openLabel: 'Choose' });
-    if (uri !== undefined) await run(services, pathOnDisk(uri));
+    await run(services, pathOnDisk(uri));
   };
 
 const loadRestore = () => import('./restore/restoreBackup');

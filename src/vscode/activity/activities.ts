@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { dismiss } from '../ui/dismissal';
 import { ACTIVITY_LOG_SCHEME } from './activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
@@ -7,8 +8,8 @@ import type { ActivityNode } from './activityTree';
 
 /** Cancels an activity of any window, command or agent. */
 export async function cancelActivity(services: Services, node?: ActivityNode): Promise<void> {
-  const activity = (node ?? (await pickRunningActivity(services)))?.activity;
-  if (activity !== undefined) await services.activities.cancel(activity);
+  const { activity } = node ?? (await pickRunningActivity(services));
+  await services.activities.cancel(activity);
 }
 
 /** *Show Log*: opens the log of an activity. The title bar of a view may pass a row that is no activity. */
@@ -28,15 +29,15 @@ export async function showActivityLog(
   await vscode.window.showTextDocument(document, { preview: true });
 }
 
-async function pickRunningActivity(services: Services): Promise<ActivityNode | undefined> {
+async function pickRunningActivity(services: Services): Promise<ActivityNode> {
   const cancellable = services.activities.list().filter(({ state }) => state === 'running');
   if (cancellable.length === 0) {
     void services.ui.info('Nothing is running.');
-    return undefined;
+    dismiss();
   }
   const placeHolder = 'Select an activity to cancel';
   return (await services.ui.pick(cancellable.map(activityItem), { placeHolder, isConsent: true }))
-    ?.node;
+    .node;
 }
 
 /** Also offers the full log, and opens it if that is picked or nothing has run yet. */
@@ -48,7 +49,7 @@ async function pickAnyActivity(services: Services): Promise<ActivityNode | undef
       ? full
       : await services.ui.pick([full, ...items], { placeHolder: 'Select a log' });
   if (picked === full) services.log.show();
-  return picked?.node;
+  return picked.node;
 }
 
 function activityItem(activity: MachineActivity) {

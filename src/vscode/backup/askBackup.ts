@@ -16,7 +16,7 @@ import {
   type PlannedBackup,
   type PlanWith,
 } from '../../flows/backup/confirmBackup';
-import { cancel } from '../../flows/dialog';
+import { unlessDismissed } from '../ui/dismissal';
 import { BACK_UP, backupWarningDialog, backupBlockedText, planLineText } from './backupPlanText';
 import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
@@ -85,8 +85,7 @@ export async function askBackup(
   const choices = defined(confirmed.choices);
   const title = backupTitleOf(request, choices.mode);
   if (button === FIX_BUTTONS.chooseFolders.title) {
-    const decided =
-      (await chooseUndecidedFolders(services, entry, `${title}: Folders`)) ?? cancel();
+    const decided = await chooseUndecidedFolders(services, entry, `${title}: Folders`);
     return askBackup(services, { ...request, entry: decided, choices }, companion, { quick: true });
   }
   const withCompanion = button !== BACK_UP;
@@ -102,18 +101,18 @@ function planDialog(
 ): BackupPlanDialog<string> {
   const { ui, log } = services;
   const { config, definition } = request.entry;
-  const confirm = async ({ choices, plan }: PlannedBackup) => {
+  const confirm = ({ choices, plan }: PlannedBackup) => {
     const title = backupTitleOf(request, choices.mode);
     const undecidedCode = definition.capabilities.folders?.planCode;
     const decision = backupWarningDialog(title, plan.items, companion, undecidedCode);
-    return (await ui.decide(decision)) ?? cancel();
+    return ui.decide(decision);
   };
   return {
     canAsk: true,
     review: async (first, planWith) =>
       quick ? first : askSettings(services, request, first, planWith),
-    answer: async (open, { choices }) =>
-      (await askOpenQuestion(services, backupTitleOf(request, choices.mode), open)) ?? cancel(),
+    answer: (open, { choices }) =>
+      askOpenQuestion(services, backupTitleOf(request, choices.mode), open),
     show({ plan }) {
       for (const line of plan.items) log.info(`${config.name}: ${planLineText(line)}`);
     },
@@ -139,16 +138,17 @@ async function askSettings(
     const { choices, plan } = planned;
     const title = backupTitleOf(request, choices.mode);
     const questions = backupQuestions(capabilities, choices, plan, { modes, fixed });
-    const picked = await ui.pick(settingPicks(questions, isExport(entry, choices.mode)), {
+    const { question } = await ui.pick(settingPicks(questions, isExport(entry, choices.mode)), {
       title,
       placeHolder: 'Press Enter to start, or select a setting to change',
     });
-    const { question } = picked ?? cancel();
     if (question === undefined) return planned;
     const isLabel = question.answer === 'label';
-    const answer = await askQuestion(ui, title, question, (text) =>
+    const asking = askQuestion(ui, title, question, (text) =>
       isLabel ? labelProblem(text, entry.definition) : undefined,
     );
+    // Escape leads back to the list of settings.
+    const answer = await unlessDismissed(asking);
     if (answer === undefined || answer === question.value) continue;
     const changed = withBackupAnswer(capabilities, choices, question.answer, answer);
     planned = isLabel ? { choices: changed, plan } : await planWith(changed);
@@ -182,7 +182,7 @@ async function askOpenQuestion(
   { ui }: Services,
   title: string,
   { line, question }: OpenQuestion,
-): Promise<string | undefined> {
+): Promise<string> {
   const { options, action } = question;
   const [first] = options ?? [];
   if (action === undefined || first === undefined || line.severity !== 'blocker') {
@@ -191,5 +191,6 @@ async function askOpenQuestion(
     );
   }
   const decision = { ...fitDialog(line.title, [line.detail]), buttons: [action] };
-  return (await ui.decide(decision)) === undefined ? undefined : first.value;
+  await ui.decide(decision);
+  return first.value;
 }

@@ -13,10 +13,11 @@ import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ensureBackupFolderSurvivesRebuild } from '../store/containerBackupFolder';
+import { dismiss, wasDismissed } from '../ui/dismissal';
 import { askBackup, type BackupRequest } from './askBackup';
 import { chooseCluster, chooseItem, type ClusterArgument, type KindsOf } from '../commands/choose';
 import { offerEncryption } from './offerEncryption';
-import { type BackupRun, runBackup } from './runBackup';
+import { approveBackup, type BackupRun, runBackup } from './runBackup';
 
 /** *Back Up Now*, or without `quick`, *Back Up with Options…*. */
 export async function createBackup(
@@ -25,7 +26,6 @@ export async function createBackup(
   options: { quick: boolean },
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
-  if (entry === undefined) return;
   const { modes } = entry.definition.capabilities;
   // A backup in the other storage would not replace an overdue one.
   const { storage, policy } = entry.judged;
@@ -43,7 +43,6 @@ export async function backUpSingleObject(
 ): Promise<void> {
   const kindsOf: KindsOf = ({ contents }) => contents?.scopes ?? [];
   const chosen = await chooseItem(services, argument, kindsOf, 'Select an object to back up');
-  if (chosen === undefined) return;
   const { entry, item } = chosen;
   const of = `${item.kindTitle ?? item.kind} ${item.name} of ${entry.config.name}`;
   const { modes } = entry.definition.capabilities;
@@ -67,7 +66,6 @@ export async function backUpFromSelectedServer(
     kindsOf,
     'Select a manager or environment to back up from',
   );
-  if (chosen === undefined) return;
   const { entry, item } = chosen;
   const { name } = entry.config;
   const { capabilities } = entry.definition;
@@ -97,18 +95,16 @@ async function askAndRunBackup(
   const companion = companionOf(entry);
   const asked = await askBackup(services, start, companion?.title, { quick });
   const confirmed = await offerEncryption(services, asked);
-  if (confirmed === undefined) return;
   if (companion === undefined) return runBackupWithRetry(services, confirmed);
   const askCompanion = () =>
     askCompanionBackup(services, start, companion, confirmed.choices.label);
   const first = confirmed.withCompanion ? await askCompanion() : undefined;
-  if (confirmed.withCompanion && first === undefined) return;
   // The companion is restored first, so it is backed up first.
   if (first !== undefined) await runBackupAndShowError(services, first);
   const backUpCompanion = () =>
     runCommand(services, commands.createBackup, async () => {
       const other = await askCompanion();
-      if (other !== undefined) await runBackup(services, other);
+      await runBackup(services, other);
     });
   await runBackupWithRetry(services, {
     ...confirmed,
@@ -127,15 +123,14 @@ async function runBackupWithRetry(services: Services, run: BackupRun): Promise<v
   await runCommand(services, commands.createBackup, () => runBackup(services, run), { retry });
 }
 
-/** Asks about a full backup of the companion in its default mode. Returns undefined if the user cancels. */
+/** Asks about a full backup of the companion in its default mode. */
 async function askCompanionBackup(
   services: Services,
   { entry: mainCluster }: BackupRequest,
   companion: Companion,
   label: string | undefined,
-): Promise<BackupRun | undefined> {
+): Promise<BackupRun> {
   const found = await findOrAddCompanion(services, mainCluster, companion);
-  if (found === undefined) return undefined;
   const entry = await ensureBackupFolderSurvivesRebuild(services, found);
   const { modes } = entry.definition.capabilities;
   const start = { entry, subject: entry.config.name, modes, choices: { label } };
@@ -145,6 +140,7 @@ async function askCompanionBackup(
 /** Runs the first of two backups. A failure is shown but does not stop the second backup; a cancellation does. */
 async function runBackupAndShowError(services: Services, run: BackupRun): Promise<void> {
   try {
+    if (await wasDismissed(approveBackup(services, run))) return;
     await runBackup(services, run);
   } catch (error) {
     if (isCancellation(error)) throw error;
@@ -169,14 +165,12 @@ function companionOf({ definition, config }: ClusterEntry): Companion | undefine
 /**
  * Returns the configured cluster with the companion's system and address. If there is none, asks for a name and adds it
  * to the same file as `entry`.
- *
- * @returns undefined if the user cancels
  */
 async function findOrAddCompanion(
   services: Services,
   entry: ClusterEntry,
   companion: Companion,
-): Promise<ClusterEntry | undefined> {
+): Promise<ClusterEntry> {
   const { store, ui } = services;
   const existing = findCompanion(store.entriesOn(entry), entry, companion);
   if (existing !== undefined) return existing;
@@ -188,12 +182,14 @@ async function findOrAddCompanion(
     value: `${mainName}-${companion.definition.id}`,
     validateInput: (value) => clusterNameProblem(value, taken),
   });
-  if (name === undefined) return undefined;
   await changeConfigText(services, configFileOf(entry), (text) =>
     addCluster(text, name, buildCompanionEntry(text, mainName, companion)),
   );
 
-  return store.entriesOn(entry).find(({ config }) => config.file === file && config.name === name);
+  const added = store
+    .entriesOn(entry)
+    .find(({ config }) => config.file === file && config.name === name);
+  return added ?? dismiss();
 }
 
 /** Prefers a cluster from the same file, because two files may name the same engine. */

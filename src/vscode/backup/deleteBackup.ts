@@ -44,7 +44,7 @@ export async function deleteBackup(
   const rows =
     selected.length > 1
       ? selected.flatMap((row) => backupOfRow(services, row) ?? [])
-      : [(await chooseAnyBackup(services, argument, question)) ?? []].flat();
+      : [await chooseAnyBackup(services, argument, question)];
   const entries = [...new Set(rows.map(({ entry }) => entry))];
   const selections = entries.map((entry) => selectionOf(services, entry, rows));
   const end = await confirmAndDelete(selections, deleteDialog(services), { now: new Date() });
@@ -66,8 +66,13 @@ export async function deleteBackup(
 function deleteDialog({ ui }: Services): DeleteDialog {
   return {
     nameOf: backupLabel,
-    confirm: ({ prompt, mustRead, details, accept }) =>
-      ui.confirm({ ...fitDialog(prompt, mustRead, [dialogText(details)], MAX_LOSS_LINES), accept }),
+    async confirm({ prompt, mustRead, details, accept }) {
+      await ui.confirm({
+        ...fitDialog(prompt, mustRead, [dialogText(details)], MAX_LOSS_LINES),
+        accept,
+      });
+      return true;
+    },
   };
 }
 

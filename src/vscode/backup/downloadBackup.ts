@@ -23,8 +23,8 @@ export async function downloadBackup(
     placeHolder: 'Select a backup to download to the backup folder',
     action: 'platform',
   });
-  const hosted = chosen && platformPartOf(chosen.backup);
-  if (chosen === undefined || hosted === undefined) return;
+  const hosted = platformPartOf(chosen.backup);
+  if (hosted === undefined) return;
   const { entry } = chosen;
   const { ui } = services;
   const { name } = hosted;
@@ -37,22 +37,20 @@ export async function downloadBackup(
     prompt: 'Enter a label for the backup, or press Enter to skip.',
     validateInput: (value) => labelProblem(value),
   });
-  if (label === undefined) return;
   const start = performance.now();
   const backup = await download(services, entry, hosted, label === '' ? undefined : label);
-  if (backup === undefined) return;
   const took = spanText((performance.now() - start) / 1000);
   const done = `Downloaded ${name} to the backup folder of ${entry.config.name}`;
   const [level, message] = resultMessage(newBackupSheet(done, backup, took));
   notify(ui[level], message, ['Open', commands.openBackup, { entry, backup: backup.manifest }]);
 }
 
-/** Returns a backup's file in the backup folder, after a download if necessary. Undefined if the user cancels. */
+/** Returns a backup's file in the backup folder, after a download if necessary. */
 export async function downloadedBackup(
   services: Services,
   entry: ClusterEntry,
   hosted: HostedBackup,
-): Promise<BackupFile | undefined> {
+): Promise<BackupFile> {
   return earlierDownload(entry.backups, hosted) ?? download(services, entry, hosted);
 }
 
@@ -61,7 +59,7 @@ async function download(
   entry: ClusterEntry,
   { id, name }: HostedBackup,
   label?: string,
-): Promise<BackupFile | undefined> {
+): Promise<BackupFile> {
   const cluster = await services.store.resolve(entry, 'storedOrPrompt');
   return withDecryption(services, entry, name, {}, (decryption) =>
     runOperation(services, entry, `Download ${name}`, 'fetchHosted', {

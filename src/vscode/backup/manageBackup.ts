@@ -18,7 +18,6 @@ import { notify } from '../ui/messages/notify';
 /** Changes or removes a backup's label. */
 export async function labelBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to label', isInFolder);
-  if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const label = await services.ui.input({
     title: 'Label Backup',
@@ -26,7 +25,6 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
     value: backup.files[0].manifest.label ?? '',
     validateInput: (value) => labelProblem(value),
   });
-  if (label === undefined) return;
   const { backupFolder } = entry.config;
   for (const { manifest } of filesInFolder(backup))
     await services.machines.of(entry).call('label', { backupFolder, id: manifest.id, label });
@@ -41,7 +39,6 @@ export async function revealBackup(services: Services, argument?: ClusterArgumen
     'Select a backup to reveal its file',
     isInFolder,
   );
-  if (chosen === undefined) return;
   if (chosen.entry.server !== undefined) {
     notify(
       services.ui.info,
@@ -64,7 +61,6 @@ export async function copyBackupPath(
   argument?: ClusterArgument,
 ): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to copy its path');
-  if (chosen === undefined) return;
   await vscode.env.clipboard.writeText(chosen.backup.files[0].path);
   flashStatusMessage('check', 'Path copied', 3);
 }
@@ -72,35 +68,25 @@ export async function copyBackupPath(
 /** Copies a backup's file to a path that the user chooses, and verifies it while copying. */
 export async function exportBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to export');
-  if (chosen === undefined) return;
   const { entry } = chosen;
   const [backup] = chosen.backup.files;
   const target = await askWhereToSave(services.ui, backup.manifest.file, {
     title: 'Export Backup',
     saveLabel: 'Export',
   });
-  if (target === undefined) return;
   const { id, file, incremental } = backup.manifest;
   const configured = incremental ? await configuredDecryption(services, entry) : {};
-  const isExported = await withDecryption(
-    services,
-    chosen.entry,
-    file,
-    configured,
-    async (decryption) => {
-      const exportTo = (to: string | WriteBytes) =>
-        runOperation(services, entry, `Export ${file}`, 'exportBackup', {
-          ...backupSourceOf(entry, id),
-          to,
-          decryption,
-        });
-      await (entry.server === undefined
-        ? exportTo(target.fsPath)
-        : receiveFile(target.fsPath, exportTo));
-      return true;
-    },
-  );
-  if (isExported === undefined) return;
+  await withDecryption(services, chosen.entry, file, configured, async (decryption) => {
+    const exportTo = (to: string | WriteBytes) =>
+      runOperation(services, entry, `Export ${file}`, 'exportBackup', {
+        ...backupSourceOf(entry, id),
+        to,
+        decryption,
+      });
+    await (entry.server === undefined
+      ? exportTo(target.fsPath)
+      : receiveFile(target.fsPath, exportTo));
+  });
   const state = backup.manifest.encryption.kind === 'none' ? ', not encrypted' : '';
   const text = `Exported to ${target.fsPath}${state}.`;
   notify(services.ui.info, text, ['Reveal File', revealCommandFor(target), target]);
@@ -117,7 +103,6 @@ export async function pinBackup(
     action: pin ? 'unpinned' : 'pinned',
     whenNone: pin ? 'Every backup is already pinned.' : 'No backup is pinned.',
   });
-  if (chosen === undefined) return;
   await savePin(services, chosen, pin);
   const name = backupName(chosen.backup);
   if (pin) {
@@ -161,7 +146,6 @@ export async function copyBackupId(services: Services, argument?: ClusterArgumen
   const chosen = await chooseAnyBackup(services, argument, {
     placeHolder: 'Select a backup to copy its ID',
   });
-  if (chosen === undefined) return;
   await vscode.env.clipboard.writeText(chosen.backup.id);
   flashStatusMessage('check', 'ID copied', 3);
 }

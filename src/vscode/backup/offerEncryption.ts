@@ -7,15 +7,11 @@ import type { ConfirmedBackup } from './askBackup';
 
 const ENCRYPT = 'Encrypt…';
 
-/**
- * Asks before a cluster's first export, if the setup has not asked.
- *
- * @returns undefined if the user cancels
- */
+/** Asks before a cluster's first export, if the setup has not asked. */
 export async function offerEncryption(
   services: Services,
   backup: ConfirmedBackup,
-): Promise<ConfirmedBackup | undefined> {
+): Promise<ConfirmedBackup> {
   const { ui, store } = services;
   const { definition, config, backups } = backup.entry;
   const isFirstExport =
@@ -27,8 +23,7 @@ export async function offerEncryption(
     ]),
     buttons: [ENCRYPT, 'Export Unencrypted'],
   });
-  if (decision === undefined) return undefined;
   if (decision !== ENCRYPT) return backup;
   const entry = await turnOnEncryption(services, backup.entry, (text) => void ui.warn(text));
-  return entry && { ...backup, entry, cluster: await store.resolve(entry, 'storedOrPrompt') };
+  return { ...backup, entry, cluster: await store.resolve(entry, 'storedOrPrompt') };
 }

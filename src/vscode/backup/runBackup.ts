@@ -28,7 +28,6 @@ import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
 import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../text/figures';
-import { coreErrors } from '../../core/errors';
 import type { Ui } from '../ui/ui';
 import { prunableCluster, pruneDialog } from '../policy/applyRetention';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
@@ -44,11 +43,10 @@ export interface BackupRun extends ConfirmedBackup {
 /** Runs a backup with cancellable progress, and reports the result. */
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
   const { entry, cluster, choices, items } = run;
-  const { mode, scope, on } = choices;
+  const { mode, on } = choices;
   const title =
     on === undefined || run.subject !== entry.config.name ? run.title : `${run.title} on ${on}`;
-  // A server's configuration is its user's own, and no workspace can change it.
-  if (entry.server === undefined && !(await askApproval(services, cluster, scope))) return;
+  await approveBackup(services, run);
   const isHosted = isHostedMode(entry, mode);
   const newBackupFolder = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
   let start = 0;
@@ -82,6 +80,15 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const finishing = finishBackup(services, entry, isCopied);
   // The backup is done, so the command does not wait for a location.
   if (!isCopied) await finishing;
+}
+
+/** Asks the user to allow a backup that reads secrets or runs commands, unless that is allowed already. */
+export async function approveBackup(
+  services: Services,
+  { entry, cluster, choices }: BackupRun,
+): Promise<void> {
+  // A server's configuration is its user's own, and no workspace can change it.
+  if (entry.server === undefined) await askApproval(services, cluster, choices.scope);
 }
 
 /** Never rejects. */
@@ -169,7 +176,6 @@ function notifyHostedBackupDone(
  * mounted.
  *
  * @returns true to create a new backup folder, or undefined if the backup folder is not missing
- * @throws `core.cancelled` if the user declines
  */
 export async function confirmNewBackupFolder(
   { ui }: { ui: Pick<Ui, 'confirm'> },
@@ -177,13 +183,12 @@ export async function confirmNewBackupFolder(
 ): Promise<true | undefined> {
   const backupFolderError = backupFolderErrorOf(entry);
   if (backupFolderError?.code !== 'vault.notMounted') return undefined;
-  const isConfirmed = await ui.confirm({
+  await ui.confirm({
     message: `The backup folder of ${entry.config.name} may not be mounted.`,
     detail:
       'Cancel, mount the disk or share, and try again.\nMounting it later would hide a new backup folder.',
     more: backupFolderError.message,
     accept: 'Create New Backup Folder',
   });
-  if (isConfirmed) return true;
-  throw coreErrors.cancelled({ message: 'No backup folder was created.' });
+  return true;
 }

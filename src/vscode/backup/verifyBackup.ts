@@ -24,11 +24,10 @@ export async function verifyBackup(
   services: Services,
   argument?: ClusterArgument,
   knownSecrets?: DecryptionSecrets,
-): Promise<VerifyResult | undefined> {
+): Promise<VerifyResult> {
   const chosen = await chooseBackup(services, argument, 'Verify which backup?');
-  if (chosen === undefined) return undefined;
   const result = await verifyStored(services, chosen, knownSecrets);
-  if (result !== undefined) notifyVerified(services, chosen, result);
+  notifyVerified(services, chosen, result);
   return result;
 }
 
@@ -42,7 +41,6 @@ export async function verifyBackups(
     if (entry === undefined || row === undefined || row.hosted) continue;
     const chosen = services.store.entryOfBackup(entry, row.id);
     const result = await verifyStored(services, chosen);
-    if (result === undefined) return;
     const { incomplete } = chosen.backup.files[0].manifest;
     if (result.error === undefined && incomplete === undefined) intactCount += 1;
     else notifyVerified(services, chosen, result);
@@ -57,7 +55,7 @@ async function verifyStored(
   services: Services,
   { entry, backup }: ListedBackup,
   knownSecrets?: DecryptionSecrets,
-): Promise<VerifyResult | undefined> {
+): Promise<VerifyResult> {
   const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
   return withDecryption(services, entry, path, configured, (decryption) =>
@@ -81,7 +79,7 @@ export async function verifyFile(
   on: OnMachine,
   path: string,
   knownSecrets?: DecryptionSecrets,
-): Promise<VerifyResult | undefined> {
+): Promise<VerifyResult> {
   const folderBackup = findBackupByPath(services.store, on, path);
   if (folderBackup !== undefined) return verifyBackup(services, folderBackup, knownSecrets);
   const result = await withDecryption(services, on, path, knownSecrets ?? {}, (decryption) =>
@@ -90,7 +88,6 @@ export async function verifyFile(
       decryption,
     }),
   );
-  if (result === undefined) return undefined;
   const [level, message] = resultMessage(verifyResultSheet(basename(path), result));
   void services.ui[level](message);
   return result;

@@ -3,7 +3,6 @@ import { secretNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup } from '../../core/config/secrets';
 import type { ClusterStatus } from '../../core/model/model';
 import type { SystemDefinition } from '../../core/ports';
-import { cancel } from '../../flows/dialog';
 import { findClusters, addCluster as runJourney } from '../../flows/setup/addCluster';
 import type { AddingCaller, TestResult } from '../../flows/setup/addingCaller';
 import type { TypedSecrets } from '../../flows/setup/caller';
@@ -35,7 +34,7 @@ export async function addCluster(services: Services, argument?: ClusterArgument)
     argument,
     'Select the machine that makes the backups',
   );
-  if (machine !== undefined) await addClusterOn(services, machine);
+  await addClusterOn(services, machine);
 }
 
 export async function addClusterOn(services: Services, machine: Machine): Promise<void> {
@@ -60,7 +59,7 @@ export async function addClusterOn(services: Services, machine: Machine): Promis
       const need = secretNeeds(config, system).find(({ opens }) => opens !== undefined);
       if (need === undefined) return typed;
       const ui = setupUiFor(services.ui, machine);
-      return (await askPassphrase(ui, need, machine.secrets.tryPassphrase, typed)) ?? cancel();
+      return askPassphrase(ui, need, machine.secrets.tryPassphrase, typed);
     },
     askFolders: (question) => pickFolders(services.ui, `${TITLE}: Folders`, question),
     showAdded: (config, { tested, entry: { encryption } }, { backsUp }) =>

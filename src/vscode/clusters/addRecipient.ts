@@ -6,7 +6,6 @@ import type { Services } from '../services';
 /** *Add Recipient…*: the cluster's machine sends the test, and stores the secrets. */
 export async function addRecipient(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to add a recipient to');
-  if (entry === undefined) return;
   const caller = await editorCaller(services, services.machines.of(entry), 'Add Recipient');
   await offerAlerts(caller, entry.config);
 }

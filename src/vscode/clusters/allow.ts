@@ -21,7 +21,6 @@ export async function allow(
     text: 'None of your clusters needs this permission.',
   });
   const chosen = await chooseCluster(services, argument, 'Select a cluster', filter);
-  if (chosen === undefined) return;
   const { config, definition, health } = chosen;
   if (field === 'incremental') {
     const { name, encryption } = config;

@@ -21,13 +21,11 @@ const hasFolders = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.mounts, {
 /** *Choose Folders…*: shows the mounted folders, and stores which of them are backed up. */
 export async function chooseFolders(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseCluster(services, argument, 'Select a cluster', hasFolders);
-  if (chosen === undefined) return;
   // A notification may be older than the configuration.
   const entry = currentEntry(services, chosen);
   const { name } = entry.config;
   const title = `Choose Folders of ${name}`;
   const rows = await measure(services, entry, title);
-  if (rows === undefined) return;
   const status = entry.health.state === 'known' ? entry.health.status : undefined;
   const unreached = unreachedNodesText('mounted folders', status);
   if (rows.length === 0) {
@@ -37,7 +35,6 @@ export async function chooseFolders(services: Services, argument?: ClusterArgume
   }
   if (unreached !== undefined) void services.ui.warn(unreached);
   const summary = await askAndStore(services, entry, title, rows);
-  if (summary === undefined) return;
   const changed = { entry: currentEntry(services, entry) };
   notify(services.ui.info, summary, [BACK_UP.button, commands.createBackup, changed]);
 }
@@ -46,35 +43,33 @@ export async function chooseFolders(services: Services, argument?: ClusterArgume
  * Asks about the folders of a cluster if some are undecided. A cluster that can't list them is no failure, because its
  * next backup reports them.
  *
- * @returns the cluster with the choice, or undefined if the user cancels
+ * @returns the cluster with the choice
  */
 export async function chooseUndecidedFolders(
   services: Services,
   entry: ClusterEntry,
   title: string,
-): Promise<ClusterEntry | undefined> {
+): Promise<ClusterEntry> {
   if (!hasFolders(entry)) return entry;
   const rows = await measure(services, entry, title).catch((error: unknown) => {
-    if (isCancellation(error)) return undefined;
+    if (isCancellation(error)) throw error;
     services.log.warn(`Folders of ${entry.config.name}: ${toErrorInfo(error).message}`);
     return [];
   });
-  if (rows === undefined) return undefined;
   if (!rows.some(({ state }) => state === 'undecided')) return entry;
-  const summary = await askAndStore(services, entry, title, rows);
-  return summary === undefined ? undefined : currentEntry(services, entry);
+  await askAndStore(services, entry, title, rows);
+  return currentEntry(services, entry);
 }
 
 export function currentEntry({ store }: Services, entry: ClusterEntry): ClusterEntry {
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 
-/** @returns undefined if the user cancels */
 async function measure(
   { ui, store, machines }: Services,
   entry: ClusterEntry,
   title: string,
-): Promise<FolderRow[] | undefined> {
+): Promise<FolderRow[]> {
   // Listing needs no passphrase.
   const config = { ...entry.config, encryption: 'none' as const };
   const cluster = await store.resolve({ ...entry, config }, 'storedOrPrompt');
@@ -83,20 +78,22 @@ async function measure(
     .of(entry)
     .call('surveyFolders', { cluster }, { signal: abort.signal, own: true });
   const step = { title, canGoBack: false };
-  if ((await ui.busyStep(step, 'Measuring the mounted folders…', survey)) === 'loaded') {
-    return folderRows(await survey);
+  try {
+    await ui.busyStep(step, 'Measuring the mounted folders…', survey);
+  } catch (error) {
+    abort.abort();
+    throw error;
   }
-  abort.abort();
-  return undefined;
+  return folderRows(await survey);
 }
 
-/** @returns a sentence about the result, or undefined if the user cancels */
+/** @returns a sentence about the result */
 async function askAndStore(
   services: Services,
   entry: ClusterEntry,
   title: string,
   rows: readonly FolderRow[],
-): Promise<string | undefined> {
+): Promise<string> {
   const { config, definition } = entry;
   const dialog = editorDialog(services.ui, title);
   const caller: FolderCaller = {
@@ -105,6 +102,6 @@ async function askAndStore(
     askFolders: (question) => pickFolders(services.ui, title, question),
   };
   const folders = mountedFoldersOf(definition);
-  const decided = await dialog.skippable(() => decideFolders(caller, config, folders, rows));
-  return decided?.summary;
+  const decided = await decideFolders(caller, config, folders, rows);
+  return decided.summary;
 }

@@ -20,7 +20,6 @@ const hasDumps = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.dumps, {
 /** *Protect Databases…*: sets `databases`, and `pause` if the user allows it, in the configuration. */
 export async function dumpDatabases(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseCluster(services, argument, 'Select a cluster', hasDumps);
-  if (chosen === undefined) return;
   const { ui } = services;
   const { config, definition, backups } = currentEntry(services, chosen);
   const pause = planPause(config, definition, backups);
@@ -37,7 +36,6 @@ export async function dumpDatabases(services: Services, argument?: ClusterArgume
       ),
       buttons: isOn || isPauseOn(config) ? [WITH_PAUSE] : [WITH_PAUSE, WITHOUT_PAUSE],
     });
-    if (answer === undefined) return;
     await changeConfigText(services, configFileOf(chosen), (text) =>
       answer === WITH_PAUSE ? pause.apply(text) : withDumpsOn(text, config),
     );

@@ -31,13 +31,11 @@ export async function openConfig(
     return showConfigFile(argument.problem, argument.problem.line);
   if (argument?.entry !== undefined) return showConfigFile(configFileOf(argument.entry));
   const machine = await chooseMachine(services, argument, 'Select a machine');
-  if (machine === undefined) return;
   const files = await machine.configFiles();
   const items = files.map((file) => ({ label: file, file, server: machine.server }));
   const picked = await services.ui.pick(items, {
     placeHolder: 'Select a configuration file to open',
   });
-  if (picked === undefined) return;
   if ((await readConfigText(services, picked)) === '')
     await changeConfigText(services, picked, (text) => text || editConfig('', ['clusters'], {}));
   await showConfigFile(picked);
@@ -46,17 +44,15 @@ export async function openConfig(
 /** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
 export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
-  if (entry === undefined) return;
   const { name, file, backupFolder } = entry.config;
   const { length } = backupsInFolder(entry);
   const backups = length === 1 ? 'backup and its ' : `${length} backups and its `;
-  const isConfirmed = await services.ui.confirm({
+  await services.ui.confirm({
     message: `Remove cluster "${name}" from ${entry.server ?? 'the configuration'}?`,
     detail: `Its ${length === 0 ? '' : backups}stored secrets are kept.\nThe cluster itself is not changed.`,
     more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nTo use the backups and secrets, add the cluster again under this name.`,
     accept: 'Remove Cluster',
   });
-  if (!isConfirmed) return;
   const mirror = services.store.mirrorOf(entry);
   if (mirror?.missing.some(({ key }) => key === entry.key)) {
     mirror.removeMissing(entry);
@@ -97,7 +93,6 @@ export async function acknowledgeLoss(
 ): Promise<void> {
   const hasLoss = (one: ClusterEntry) => lostFilesOf(one).length > 0;
   const entry = await chooseCluster(services, argument, 'Select a cluster', hasLoss);
-  if (entry === undefined) return;
   const { name, backupFolder } = entry.config;
   const lost = lostFilesOf(entry);
   if (lost.length === 0) {
@@ -105,13 +100,12 @@ export async function acknowledgeLoss(
     return;
   }
   const times = lost.map(({ created }) => timeText(created));
-  const isConfirmed = await services.ui.confirm({
+  await services.ui.confirm({
     message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
     detail: `Vanished: ${truncatedListText(times, 2)}.\nThe loss is no longer reported, and nothing is deleted.`,
     more: `If you can put the files back, select Cancel.\nBackup folder: ${backupFolder}\nBackups: ${truncatedListText(times, 30)}`,
     accept: 'Acknowledge',
   });
-  if (!isConfirmed) return;
   const ids = lost.map(({ id }) => id);
   await services.store.refreshAfter(
     entry,
@@ -154,7 +148,6 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
     'Select a cluster to enter its secrets',
     hasSecrets,
   );
-  if (entry === undefined) return;
   const needs = needsOf(entry);
   if (needs.length === 0) {
     notify(
@@ -167,9 +160,7 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
     );
     return;
   }
-  for (const need of needs) {
-    if ((await services.machines.of(entry).secrets.ask(need)) === undefined) return;
-  }
+  for (const need of needs) await services.machines.of(entry).secrets.ask(need);
   await (await import('../encryption/previousPassphrases')).askPreviousPassphrases(services, entry);
   await services.store.refreshHealth(entry);
 }

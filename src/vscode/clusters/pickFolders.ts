@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import { cancel } from '../../flows/dialog';
 import type { FolderAnswers, FolderQuestion } from '../../flows/folders/decideFolders';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Ui } from '../ui/ui';
@@ -29,7 +28,6 @@ export async function pickFolders(
     matchOnDescription: true,
     matchOnDetail: true,
   });
-  if (picked === undefined) cancel();
   const wanted = picked.flatMap(({ row }) => row ?? []);
   const unwanted = rows.filter((row) => !wanted.includes(row));
   if (!picked.includes(ADD_PATTERN)) return { wanted, unwanted };
@@ -40,7 +38,7 @@ export async function pickFolders(
     placeHolder: '*.log',
     validateInput: (text) => problemOf(withPattern(text)),
   });
-  return withPattern(pattern ?? cancel());
+  return withPattern(pattern);
 }
 
 function toPick(row: Row): FolderPick {

@@ -6,6 +6,7 @@ import type { Machine } from '../machines/machine';
 import { startServerSchedules } from '../schedules/serverSchedules';
 import type { Services } from '../services';
 import { areSchedulesEnabled } from '../settings';
+import { unlessDismissed } from '../ui/dismissal';
 import { currentEntry } from './chooseFolders';
 import { editorCaller, withAddedEntry } from './editorCaller';
 import { setUpSchedules } from '../schedules/setUpSchedules';
@@ -15,9 +16,7 @@ export async function protectInEditor(services: Services, added: ClusterEntry): 
   const machine = services.machines.of(added);
   const caller = await editorCaller(services, machine, 'Finish Setup');
   const { config, definition } = currentEntry(services, added);
-  await caller.dialog.skippable(() =>
-    protectCluster(caller, editorProtection(services, machine), config, definition),
-  );
+  await protectCluster(caller, editorProtection(services, machine), config, definition);
 }
 
 export function editorProtection(services: Services, machine: Machine): Protection {
@@ -30,9 +29,12 @@ export function editorProtection(services: Services, machine: Machine): Protecti
     startSchedules: (config, { mayStart }) =>
       withEntry(config, async (entry) => {
         if (!mayStart || !config.policy?.schedules?.length || areSchedulesEnabled(entry)) return;
-        if (entry.server === undefined)
-          await setUpSchedules(services, { entry }, { mayStop: false });
-        else await startServerSchedules(services, services.machines.serverNamed(entry.server));
+        const starting =
+          entry.server === undefined
+            ? setUpSchedules(services, { entry }, { mayStop: false })
+            : startServerSchedules(services, services.machines.serverNamed(entry.server));
+        // If the user declines the schedules, the set-up still says what its first backup contains.
+        await unlessDismissed(starting);
       }),
   };
 }

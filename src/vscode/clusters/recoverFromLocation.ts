@@ -11,12 +11,12 @@ import { LocationWizard } from '../copies/locationSteps';
 import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { dismiss } from '../ui/dismissal';
 import { setupUiFor } from '../ui/machineUi';
 import { notify } from '../ui/messages/notify';
 import { withProgress } from '../ui/progress';
 import { currentEntry } from './chooseFolders';
 import { offWords, recoveryDialog } from './recoveryDialog';
-import { cancel } from '../../flows/dialog';
 import { type ListLocation, recover } from '../../flows/setup/recover';
 import { addedEntry, editorCaller } from './editorCaller';
 
@@ -28,7 +28,7 @@ export async function recoverFromLocation(
   argument?: ClusterArgument,
 ): Promise<void> {
   const machine = await chooseMachine(services, argument, 'Select the machine to recover on');
-  if (machine !== undefined) await recoverOn(services, machine);
+  await recoverOn(services, machine);
 }
 
 /** @param address of the location, if that is known */
@@ -42,11 +42,11 @@ export async function recoverOn(
     ...(await editorCaller(services, machine, title)),
     lostMachine,
     atLocation: (list) => askLocation(services, machine, address, list),
-    chooseClusters: async ({ clusters }) => [
-      (await pickCluster(services, machine, clusters)) ?? cancel(),
-    ],
-    confirm: ({ proposed, config }, storedConnection) =>
-      services.ui.confirm(recoveryDialog(proposed, config, storedConnection)),
+    chooseClusters: async ({ clusters }) => [await pickCluster(services, machine, clusters)],
+    async confirm({ proposed, config }, storedConnection) {
+      await services.ui.confirm(recoveryDialog(proposed, config, storedConnection));
+      return true;
+    },
   });
   for (const { proposed, config } of added) {
     const entry = addedEntry(services, machine, config);
@@ -93,10 +93,9 @@ async function askLocation(
     known,
   });
   const file = (await machine.configFiles()).at(-1) ?? '';
-  const found = await askUntilItWorks(services, machine, wizard, async (address, options) =>
+  return askUntilItWorks(services, machine, wizard, async (address, options) =>
     list(await machine.call('resolveAddress', { file, address }), options),
   );
-  return found ?? cancel();
 }
 
 async function pickCluster(
@@ -119,12 +118,12 @@ async function pickCluster(
     };
   });
   const picked = await ui.pick(items, { title, placeHolder: 'Select a cluster to add' });
-  if (picked === undefined || !isTaken(picked.label)) return picked?.found;
+  if (!isTaken(picked.label)) return picked.found;
   const entry = store.entriesOn(machine).find(({ config }) => config.name === picked.label);
   notify(ui.info, `${picked.label} is already configured, and is kept as it is.`, [
     'Add Location…',
     commands.addLocation,
     { entry },
   ]);
-  return undefined;
+  dismiss();
 }

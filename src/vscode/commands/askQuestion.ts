@@ -2,18 +2,16 @@ import { defined } from '../../core/util/defined';
 import type { PlanQuestion } from '../../core/model/plan';
 import { readSmallFile, unreadableReasonText } from '../../host/fs/smallFile';
 import type { Services } from '../services';
+import { dismiss } from '../ui/dismissal';
 import type { Ui } from '../ui/ui';
 
-/**
- * Asks a plan's question as a quick pick, a multi-select or an input box. Returns undefined to leave the answer
- * unchanged.
- */
+/** Asks a plan's question as a quick pick, a multi-select or an input box. */
 export async function askQuestion(
   ui: Ui,
   title: string,
   { title: prompt, options, value = '', many }: PlanQuestion,
   validate: (text: string) => string | undefined,
-): Promise<string | undefined> {
+): Promise<string> {
   if (options === undefined) {
     return ui.input({ title, prompt, value, validateInput: validate });
   }
@@ -27,15 +25,18 @@ export async function askQuestion(
     const ticks = picks.map((pick) => ({ ...pick, picked: selectedIds.includes(pick.id) }));
     const ticked = await ui.pickMany(ticks, { title, placeHolder: prompt });
     // An empty selection is not a valid answer.
-    return ticked === undefined || ticked.length === 0
-      ? undefined
-      : ticked.map(({ id }) => id).join();
+    if (ticked.length === 0) dismiss();
+    return ticked.map(({ id }) => id).join();
   }
   const isSelected = ({ id }: { id: string }) => id === value;
   const ordered = [...picks.filter(isSelected), ...picks.filter((pick) => !isSelected(pick))];
-  return (
-    await ui.pick(ordered, { title, placeHolder: prompt, matchOnDetail: true, isConsent: true })
-  )?.id;
+  const picked = await ui.pick(ordered, {
+    title,
+    placeHolder: prompt,
+    matchOnDetail: true,
+    isConsent: true,
+  });
+  return picked.id;
 }
 
 /** Formats the current answer of a question. */
@@ -51,7 +52,7 @@ const MAX_SECRET_BYTES = 1 << 20;
 /**
  * Asks for a value that a backup can't contain, such as the value of a secret. The value is kept in memory only.
  *
- * @returns base64, or undefined if the user cancels or the file can't be used (a warning is shown)
+ * @returns base64, or undefined if the file can't be used (a warning is shown)
  */
 export async function askSecretValue(
   { ui }: Pick<Services, 'ui'>,
@@ -66,10 +67,9 @@ export async function askSecretValue(
       password: true,
       validateInput: (value) => (value === '' ? 'Enter a value.' : undefined),
     });
-    return text === undefined || text === '' ? undefined : Buffer.from(text).toString('base64');
+    return Buffer.from(text).toString('base64');
   }
   const uri = await ui.openFile({ title, openLabel: 'Choose' });
-  if (uri === undefined) return undefined;
   try {
     const bytes = await readSmallFile(uri.fsPath, MAX_SECRET_BYTES);
     if (bytes.length > 0) return bytes.toString('base64');

@@ -16,7 +16,7 @@ import { NEWEST_RESTORABLE, backupRow } from '../../sheets/rows/backupRow';
 import { healthText } from '../../sheets/cluster';
 import { verdictDisplay } from '../../sheets/clusterState';
 import { kindText } from '../ui/text';
-import { ADD_CLUSTER, type Advice, BACK_UP, type Filter, filterOf, showAdvice } from './filters';
+import { ADD_CLUSTER, type Advice, BACK_UP, type Filter, filterOf, endWithAdvice } from './filters';
 
 export const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 
@@ -44,13 +44,10 @@ export async function chooseCluster(
   argument: ClusterArgument | undefined,
   placeHolder: string,
   clusterFilter: Filter<ClusterEntry> = () => true,
-): Promise<ClusterEntry | undefined> {
+): Promise<ClusterEntry> {
   if (argument?.entry !== undefined) return argument.entry;
   const entries = services.store.entries.filter(clusterFilter);
-  if (entries.length === 0) {
-    showAdvice(services, noClusterAdvice(services, clusterFilter));
-    return undefined;
-  }
+  if (entries.length === 0) endWithAdvice(services, noClusterAdvice(services, clusterFilter));
   const items = entries.map((entry) => {
     const { icon, label } = verdictDisplay(services.policyStatus.of(entry), new Date());
     return {
@@ -61,7 +58,7 @@ export async function chooseCluster(
       entry,
     };
   });
-  return (await services.ui.pick(items, { placeHolder, matchOnDescription: true }))?.entry;
+  return (await services.ui.pick(items, { placeHolder, matchOnDescription: true })).entry;
 }
 
 function noClusterAdvice({ store }: Services, { whenNone }: Filter<ClusterEntry>): Advice {
@@ -105,22 +102,20 @@ export async function chooseBackup(
   placeHolder: string,
   backupFilter: Filter<StoredBackup> = () => true,
   clusterFilter: Filter<ClusterEntry> = () => true,
-): Promise<ListedBackup | undefined> {
+): Promise<ListedBackup> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
     return services.store.entryOfBackup(argument.entry, argument.backup.id);
   }
   const clusters = withBackups(services, backupFilter, clusterFilter);
   const entry = await chooseCluster(services, argument, 'Select a cluster', clusters);
-  if (entry === undefined) return undefined;
   const items = backupPicks(entry, backupFilter);
   if (items.length === 0) {
     if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
-    showAdvice(services, noBackupAdvice([entry], backupFilter), entry);
-    return undefined;
+    endWithAdvice(services, noBackupAdvice([entry], backupFilter), entry);
   }
   const picked = await services.ui.pick(items, { placeHolder, ...MATCH_ALL });
-  return picked && { entry, backup: picked.backup };
+  return { entry, backup: picked.backup };
 }
 
 /** Returns the kinds of objects that a command applies to. */
@@ -134,14 +129,13 @@ export async function chooseItem(
   argument: (ClusterArgument & { item?: ContentsItem }) | undefined,
   kindsOf: KindsOf,
   placeHolder: string,
-): Promise<{ entry: ClusterEntry; item: ContentsItem } | undefined> {
+): Promise<{ entry: ClusterEntry; item: ContentsItem }> {
   if (argument?.entry !== undefined && argument.item !== undefined) {
     return { entry: argument.entry, item: argument.item };
   }
   const kindsIn = ({ definition }: ClusterEntry) => kindsOf(definition.capabilities);
   const clusterFilter = (entry: ClusterEntry) => kindsIn(entry).length > 0;
   const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
-  if (entry === undefined) return undefined;
   const kinds = kindsIn(entry);
   await services.contents.refresh(entry);
   const { groups = [], error } = services.contents.of(entry);
@@ -157,7 +151,7 @@ export async function chooseItem(
     }));
   assertNotEmpty(items, `Cluster "${entry.config.name}" has nothing that this command applies to.`);
   const picked = await services.ui.pick(items, { placeHolder, matchOnDescription: true });
-  return picked && { entry, item: picked.item };
+  return { entry, item: picked.item };
 }
 
 /** Returns the quick pick items for a cluster's backups, and marks the newest restorable one. */
@@ -188,7 +182,7 @@ export async function chooseMachine(
   { machines, ui }: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-): Promise<Machine | undefined> {
+): Promise<Machine> {
   if (argument?.server !== undefined) return machines.serverNamed(argument.server);
   const items = [
     ...machines.servers.map((machine) => ({
@@ -199,5 +193,5 @@ export async function chooseMachine(
     })),
     { icon: 'vm', label: machineTitle(machines.local), machine: machines.local },
   ];
-  return (await ui.pick(items, { placeHolder }))?.machine;
+  return (await ui.pick(items, { placeHolder })).machine;
 }

@@ -14,11 +14,12 @@ import {
   newestOfGroup,
 } from '../store/allBackups';
 import type { ClusterEntry } from '../store/clusterStore';
+import { dismiss } from '../ui/dismissal';
 import { backupActions, type BackupAction } from './backupActions';
 import type { PickItem } from '../ui/quickPickItems';
 import { showBusy } from '../ui/progress';
 import { backupPick, chooseCluster, type ClusterArgument, MATCH_ALL } from './choose';
-import { BACK_UP, filterOf, showAdvice } from './filters';
+import { BACK_UP, filterOf, endWithAdvice } from './filters';
 
 /** How long the backups in the backup folder wait for a platform, which may be lost. */
 const PLATFORM_WAIT_MS = 3000;
@@ -49,8 +50,9 @@ export async function chooseAnyBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   question: Question,
-): Promise<ClusterBackup | undefined> {
-  if (argument?.backup !== undefined) return backupOfRow(services, argument);
+): Promise<ClusterBackup> {
+  const ofRow = backupOfRow(services, argument);
+  if (ofRow !== undefined) return ofRow;
   const hasAny = filterOf(
     (cluster: ClusterEntry) =>
       cluster.backups.some((backup) => isOffered(cluster, backup, question)) ||
@@ -62,8 +64,9 @@ export async function chooseAnyBackup(
     ),
   );
   const entry = await chooseCluster(services, argument, 'Select a cluster', hasAny);
-  const picked = entry && (await pickBackup(services, entry, argument?.group, question));
-  return entry && picked?.backup && { entry, backup: picked.backup };
+  const picked = await pickBackup(services, entry, argument?.group, question);
+  // An item without a backup only informs.
+  return { entry, backup: picked.backup ?? dismiss() };
 }
 
 /**
@@ -76,7 +79,7 @@ export async function pickBackup(
   entry: ClusterEntry,
   group: string | undefined,
   question: Question,
-): Promise<BackupItem | undefined> {
+): Promise<BackupItem> {
   const { placeHolder, other } = question;
   const note = await listPlatform(services, entry);
   const items: BackupItem[] = backupItems(services, entry, group, question);
@@ -86,15 +89,14 @@ export async function pickBackup(
   if (note) items.push({ icon: 'warning', label: note });
   if (items.length === 0) {
     const hasBackups = allBackups(entry, services.hosted.of(entry)).length > 0;
-    showAdvice(services, noneAdvice(question, hasBackups), entry);
-    return undefined;
+    endWithAdvice(services, noneAdvice(question, hasBackups), entry);
   }
   const shownGroup = group ?? services.hosted.of(entry).mainGroup?.id;
   const title = applicableEntries([entryTitle(entry), shownGroup]).join(' · ');
   // Another group is never taken without a question.
   const isConsent = items.every((item) => item.group !== undefined);
   const picked = await services.ui.pick(items, { title, placeHolder, isConsent, ...MATCH_ALL });
-  return picked?.group === undefined ? picked : pickBackup(services, entry, picked.group, question);
+  return picked.group === undefined ? picked : pickBackup(services, entry, picked.group, question);
 }
 
 /** Returns a sentence if the platform's backups are not known. */

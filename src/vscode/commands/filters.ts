@@ -2,6 +2,7 @@ import { type CommandId, commands } from '../../ids';
 import { copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { dismiss } from '../ui/dismissal';
 import { notify } from '../ui/messages/notify';
 
 /** Why a command has nothing to offer, and the command that changes that. */
@@ -20,9 +21,18 @@ export function filterOf<T>(applies: (candidate: T) => boolean, whenNone: Advice
   return Object.assign((candidate: T) => applies(candidate), { whenNone });
 }
 
-/** Shows the advice without waiting for an answer. Its command gets the cluster, if there is one. */
-export function showAdvice({ ui }: Services, { text, next }: Advice, entry?: ClusterEntry): void {
+/**
+ * Ends a command that has nothing to offer. The advice says why, so `runCommand` adds nothing, as after a dismissed question.
+ *
+ * @param entry is passed to the command of the advice's button
+ */
+export function endWithAdvice(
+  { ui }: Services,
+  { text, next }: Advice,
+  entry?: ClusterEntry,
+): never {
   notify(ui.info, text, next && [next.button, next.command, entry && { entry }]);
+  dismiss();
 }
 
 export const ADD_CLUSTER = { button: 'Add Cluster…', command: commands.addCluster };

@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import { coreErrors, type ErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import { editorErrors } from '../editorErrors';
+import { isDismissal } from '../ui/dismissal';
 import { errorMessage, nextStepOf } from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
 import type { Services } from '../services';
@@ -23,7 +24,7 @@ export interface RunOptions {
 
 /**
  * Wraps every command: checks workspace trust, logs the duration and shows errors. Resolves to undefined if the command
- * failed or was cancelled, after reporting that to the user.
+ * failed or was cancelled. The status bar notes cancelled work, and a dismissed question shows nothing.
  */
 export async function runCommand<T>(
   services: Pick<Services, 'log' | 'ui'>,
@@ -46,7 +47,7 @@ export async function runCommand<T>(
   } catch (error) {
     if (isCancellation(error)) {
       log.info(`${id}: cancelled after ${took()}`);
-      flashStatusMessage('circle-slash', 'Cancelled');
+      if (!isDismissal(error)) flashStatusMessage('circle-slash', 'Cancelled');
       return undefined;
     }
     // Not awaited, because a notification stays until it is closed.

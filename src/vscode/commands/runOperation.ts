@@ -3,6 +3,7 @@ import { isCancellation, messageOf } from '../../core/errors';
 import { type OnMachine, withServer } from '../../runtime/cluster/clusterEntry';
 import type { Operations, ActivityParams } from '../../runtime/operations';
 import type { ParamsOf, ResultOf } from '../../servers/workers/caller';
+import { unlessDismissed } from '../ui/dismissal';
 import { messageFrom } from '../ui/messages/message';
 import { type ProgressHandle, withProgress, withStatusBarProgress } from '../ui/progress';
 import { ProgressMeter } from '../../text/progressMeter';
@@ -87,7 +88,9 @@ export function runOperation<M extends LongMethod>(
 export function keyPrompt(services: Services, title: string): AskKey {
   return async (request) => {
     const prompt = `${request.title}. The key is not stored.`;
-    return (await services.ui.input({ title, prompt, password: true }))?.trim() || undefined;
+    // The operation goes on without the key, and reports what it could not do.
+    const key = await unlessDismissed(services.ui.input({ title, prompt, password: true }));
+    return key?.trim() || undefined;
   };
 }
 

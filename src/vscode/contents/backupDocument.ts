@@ -231,15 +231,13 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     while (this.#page.state.kind === 'locked' && !this.#isDisposed) {
       const { by, wrong } = this.#page.state;
       const secrets = await askDecryption(this.services, this, this.file, by, wrong);
-      if (secrets === undefined) return;
       await this.read(secrets);
     }
   }
 
   async verify(): Promise<void> {
     const { verifyFile } = await import('../backup/verifyBackup');
-    const { verification } =
-      (await verifyFile(this.services, this, this.file, this.decryption)) ?? {};
+    const { verification } = await verifyFile(this.services, this, this.file, this.decryption);
     const { state } = this.#page;
     if (verification === undefined || state.kind !== 'shown') return;
     const hasData = verification.dataRead !== undefined;
@@ -260,7 +258,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const chosen = await chooseFileTarget(this.services, this, this.file, this.decryption, {
       placeHolder,
     });
-    if (chosen && state.kind === 'shown') await saveTable(this.services, chosen, state.shown, path);
+    if (state.kind === 'shown') await saveTable(this.services, chosen, state.shown, path);
   }
 
   /** Puts what `consul snapshot inspect -format=json -kvdetails` prints on the clipboard. */

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import type { FileReply, FileRequest, RowsQuery } from '../../runtime/messages/fileMessages';
-import { toErrorInfo } from '../../core/errors';
+import { isCancellation, toErrorInfo } from '../../core/errors';
 import { parseSelector } from '../../core/model/model';
 import { commands } from '../../ids';
 import { partChoices } from '../../sheets/tableActions';
@@ -132,6 +132,7 @@ export function connectPanel(
         post({ type: 'rows', id: request.id, error: `${message} ${next}` });
         return;
       }
+      if (isCancellation(error)) return;
       services.log.error(`${document.name}: ${code}: ${message}`);
       void services.ui.error(errorMessage(info));
     }

@@ -23,7 +23,6 @@ export async function browseContents(
 ): Promise<void> {
   const question = 'Select a backup to browse';
   const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
-  if (chosen === undefined) return;
   await openBackup(services, { entry: chosen.entry, backup: chosen.backup });
   (await import('./backupPanel')).revealContents(chosen.backup.id);
 }
@@ -63,7 +62,8 @@ export async function showObjectActions(
       item('desktop-download', 'Download…', () => downloadObject(services, contents, path)),
     );
   items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
-  await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
+  const action = await services.ui.pick(items, { title: path, placeHolder: 'Select an action' });
+  await action.run();
 }
 
 /** Exports everything in a folder, without secrets, as a new JSON document. */
@@ -100,7 +100,6 @@ async function downloadObject(
     title: `Download ${name}`,
     saveLabel: 'Download',
   });
-  if (target === undefined) return;
   await withReadProgress(name, (options) =>
     contents.withSession((session) =>
       receiveFile(target.fsPath, (to) =>

@@ -41,7 +41,6 @@ export async function compareBackup(
 ): Promise<void> {
   const question = 'Select a backup to compare';
   const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
-  if (chosen === undefined) return;
   const { entry, backup } = chosen;
   assertSameMachine(entry, second?.entry ?? entry, 'The two backups');
   const { id } = backup;
@@ -65,9 +64,7 @@ export async function compareBackup(
     second?.backup === undefined
       ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
       : { other: services.store.entryOfBackup(entry, second.backup.id).backup };
-  if (picked === undefined) return;
   const first = await openBackupContents(services, entry, backup);
-  if (first === undefined) return;
   const { other } = picked;
   let opened: OpenContents | undefined;
   try {
@@ -76,7 +73,7 @@ export async function compareBackup(
       : await openLiveContents(services, entry);
     // The older one is on the left.
     const isOlder = other === undefined || other.created > backup.created;
-    if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
+    await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
   } finally {
     first.close();
     opened?.close();

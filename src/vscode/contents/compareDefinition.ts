@@ -4,6 +4,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { timeText } from '../../text/localTime';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
 import { backupObjectTitle, objectNameOf } from '../documents/definitionUris';
+import { dismiss } from '../ui/dismissal';
 import type { BackupDocument } from './backupDocument';
 import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
@@ -35,7 +36,6 @@ export async function compareDefinition(
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster', canCompare);
-  if (entry === undefined) return;
   const item = await chooseObject(services, { ...argument, entry });
   if (item === undefined) return;
   const noun = backupNounOf(entry);
@@ -44,7 +44,6 @@ export async function compareDefinition(
     { entry },
     `Select the ${noun} to compare ${item.name} with`,
   );
-  if (backup === undefined) return;
   const file = backup.backup.files[0].path;
   if (item.path === undefined) await openDiff(services, entry, item.id, file);
   else await compareByPath(services, entry, item.path, file);
@@ -59,11 +58,11 @@ async function chooseObject(
   if (item !== undefined || comparedKinds(entry.definition.capabilities).length > 0) {
     const placeHolder = 'Select an object to compare';
     const chosen = await chooseItem(services, argument, comparedKinds, placeHolder);
-    return chosen && chooseComparable(services, entry, chosen.item);
+    return chooseComparable(services, entry, chosen.item);
   }
   const known = await configuredDecryption(services, entry);
   const chosen = await choosePath(services, entry, known, `Compare in ${entry.config.name}`);
-  return chosen && { id: chosen.path, name: chosen.path, path: chosen.path };
+  return { id: chosen.path, name: chosen.path, path: chosen.path };
 }
 
 /** Reads only the part of the cluster that contains the object. */
@@ -86,7 +85,7 @@ export async function compareArchived(
     .filter(({ definition }) => definition.capabilities.contents?.compare !== undefined);
   const owner = findClusterByPath({ entries: candidates }, { server }, path);
   const entry = owner ?? (await pickCluster(services, candidates));
-  if (entry !== undefined) await openDiff(services, entry, id, path, decryption);
+  await openDiff(services, entry, id, path, decryption);
 }
 
 async function openDiff(
@@ -147,25 +146,24 @@ async function chooseComparable(
   const inside = (item.children ?? []).filter(({ kind }) => kinds.includes(kind));
   if (inside.length === 0) return undefined;
   const items = inside.map((one) => ({ label: one.name, description: one.kind, one }));
-  return (await ui.pick(items, { placeHolder: `Select an object in ${item.name} to compare` }))
-    ?.one;
+  return (await ui.pick(items, { placeHolder: `Select an object in ${item.name} to compare` })).one;
 }
 
 async function pickCluster(
   { ui }: Services,
   entries: readonly ClusterEntry[],
-): Promise<ClusterEntry | undefined> {
+): Promise<ClusterEntry> {
   if (entries.length === 0) {
     notify(ui.warn, 'No configured cluster supports this comparison.', [
       'Add Cluster…',
       commands.addCluster,
     ]);
-    return undefined;
+    dismiss();
   }
   const items = entries.map((entry) => ({
     label: entry.config.name,
     description: entry.definition.title,
     entry,
   }));
-  return (await ui.pick(items, { placeHolder: 'Select a cluster to compare with' }))?.entry;
+  return (await ui.pick(items, { placeHolder: 'Select a cluster to compare with' })).entry;
 }

@@ -19,7 +19,6 @@ export async function openBackup(services: Services, argument?: ClusterArgument)
   const chosen = await chooseAnyBackup(services, argument, {
     placeHolder: 'Select a backup to open',
   });
-  if (chosen === undefined) return;
   const options = { preview: true, preserveFocus: argument !== undefined && 'kind' in argument };
   const { entry, backup } = chosen;
   if (!isStored(backup)) expectPageOf({ entry, backup });

@@ -5,19 +5,19 @@ import { locationText } from '../../core/copies/copyAddress';
 import * as journey from '../../flows/copies/addLocation';
 import { findLocation, type LocationPrompts } from '../../flows/copies/findLocation';
 import type { CopyingCaller } from '../../flows/copies/unencryptedCopies';
-import { cancel } from '../../flows/dialog';
 import { commands } from '../../ids';
 import { changeConfigText, configFileOf } from '../configText';
 import { editorErrors } from '../editorErrors';
 import type { Machine } from '../machines/machine';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { dismiss, unlessDismissed } from '../ui/dismissal';
 import { setupUiFor } from '../ui/machineUi';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
 import { nextSetupStep } from '../ui/setupSteps';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
-import { filterOf, showAdvice } from '../commands/filters';
+import { filterOf, endWithAdvice } from '../commands/filters';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { withCurrentEntry } from '../commands/runCommand';
 import { LocationWizard } from './locationSteps';
@@ -36,14 +36,9 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   const { ui } = services;
   const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);
   const entry = await chooseCluster(services, argument, 'Select a cluster to copy', canCopy);
-  if (entry === undefined) return;
-  if (!canCopy(entry)) {
-    showAdvice(services, ON_PLATFORM);
-    return;
-  }
+  if (!canCopy(entry)) endWithAdvice(services, ON_PLATFORM);
   const { name } = entry.config;
   const address = await askAndAddLocation(services, entry);
-  if (address === undefined) return;
   const added = withCurrentEntry(services, { entry }) as { entry: ClusterEntry };
   const hasBackups = backupsInFolder(entry).length > 0;
   const step = nextSetupStep(added.entry);
@@ -62,8 +57,8 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   );
 }
 
-/** Returns the address that was added, or undefined if the user cancels. */
-function askAndAddLocation(services: Services, entry: ClusterEntry): Promise<string | undefined> {
+/** Returns the address that was added. */
+async function askAndAddLocation(services: Services, entry: ClusterEntry): Promise<string> {
   const machine = services.machines.of(entry);
   const { config } = entry;
   const dialog = editorDialog(services.ui, titleFor(config), entry);
@@ -74,7 +69,7 @@ function askAndAddLocation(services: Services, entry: ClusterEntry): Promise<str
     changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
     encryption: encryptionButton(services, entry),
   };
-  return dialog.skippable(() => journey.addLocation(caller, config));
+  return (await journey.addLocation(caller, config)) ?? dismiss();
 }
 
 function titleFor({ name }: ClusterConfig): string {
@@ -104,14 +99,15 @@ export async function loadRemotes(machine: Machine): Promise<string[]> {
   });
 }
 
-/** Asks until an address passes a test, and returns its result. Undefined if the user enters no address. */
+/** Asks until an address passes a test, and returns its result. */
 export async function askUntilItWorks<T>(
   services: Services,
   machine: Machine,
   wizard: LocationWizard,
   test: (address: string, options: CallOptions) => Promise<T>,
-): Promise<T | undefined> {
-  return (await findLocation(locationPrompts(services, machine, wizard), test))?.result;
+): Promise<T> {
+  const found = await findLocation(locationPrompts(services, machine, wizard), test);
+  return (found ?? dismiss()).result;
 }
 
 function locationPrompts(
@@ -120,13 +116,14 @@ function locationPrompts(
   wizard: LocationWizard,
 ): LocationPrompts {
   return {
-    askAddress: () => wizard.ask(),
+    // In the summary of a set-up, Escape is how the user says that there is to be no location.
+    askAddress: () => unlessDismissed(wizard.ask()),
     withKeys: (address, test) => testWithKeys(services, machine, address, wizard.keys, test),
     async wantsRetry(address, error) {
       services.log.warn(`Location ${locationText(address)}: ${error.code}: ${error.message}`);
       const dialog = failureDialog('The test of the location failed.', error);
       const answer = await services.ui.decide({ ...dialog, buttons: [CHANGE, TRY_AGAIN] });
-      return (answer ?? cancel()) === TRY_AGAIN;
+      return answer === TRY_AGAIN;
     },
   };
 }
@@ -140,7 +137,7 @@ function encryptionButton(
     async confirmOrOffer({ prompt, mustRead = [], accept }) {
       const dialog = fitDialog(prompt, mustRead);
       const answer = await services.ui.decide({ ...dialog, buttons: [ENCRYPT, accept] });
-      return (answer ?? cancel()) === accept || 'encrypt';
+      return answer === accept || 'encrypt';
     },
     async run() {
       await vscode.commands.executeCommand(commands.encryptBackups, { entry: current() });

@@ -44,13 +44,11 @@ export async function enterBucketKeys(
     'Select a cluster',
     (one) => bucketsOf(one).length > 0,
   );
-  if (entry === undefined) return;
   const items = bucketsOf(entry).map((at) => ({ label: locationText(at), at }));
   const picked = await ui.pick(items, { placeHolder: 'Select a bucket' });
-  if (picked === undefined) return;
   const { label, at } = picked;
   const ask = async (input: (typeof KEY_INPUTS)[keyof typeof KEY_INPUTS]) =>
-    (await setupUiFor(ui, entry).input({ title: `Keys of ${label}`, ...input }))?.trim();
+    (await setupUiFor(ui, entry).input({ title: `Keys of ${label}`, ...input })).trim();
   const accessKeyId = await ask(KEY_INPUTS.keyId);
   const secretAccessKey = accessKeyId && (await ask(KEY_INPUTS.secretKey));
   if (!accessKeyId || !secretAccessKey) return;

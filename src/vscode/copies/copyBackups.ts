@@ -28,7 +28,6 @@ export async function copyBackupsNow(
     'Select a cluster to copy its backups',
     hasCopies,
   );
-  if (entry === undefined) return;
   if (!isQuiet) warnOfReadOnlyLocations(services, entry);
   const { name, backupFolder, policy } = entry.config;
   const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;

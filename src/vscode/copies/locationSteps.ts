@@ -1,4 +1,5 @@
 import { parseCopyAddress, locationText } from '../../core/copies/copyAddress';
+import { dismiss } from '../ui/dismissal';
 import { BACK, type Step, type Ui } from '../ui/ui';
 import type { AccessKeys } from '../../core/copies/bucketKeys';
 
@@ -85,8 +86,8 @@ export class LocationWizard {
     private readonly inputs: LocationInputs,
   ) {}
 
-  /** Returns undefined if the user cancels. Another call starts at the first question after the type. */
-  async ask(): Promise<string | undefined> {
+  /** Another call starts at the first question after the type. */
+  async ask(): Promise<string> {
     const known = this.#hasAsked ? undefined : this.inputs.known;
     this.#hasAsked = true;
     if (known !== undefined) return this.#askKeysOf(known);
@@ -100,7 +101,7 @@ export class LocationWizard {
           KINDS,
           'Select the type of the location',
         );
-        if (kind === undefined || kind === BACK) return undefined;
+        if (kind === BACK) dismiss();
         [this.#kind, at] = [kind, 1];
         continue;
       }
@@ -109,7 +110,6 @@ export class LocationWizard {
       const field = next === 'secretKey' && !this.#answers.keyId ? 'profile' : next;
       if (field === undefined) return addressOf(id, this.#answers);
       const answer = await this.#askField(id, field, step);
-      if (answer === undefined) return undefined;
       if (answer !== BACK) this.#answers[field] = answer.trim();
       if (field === 'remote' && this.#hasOneRemote) continue;
       at += answer === BACK ? -1 : 1;
@@ -123,7 +123,7 @@ export class LocationWizard {
     return { accessKeyId: keyId, secretAccessKey: secretKey };
   }
 
-  async #askKeysOf(address: string): Promise<string | undefined> {
+  async #askKeysOf(address: string): Promise<string> {
     const parsed = parseCopyAddress(address);
     if (typeof parsed === 'string' || parsed.kind !== 's3' || parsed.options.profile !== undefined)
       return address;
@@ -134,7 +134,7 @@ export class LocationWizard {
         title: `Keys of ${locationText(address)}`,
         canGoBack: false,
       });
-      if (typeof answer !== 'string') return undefined;
+      if (answer === BACK) dismiss();
       this.#answers[field] = answer.trim();
       if (this.#answers[field] === '') break;
     }
@@ -158,8 +158,9 @@ export class LocationWizard {
     const outcome = await this.ui.busyStep(step, 'Reading the remotes of rclone…', remotes);
     if (outcome !== 'loaded') return outcome;
     const items = (await remotes).map((label) => ({ label }));
+    const [first] = items;
     this.#hasOneRemote = items.length === 1;
-    if (this.#hasOneRemote) return items[0]?.label;
+    if (first !== undefined && this.#hasOneRemote) return first.label;
     const chosen = this.#answers.remote;
     const picked = await this.ui.pickStep({ ...step, chosen }, items, 'Select a remote');
     return typeof picked === 'object' ? picked.label : picked;

@@ -28,7 +28,6 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     'Select a cluster to download its copies',
     hasCopies,
   );
-  if (entry === undefined) return;
   const { name, system, backupFolder, connection } = entry.config;
   const bucket = incrementalSettingsIn(connection)?.bucket;
   const cluster = { name, system, backupFolder, bucket, policy: { copies: copyTargets(entry) } };
@@ -75,7 +74,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const whole = fitDialog(question, [...mustRead, from], more);
   const dialog =
     whole.unabridged === undefined ? whole : fitDialog(question, mustRead, [from, ...more]);
-  if (!(await ui.confirm({ ...dialog, accept }))) return;
+  await ui.confirm({ ...dialog, accept });
   const decryption = await configuredDecryption(services, entry);
   const title = `${accept} ${counted(wanted.length, noun)} of ${name}`;
   const { refilled, failed } = await runOperation(services, entry, title, 'refill', {

@@ -2,7 +2,6 @@ import type { StoredBackup } from '../../core/backups/backup';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import type { DecryptionSecrets } from '../../core/ports';
-import { cancel } from '../../flows/dialog';
 import { backupSourceOf, entryTitle, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { rowCountText } from '../../sheets/databases';
 import { counted } from '../../text/figures';
@@ -14,6 +13,7 @@ import type { ChosenSource } from '../restore/chosenSource';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
+import { unlessDismissed } from '../ui/dismissal';
 import { errorMessage } from '../ui/messages/errorMessage';
 import type { PickItem } from '../ui/quickPickItems';
 import {
@@ -61,8 +61,7 @@ export async function choosePart(
   verb: Choosing['verb'],
   isWhole = false,
 ): Promise<Part & { entry: ClusterEntry; source: ChosenSource }> {
-  const entry =
-    (await chooseCluster(services, argument, 'Select a cluster', hasTables)) ?? cancel();
+  const entry = await chooseCluster(services, argument, 'Select a cluster', hasTables);
   const choosing: Choosing = { services, entry, verb, secrets: new Map() };
   const { database, table } = argument ?? {};
   const all = savedDatabases(entry.backups).filter(({ canBeLoaded }) => canBeLoaded);
@@ -94,8 +93,9 @@ async function readTables(choosing: Choosing, backup: StoredBackup): Promise<voi
   };
   try {
     const tried = await secretsOf(choosing, backup);
-    const opened = await withDecryption(services, entry, backup.files[0].path, tried, read);
+    const opening = withDecryption(services, entry, backup.files[0].path, tried, read);
     // Without the passphrase of an earlier backup, the user can still select from the newest.
+    const opened = await unlessDismissed(opening);
     if (opened) secrets.set(backup.id, opened);
   } catch (error) {
     if (isCancellation(error)) throw error;
@@ -136,20 +136,19 @@ async function pickPart(
     })),
     { icon: 'search', label: 'Look in Another Backup…', alwaysShow: true },
   ];
-  const picked = await services.ui.pick(items, {
+  const { part } = await services.ui.pick(items, {
     title: applicableEntries([entryTitle(entry), backup && backupName(backup)]).join(' · '),
     placeHolder: `Select a table to ${verb}`,
     matchOnDescription: true,
     isConsent: true,
   });
-  const { part } = picked ?? cancel();
   if (part) return { ...part, backup };
   const others = [...new Set(databases.flatMap(backupsOf))];
   const other = await services.ui.pick(
     others.map((candidate) => backupPick(entry, candidate, undefined)),
     { placeHolder: 'Select a backup', isConsent: true, ...MATCH_ALL },
   );
-  return pickPart(choosing, databases, (other ?? cancel()).backup);
+  return pickPart(choosing, databases, other.backup);
 }
 
 function backupsOf({ versions }: SavedDatabase): StoredBackup[] {
@@ -178,5 +177,5 @@ async function pickVersion(
   items.sort((a, b) => rank(a) - rank(b) || b.backup.created - a.backup.created);
   const placeHolder = `Select a backup to ${verb} ${(table ?? database).name} from`;
   const picked = await services.ui.pick(items, { placeHolder, ...MATCH_ALL });
-  return (picked ?? cancel()).backup;
+  return picked.backup;
 }

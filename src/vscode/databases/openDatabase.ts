@@ -27,7 +27,6 @@ export async function openDatabase(
 ): Promise<void> {
   const filter = filterOf(hasDatabases, { text: 'No backup has the dump of a database.' });
   const chosen = await chooseBackup(services, argument, 'Select a backup', filter);
-  if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const [{ manifest, path }] = backup.files;
   const dumps = (manifest.databases ?? []).map((id) => ({
@@ -37,7 +36,6 @@ export async function openDatabase(
   }));
   const picked =
     dumps.length > 0 ? await services.ui.pick(dumps, { placeHolder: 'Select a dump' }) : undefined;
-  if (picked === undefined && dumps.length > 0) return;
   const name = `${picked?.label ?? entry.config.name} (${backupName(backup)})`;
   const request = {
     source: backupSourceOf(entry, manifest.id),

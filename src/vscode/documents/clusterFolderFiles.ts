@@ -10,6 +10,7 @@ import { showCommandError } from '../commands/runCommand';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
+import { wasDismissed } from '../ui/dismissal';
 import { fitDialog } from '../ui/messages/dialog';
 import { readWithDecryption, withReadProgress } from './definitionContent';
 
@@ -115,7 +116,7 @@ class BackupFolder {
   /** A failure is kept until the user tries again, so that the Explorer does not repeat a prompt. */
   #session: Promise<number> | undefined;
   #decryption: DecryptionSecrets | undefined;
-  #allowsSecrets: Promise<boolean> | undefined;
+  #refusesSecrets: Promise<boolean> | undefined;
 
   constructor(
     private readonly services: Services,
@@ -140,16 +141,18 @@ class BackupFolder {
     if (SPECIAL_KINDS.has(kind)) return Buffer.from(`${JSON.stringify(facts, null, 2)}\n`);
     if (masked !== true) return bytes;
     // Files that are copied together share one dialog.
-    this.#allowsSecrets ??= this.services.ui.confirm({
-      ...fitDialog(
-        'Show and copy secrets from this folder?',
-        [`${path} contains secrets.`, 'The files of this folder are never masked.'],
-        ['Your answer applies until you close the folder or reload the window.'],
-      ),
-      accept: 'Allow Secrets',
-    });
-    if (await this.#allowsSecrets) return (await read(true)).bytes;
-    this.#allowsSecrets = undefined;
+    this.#refusesSecrets ??= wasDismissed(
+      this.services.ui.confirm({
+        ...fitDialog(
+          'Show and copy secrets from this folder?',
+          [`${path} contains secrets.`, 'The files of this folder are never masked.'],
+          ['Your answer applies until you close the folder or reload the window.'],
+        ),
+        accept: 'Allow Secrets',
+      }),
+    );
+    if (!(await this.#refusesSecrets)) return (await read(true)).bytes;
+    this.#refusesSecrets = undefined;
     throw vscode.FileSystemError.NoPermissions(
       editorText(`${path} contains secrets. Try again, and select Allow Secrets.`),
     );

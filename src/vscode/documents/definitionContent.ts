@@ -129,9 +129,7 @@ export async function readWithDecryption<T>(
     knownSecrets === undefined ? findClusterByPath(services.store, on, path) : undefined;
   const configured =
     owner === undefined ? (knownSecrets ?? {}) : await configuredDecryption(services, owner);
-  const found = await withDecryption(services, on, path, configured, read);
-  if (found === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
-  return found;
+  return withDecryption(services, on, path, configured, read);
 }
 
 /** Runs a read with a cancellable progress notification. */

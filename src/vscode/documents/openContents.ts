@@ -31,12 +31,11 @@ export interface OpenContents extends BrowsableContents {
 export const canBrowse = ({ definition }: ClusterEntry) =>
   definition.capabilities.inside !== undefined;
 
-/** Returns undefined if the backup is encrypted and the user cancels. */
 export async function openBackupContents(
   services: Services,
   entry: ClusterEntry,
   backup: StoredBackup,
-): Promise<OpenContents | undefined> {
+): Promise<OpenContents> {
   const [{ path }] = backup.files;
   const source = backupSourceOf(entry, backup.id);
   const configured = await configuredDecryption(services, entry);
@@ -50,7 +49,6 @@ export async function openBackupContents(
   );
 }
 
-/** @throws `core.cancelled` if the file is encrypted and the user enters no secret */
 export function openFileContents(
   services: Services,
   on: OnMachine,

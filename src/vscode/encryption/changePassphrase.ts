@@ -31,7 +31,6 @@ export async function changePassphrase(
     'Select a cluster to change its passphrase',
     hasPassphrase,
   );
-  if (entry === undefined) return;
   const { name } = entry.config;
   const need = passphraseNeedOf(entry);
   if (need === undefined) {

@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import { cancel } from '../../flows/dialog';
 import { askNewPassphrase } from '../../flows/encryption/askNewPassphrase';
 import * as journey from '../../flows/encryption/turnOnEncryption';
 import { commands } from '../../ids';
@@ -12,6 +11,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
+import { dismiss, unlessDismissed } from '../ui/dismissal';
 import { editorDialog } from '../ui/editorDialog';
 import { askFilePath, setupUiFor } from '../ui/machineUi';
 import { encryptFiles } from './encryptFiles';
@@ -35,7 +35,6 @@ export async function encryptBackups(
   const { ui } = services;
   const question = 'Select a cluster to encrypt its backups';
   let entry = await chooseCluster(services, argument, question, usesBackupFolder);
-  if (entry === undefined) return;
   const { name } = entry.config;
   if (!usesBackupFolder(entry)) {
     void ui.info(`The platform stores all backups of ${name}, so they can't be encrypted here.`);
@@ -44,10 +43,7 @@ export async function encryptBackups(
   const wasOff = entry.config.encryption === 'none';
   // Collected, so that they don't appear as notifications behind the question about existing backups.
   const warnings: string[] = [];
-  if (wasOff) {
-    entry = await turnOnEncryption(services, entry, (text) => warnings.push(text));
-    if (entry === undefined) return;
-  }
+  if (wasOff) entry = await turnOnEncryption(services, entry, (text) => warnings.push(text));
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
     const text = `New backups of ${name} will be encrypted.`;
@@ -67,23 +63,23 @@ export async function encryptBackups(
   );
 }
 
-/** Asks how new backups are encrypted, and saves that. Returns the changed cluster, or undefined if the user cancels. */
+/** Asks how new backups are encrypted, and saves that. Returns the changed cluster. */
 export async function turnOnEncryption(
   services: Services,
   entry: ClusterEntry,
   warn: (text: string) => void,
-): Promise<ClusterEntry | undefined> {
+): Promise<ClusterEntry> {
   const machine = services.machines.of(entry);
   const dialog = editorDialog(services.ui, TITLE, entry);
   const caller: journey.TurningOnCaller = {
     dialog: { ...dialog, note: warn },
     changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
     async providePassphrase(config) {
-      const need = passphraseNeedOf({ ...entry, config }) ?? cancel();
+      const need = passphraseNeedOf({ ...entry, config }) ?? dismiss();
       const passphrase = hasPassphraseBackups(entry)
         ? await askPassphrase(setupUiFor(services.ui, entry), need, machine.secrets.tryPassphrase)
         : await askNewPassphrase(dialog, config.name, need.rule);
-      await machine.secrets.store(need, passphrase ?? cancel(), warn);
+      await machine.secrets.store(need, passphrase, warn);
     },
     reachesSchedules: entry.server !== undefined,
     publicKeys: {
@@ -91,8 +87,8 @@ export async function turnOnEncryption(
       askFiles: () => askPublicKeys(services, machine),
     },
   };
-  const config = await dialog.skippable(() => journey.turnOnEncryption(caller, entry.config));
-  return config && { ...entry, config };
+  const config = await journey.turnOnEncryption(caller, entry.config);
+  return { ...entry, config };
 }
 
 /** The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid. */
@@ -108,9 +104,10 @@ async function askPublicKeys({ ui }: Services, machine: Machine): Promise<string
   const addMore = 'Add Another Key…';
   const paths = new Set<string>();
   for (;;) {
-    const file = await askFilePath(ui, machine, `${TITLE}: Select a public key`);
+    const asking = askFilePath(ui, machine, `${TITLE}: Select a public key`);
+    // Closing the dialog for a further key leads back to the keys that are selected.
+    const file = paths.size === 0 ? await asking : await unlessDismissed(asking);
     if (file !== undefined) paths.add(file);
-    if (paths.size === 0) cancel();
     const publicKeys = await Promise.all([...paths].map(machine.secrets.keyFile));
     await machine.call('tryPublicKeys', { publicKeys });
     const encryption = { kind: 'openpgp', publicKeys } as const;
@@ -126,6 +123,6 @@ async function askPublicKeys({ ui }: Services, machine: Machine): Promise<string
       ),
       buttons: [use, addMore],
     });
-    if (answer !== addMore) return answer === use ? [...paths] : cancel();
+    if (answer === use) return [...paths];
   }
 }

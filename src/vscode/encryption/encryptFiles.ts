@@ -1,5 +1,4 @@
 import type { LeftFile } from '../../core/operations/encrypt/encryptionTypes';
-import { cancel } from '../../flows/dialog';
 import * as journey from '../../flows/encryption/encryptFiles';
 import { withServer } from '../../runtime/cluster/clusterEntry';
 import {
@@ -13,6 +12,7 @@ import { askDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { runOperation } from '../commands/runOperation';
+import { unlessDismissed } from '../ui/dismissal';
 import { editorDialog } from '../ui/editorDialog';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
@@ -62,7 +62,9 @@ export async function encryptFiles(
         ...proposal,
         warnings: [...proposal.warnings, ...unshown.splice(0)],
       }),
-    askPrivateKey: (file) => askDecryption(services, entry, file, 'openpgp', false),
+    // Without the key, only the files that need it are left out.
+    askPrivateKey: (file) =>
+      unlessDismissed(askDecryption(services, entry, file, 'openpgp', false)),
   };
   const outcome = await dialog.skippable(() =>
     journey.encryptFiles(caller, config, cluster, { knownPassphrase }),
@@ -79,7 +81,7 @@ async function confirm(
   name: string,
   { plan, verb, neededSecret, warnings }: journey.Proposal,
 ): Promise<void> {
-  const answer = await services.ui.decide({
+  await services.ui.decide({
     ...fitDialog(
       `Also ${verb.toLowerCase()} ${replacementsText(plan, 'existing backup')} of ${name}?`,
       [
@@ -97,7 +99,6 @@ async function confirm(
     buttons: [verb === 'Encrypt' ? 'Encrypt Existing Backups' : 'Re-encrypt Backups'],
     leave: 'Not Now',
   });
-  if (answer === undefined) cancel();
 }
 
 function remarkOf(left: readonly LeftFile[], warnings: number): string | undefined {

@@ -34,7 +34,7 @@ export async function reportLostSecrets(services: Services): Promise<void> {
     for (const { entry, lost } of affected) {
       for (const need of lost) {
         // Clusters can share a secret, so it may be stored again by now.
-        if ((await secrets.storedOrPrompt(need)) === undefined) return;
+        await secrets.storedOrPrompt(need);
       }
       if (lost.some(({ opens }) => opens)) await askPreviousPassphrases(services, entry);
     }

@@ -6,6 +6,7 @@ import { counted } from '../../text/figures';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { unlessDismissed } from '../ui/dismissal';
 import { setupUiFor } from '../ui/machineUi';
 import { withProgress } from '../ui/progress';
 import { progressAsText } from '../ui/progressText';
@@ -49,11 +50,12 @@ export async function askPreviousPassphrases(
   await secrets.acceptPrevious(need);
   if (locked.length === 0) return;
   for (let note = ''; locked[0] !== undefined;) {
-    const passphrase = await ui.input({
+    const asking = ui.input({
       title: 'Cluster Backup: Previous Passphrase',
       prompt: `${note}No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}. Enter the previous passphrase of ${locked[0].file}.`,
       password: true,
     });
+    const passphrase = await unlessDismissed(asking);
     if (!passphrase) {
       const text = `No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}.`;
       notify(ui.warn, text, ['Enter Secrets…', commands.enterSecrets, { entry }]);

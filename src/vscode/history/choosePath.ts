@@ -3,11 +3,12 @@ import { unreadParts } from '../../core/search/searchResults';
 import type { DecryptionSecrets } from '../../core/ports';
 import { fromErrorInfo } from '../../core/errors';
 import { notSearchedNames, notSearchedText } from '../../sheets/search';
+import { unlessDismissed } from '../ui/dismissal';
 import { indexLocationOf } from './historyReader';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { PickItem } from '../ui/quickPickItems';
-import { BACK_UP, showAdvice } from '../commands/filters';
+import { BACK_UP, endWithAdvice } from '../commands/filters';
 import { pathItems } from './pathItems';
 import { unlockBackup } from './unlockBackup';
 
@@ -21,14 +22,13 @@ export async function choosePath(
   entry: ClusterEntry,
   decryption: DecryptionSecrets,
   title = `History in ${entry.config.name}`,
-): Promise<{ path: string; decryption: DecryptionSecrets } | undefined> {
+): Promise<{ path: string; decryption: DecryptionSecrets }> {
   const { machines, store, ui } = services;
   const { name } = entry.config;
   if (entry.listed && entry.backups.length === 0) {
     // What can't be read may contain backups.
     if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
-    showAdvice(services, { text: `"${name}" has no backups yet.`, next: BACK_UP }, entry);
-    return undefined;
+    endWithAdvice(services, { text: `"${name}" has no backups yet.`, next: BACK_UP }, entry);
   }
   const abort = new AbortController();
   const itemsFor = machines
@@ -45,12 +45,9 @@ export async function choosePath(
     });
   const options = { title, placeHolder: 'Select an object, or type a part of its path' };
   const picked = await ui.pickOrType<Choice>({ ...options, itemsFor }).finally(() => abort.abort());
-  if (picked === undefined) return undefined;
   if ('path' in picked) return { path: picked.path, decryption };
-  const unlocked = await unlockBackup(
-    services,
-    store.entryOfBackup(entry, picked.locked),
-    decryption,
-  );
+  const locked = store.entryOfBackup(entry, picked.locked);
+  // Escape leads back to the list of objects.
+  const unlocked = await unlessDismissed(unlockBackup(services, locked, decryption));
   return choosePath(services, entry, unlocked ?? decryption, title);
 }

@@ -188,7 +188,6 @@ export class HistoryPanel {
     const reader = this.#reader;
     const listed = this.services.store.entryOfBackup(reader.subject.entry, id);
     const decryption = await unlockBackup(this.services, listed, reader.subject.decryption);
-    if (decryption === undefined) return;
     reader.subject = { ...reader.subject, decryption };
     await reader.refresh();
   }

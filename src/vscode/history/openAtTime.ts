@@ -27,10 +27,8 @@ interface Folder {
 export async function openAtTime(services: Services, argument?: ClusterArgument): Promise<void> {
   const { browse } = PALETTE_CAPABILITIES;
   const entry = await chooseCluster(services, argument, 'Select a cluster to open', browse);
-  if (entry === undefined) return;
   const { name: cluster, policy } = entry.config;
   const used = await chooseBackupByTime(services, entry, `Open ${cluster} at a Time`);
-  if (used === undefined) return;
   const zone = policy?.timeZone ?? 'UTC';
   const copiedName = `${cluster} ${wallTimeText(used.created, zone).replaceAll(':', '.')}`;
   const uri = clusterFolderUri(entry, used.id, copiedName);
@@ -71,12 +69,11 @@ export async function closeAtTime(services: Services, argument: unknown): Promis
     scheme === argument.scheme && authority === argument.authority;
   const folder = openClusterFolders().find(({ uri }) => isInFolder(uri));
   if (folder?.index === 0) {
-    const isConfirmed = await services.ui.confirm({
+    await services.ui.confirm({
       message: `Close ${folder.name}?`,
       detail: 'VS Code reloads the extensions of this window when its first folder is closed.',
       accept: 'Close and Reload',
     });
-    if (!isConfirmed) return;
     assertCanRestart(services);
   }
   const tabs = vscode.window.tabGroups.all.flatMap((group) => group.tabs);

@@ -39,7 +39,7 @@ let view: SearchView | undefined;
 export async function searchBackups(
   services: Services,
   argument?: ClusterArgument,
-): Promise<SearchResults | undefined> {
+): Promise<SearchResults> {
   const { store, ui } = services;
   const entries = argument?.entry === undefined ? store.entries : [argument.entry];
   if (entries.length === 0)
@@ -50,7 +50,6 @@ export async function searchBackups(
     placeHolder: 'Enter the text to find',
     itemsFor: (typed) => SCOPES.map((one) => ({ ...one, value: { ...one, typed } })),
   });
-  if (scope === undefined) return undefined;
   const { by, secrets, typed } = scope;
   const text =
     typed !== ''
@@ -61,7 +60,6 @@ export async function searchBackups(
           password: secrets,
           validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
         });
-  if (text === undefined) return undefined;
   const clusters = await Promise.all(
     entries.map(async (entry) => ({
       entry,
@@ -149,7 +147,6 @@ export async function openSearchResult(
     return undefined;
   }
   const decryption = await unlockBackup(services, found, cluster.decryption);
-  if (decryption === undefined) return undefined;
   const clusters = results.clusters.map((one) => (one === cluster ? { ...one, decryption } : one));
   return runSearch(services, clusters, results.query, results.isEverything);
 }

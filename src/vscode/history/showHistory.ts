@@ -23,29 +23,24 @@ export interface HistoryArgument extends ClusterArgument {
 export async function showHistory(
   services: Services,
   source: HistoryArgument | { history: HistoryArgument } | vscode.Uri = {},
-): Promise<HistoryPanel | undefined> {
+): Promise<HistoryPanel> {
   const argument =
     source instanceof vscode.Uri
       ? await objectOfEditor(services, source)
       : 'history' in source
         ? source.history
         : source;
-  if (argument === undefined) return undefined;
   const entry =
     argument.entry ?? (await chooseCluster(services, undefined, 'Select a cluster', canBrowse));
-  if (entry === undefined) return undefined;
   const known = argument.decryption ?? (await configuredDecryption(services, entry));
   const chosen =
     argument.path === undefined
       ? await choosePath(services, entry, known)
       : { path: argument.path, decryption: known };
-  return chosen && showHistoryPage(services, { entry, ...chosen });
+  return showHistoryPage(services, { entry, ...chosen });
 }
 
-async function objectOfEditor(
-  services: Services,
-  uri: vscode.Uri,
-): Promise<HistoryArgument | undefined> {
+async function objectOfEditor(services: Services, uri: vscode.Uri): Promise<HistoryArgument> {
   if (uri.scheme === FOLDER_SCHEME) return objectOfClusterFile(services, uri);
   const objects = objectsWithHistory(services);
   // Without an object, the user is asked for one.
@@ -59,5 +54,5 @@ async function objectOfEditor(
     object,
   }));
   const placeHolder = 'Select an object to see its history';
-  return (await services.ui.pick(items, { placeHolder }))?.object;
+  return (await services.ui.pick(items, { placeHolder })).object;
 }

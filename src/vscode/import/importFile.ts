@@ -57,9 +57,8 @@ export async function handleDroppedFile(
   const picked = await services.ui.pick(items, {
     placeHolder: `What do you want to do with ${basename(path)}?`,
   });
-  if (picked?.id === 'restore')
-    await restoreFile(services, entry, path, undefined, { into: entry });
-  else if (picked?.id === 'take') await importIntoBackupFolder(services, entry, path);
+  if (picked.id === 'restore') await restoreFile(services, entry, path, undefined, { into: entry });
+  else if (picked.id === 'take') await importIntoBackupFolder(services, entry, path);
 }
 
 /** Imports a backup file into the backup folder of a cluster that the user picks. */
@@ -77,7 +76,6 @@ export async function importFile(services: Services, path: string): Promise<void
       text: 'No cluster of this machine can use this file.',
     }),
   );
-  if (entry === undefined) return;
   await assertMatchesCluster(path, entry);
   await importIntoBackupFolder(services, entry, path);
 }

@@ -6,11 +6,11 @@ import {
 } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
-import { coreErrors } from '../../core/errors';
 import type { PlanLine } from '../../core/model/plan';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { StatefulPage } from '../pages/statefulPage';
+import { dismiss, wasDismissed } from '../ui/dismissal';
 import type { DialogText } from '../ui/messages/dialog';
 
 /** A change that is planned, but not saved. */
@@ -168,7 +168,7 @@ export abstract class FormSteps {
   }
 
   async #confirm(question: NonNullable<PlannedChange['question']>): Promise<void> {
-    if ((await this.services.ui.decide(question)) === question.buttons[0]) return;
-    throw coreErrors.cancelled({ message: 'You did not confirm the change. Nothing was changed.' });
+    if (await wasDismissed(this.services.ui.decide(question)))
+      dismiss('You did not confirm the change. Nothing was changed.');
   }
 }

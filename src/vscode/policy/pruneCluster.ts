@@ -24,6 +24,7 @@ import {
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
+import { unlessDismissed } from '../ui/dismissal';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
 import {
@@ -49,13 +50,14 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
       next: { button: 'Edit Policy…', command: commands.editPolicy },
     }),
   );
-  if (entry === undefined) return;
   if (!canPrune(entry)) {
     void explainNoPrune(services, entry);
     return;
   }
-  for (const [at, storage] of deletableStorages(entry.definition, entry.config.policy).entries())
-    await pruneStorage(services, entry, storage, { isMain: at === 0 });
+  for (const [at, storage] of deletableStorages(entry.definition, entry.config.policy).entries()) {
+    // A user who keeps the backups of one storage is still asked about the next.
+    await unlessDismissed(pruneStorage(services, entry, storage, { isMain: at === 0 }));
+  }
 }
 
 async function pruneStorage(
@@ -104,7 +106,7 @@ async function pruneStorage(
   }
   const chosen =
     deletable.length > MAX_PICK_ITEMS ? deletable : await pickBackupsToDelete(services, plan);
-  if (chosen === undefined || chosen.length === 0) return;
+  if (chosen.length === 0) return;
   const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({

@@ -15,7 +15,6 @@ export async function recoverCluster(
     'Select a cluster to recover',
     PALETTE_CAPABILITIES.recover,
   );
-  if (entry === undefined) return;
   if (entry.definition.capabilities.recovery === undefined) {
     throw coreErrors.unsupported({
       message: `${entry.definition.title} has no guided recovery.`,

@@ -1,8 +1,8 @@
 import * as vscode from 'vscode';
-import { coreErrors } from '../../core/errors';
 import { commands } from '../../ids';
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { quorumRecoverySheet, type RecoveryState, stepQuestions } from '../../sheets/recovery';
+import { dismiss, unlessDismissed, wasDismissed } from '../ui/dismissal';
 import { flashStatusMessage } from '../ui/progress';
 import { runOperation } from '../commands/runOperation';
 import type { Services } from '../services';
@@ -124,15 +124,15 @@ class RecoveryPanel {
     const answers: Record<string, string> = {};
     for (const { field, secret, optional, ...question } of stepQuestions(step, this.page.shown)) {
       const prompt = `${question.title}. It is used only for this step and not stored.`;
-      const value = secret ? await ui.input({ title, prompt, password: true }) : question.value;
-      if (value === undefined || (secret && !optional && value === '')) {
-        throw coreErrors.cancelled({ message });
-      }
+      const value = secret
+        ? await unlessDismissed(ui.input({ title, prompt, password: true }))
+        : question.value;
+      if (value === undefined || (secret && !optional && value === '')) dismiss(message);
       answers[field] = value;
     }
     const dialog = fitDialog(`${entryTitle(this.entry)}: ${step.title}?`, [step.consequence]);
     const confirmation = { ...dialog, accept: 'Run Step' };
-    if (!step.destructive || (await ui.confirm(confirmation))) return answers;
-    throw coreErrors.cancelled({ message });
+    if (step.destructive && (await wasDismissed(ui.confirm(confirmation)))) dismiss(message);
+    return answers;
   }
 }

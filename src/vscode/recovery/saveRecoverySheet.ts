@@ -24,7 +24,6 @@ export async function saveRecoverySheet(
     defaultUri: vscode.Uri.file(join(homedir(), 'cluster-backup-recovery.md')),
     filters: { Markdown: ['md'] },
   });
-  if (file === undefined) return;
   const { machines, store } = services;
   // One lost server must not keep the others off the page.
   const silent =

@@ -10,14 +10,13 @@ export async function chooseBackupByTime(
   services: Services,
   entry: ClusterEntry,
   title: string,
-): Promise<StoredBackup | undefined> {
+): Promise<StoredBackup> {
   const backups = backupPicks(entry, hasFile).map(({ backup, ...item }) => ({
     ...item,
     value: backup,
   }));
   // Says why there is nothing to pick.
-  if (backups.length === 0)
-    return (await chooseBackup(services, { entry }, title, hasFile))?.backup;
+  if (backups.length === 0) return (await chooseBackup(services, { entry }, title, hasFile)).backup;
   return services.ui.pickOrType({
     title,
     placeHolder: `Select a backup, or type a time in ${typedZoneOf(entry)}, like "yesterday 14:00"`,

@@ -1,7 +1,6 @@
 import { isCancellation, type ErrorInfo } from '../../core/errors';
 import type { Revert } from '../../core/operations/restore/revert';
 import { type AnyPlan, isHostedPlan, isUndoPlan } from '../../core/model/plan';
-import { cancel } from '../../flows/dialog';
 import { commands } from '../../ids';
 import { withServer, type OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
@@ -38,7 +37,7 @@ export async function untilAnswered<T>(page: AnySession, journey: () => Promise<
 /** Asks the last question, and shows the plan as running. @throws `core.cancelled` */
 export async function confirmPlan({ ui }: Services, page: AnySession): Promise<void> {
   const { plan, backupName, choices, server } = page.shown;
-  if (!(await ui.confirm(restoreDialog(plan, backupName, choices.only, { server })))) cancel();
+  await ui.confirm(restoreDialog(plan, backupName, choices.only, { server }));
   page.setOutcome({ kind: 'running' });
 }
 

@@ -37,7 +37,6 @@ export async function rehearseRestore(
     'Select a cluster to rehearse a restore for',
     PALETTE_CAPABILITIES.rehearse,
   );
-  if (cluster === undefined) return;
   if (rehearsesOnPlatform(cluster, argument)) {
     await rehearseHosted(services, cluster, backupOfRow(services, argument)?.backup);
     return;
@@ -52,13 +51,12 @@ export async function rehearseRestore(
     'Select a backup to rehearse with',
     (backup) => backup.files.some(isUsableFile),
   );
-  if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const { manifest, path } = backup.files[0];
   const name = `"${backupName(backup)}"`;
   const cost = entry.definition.rehearsalCost;
   const dialog = cost && fitDialog(`Rehearse the restore of ${name}?`, [cost], []);
-  if (dialog && !(await services.ui.confirm({ ...dialog, accept: 'Rehearse Restore' }))) return;
+  if (dialog) await services.ui.confirm({ ...dialog, accept: 'Rehearse Restore' });
   const paidBy = cost ? await services.store.resolve(entry, 'storedOrPrompt') : undefined;
   const configured = await configuredDecryption(services, entry);
   const rehearsal = await withDecryption(services, entry, path, configured, (decryption) =>
@@ -69,7 +67,6 @@ export async function rehearseRestore(
       decryption,
     }),
   );
-  if (rehearsal === undefined) return;
   const { result, seconds = 0, message, databases = [] } = rehearsal;
   const more = [...databases.map((one) => `${startedText(one)}.`), message ?? []].flat().join('\n');
   if (result === 'ok') {
@@ -116,7 +113,7 @@ async function rehearseHosted(
     ]);
     return;
   }
-  const isConfirmed = await services.ui.confirm({
+  await services.ui.confirm({
     ...fitDialog(
       `Restore ${backup} into the new environment ${place}?`,
       plan.items.map(({ severity, title }) => severity === 'warning' && `${title}.`),
@@ -124,7 +121,6 @@ async function rehearseHosted(
     ),
     accept: 'Rehearse Restore',
   });
-  if (!isConfirmed) return;
   const source = { kind: 'hosted' as const, id: plan.backup.id };
   const start = performance.now();
   let outcome: string;
@@ -139,7 +135,7 @@ async function rehearseHosted(
       : `The restore of ${backup} failed in the rehearsal.`;
     failure = toErrorInfo(error).message;
   }
-  const shouldRemove = await services.ui.confirm({
+  await services.ui.confirm({
     ...fitDialog(
       outcome,
       [`The environment ${place} uses resources until you remove it.`],
@@ -150,7 +146,6 @@ async function rehearseHosted(
     ),
     accept: 'Remove Environment',
   });
-  if (!shouldRemove) return;
   await runOperation(services, entry, `Remove ${place}`, 'removeRehearsal', { cluster, place });
   flashStatusMessage('trash', `Removed ${place}`);
 }

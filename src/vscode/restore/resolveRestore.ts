@@ -9,11 +9,11 @@ import { coreErrors, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
 import { needsWayOut } from '../../core/model/needsWayOut';
-import { cancel } from '../../flows/dialog';
 import { endUnfinishedRestore } from '../../flows/restore/endUnfinishedRestore';
 import { KEEP_RISK, wayButtons } from '../../sheets/unfinished';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
+import { dismiss } from '../ui/dismissal';
 import { showDetailsPage } from '../ui/messages/detailsPage';
 import { fitDialog } from '../ui/messages/dialog';
 import { detailsSheet, messageFrom } from '../ui/messages/message';
@@ -40,7 +40,6 @@ export async function resolveRestore(
 ): Promise<void> {
   const { store, machines, ui } = services;
   const entry = await chooseCluster(services, argument, 'Select a cluster', mayBeUnfinished);
-  if (entry === undefined) return;
   const { name } = entry.config;
   const cluster = await store.resolve(entry, 'storedOrPrompt');
   const unfinished = () => {
@@ -56,7 +55,7 @@ export async function resolveRestore(
   const restore = async (step: WayOut) => {
     const source = await findSource(services, entry, step);
     const options = { dryRun: false, choices: step.choices, way };
-    if (!(await restoreFrom(services, entry, source, options))) cancel();
+    if (!(await restoreFrom(services, entry, source, options))) dismiss();
   };
   try {
     const { found, left } = await endUnfinishedRestore(
@@ -93,7 +92,7 @@ async function chooseWay(
   const buttons = wayButtons(all);
   const titles = buttons.map(({ title }) => title);
   const answer = await showDetailsPage(detailsSheet(unfinishedMessage(entry, all), 'bad', titles));
-  return buttons.find(({ title }) => title === answer)?.way ?? cancel();
+  return buttons.find(({ title }) => title === answer)?.way ?? dismiss();
 }
 
 async function confirmKeeping(
@@ -106,7 +105,7 @@ async function confirmKeeping(
   const dialog = fitDialog(`Keep the files and start the programs of "${name}"?`, risks, [
     unfinishedText(all),
   ]);
-  if (!(await ui.confirm({ ...dialog, accept: 'Keep Files' }))) cancel();
+  await ui.confirm({ ...dialog, accept: 'Keep Files' });
 }
 
 async function findSource(

@@ -20,6 +20,7 @@ import { hasNothingToDo } from '../../sheets/unfinished';
 import { readsFormat, typesRestoring } from '../../systems/formats';
 import { timeText } from '../../text/localTime';
 import { filterOf } from '../commands/filters';
+import { dismiss, isDismissal } from '../ui/dismissal';
 import { askFilePath } from '../ui/machineUi';
 import { saveTable } from './saveTable';
 import type { ChosenSource } from './chosenSource';
@@ -71,9 +72,7 @@ export async function restoreBackup(
   options: RestoreOptions,
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
-  if (entry === undefined) return;
   const source = await chooseSource(services, entry, argument);
-  if (source === undefined) return;
   await restoreFrom(services, entry, source, {
     ...defined({ choices: argument?.choices }),
     ...options,
@@ -87,7 +86,6 @@ export async function restoreSingleObject(
 ): Promise<void> {
   const kindsOf: KindsOf = ({ contents }) => contents?.scopes ?? [];
   const chosen = await chooseItem(services, argument, kindsOf, 'Select an object to restore');
-  if (chosen === undefined) return;
   const choices = { only: [selectorOf(chosen.item)] };
   await restoreBackup(services, { entry: chosen.entry }, { dryRun: false, choices });
 }
@@ -108,7 +106,6 @@ export async function restoreFile(
   options: FileOptions = {},
 ): Promise<void> {
   const chosen = await chooseFileTarget(services, on, path, decryptionSecrets, options);
-  if (chosen === undefined) return;
   const { choices } = options;
   await restoreFrom(services, chosen.entry, chosen.source, {
     dryRun: false,
@@ -122,7 +119,7 @@ export async function chooseFileTarget(
   path: string,
   decryptionSecrets: DecryptionSecrets | undefined,
   { into, choices, placeHolder = SELECT_TARGET }: FileOptions,
-): Promise<{ entry: ClusterEntry; source: ChosenSource } | undefined> {
+): Promise<{ entry: ClusterEntry; source: ChosenSource }> {
   const folderBackup = findBackupByPath(services.store, on, path);
   const formats = await services.machines.of(on).call('possibleFormats', { path });
   const takers = typesRestoring(formats, choices?.only?.map(selectorPath) ?? []);
@@ -138,7 +135,6 @@ export async function chooseFileTarget(
       text: `No cluster of ${on.server ?? 'this machine'} can be restored from this file.`,
     }),
   );
-  if (entry === undefined) return undefined;
   const ref: SourceRef =
     folderBackup === undefined
       ? { kind: 'file', path }
@@ -180,12 +176,11 @@ function otherTargetChooser(services: Services, entry: ClusterEntry, source: Cho
       const other = await chooseCluster(services, undefined, SELECT_TARGET, isOther);
       // Answers and accepted blockers apply to one cluster, so only the selection is kept.
       const selection = (only ?? except) && { choices: defined({ only, except }) };
-      if (other !== undefined)
-        await restoreFrom(services, other, source, { ...options, ...selection });
+      await restoreFrom(services, other, source, { ...options, ...selection });
     });
 }
 
-/** Makes the first plan. Returns undefined if the backup is encrypted and the user cancels. */
+/** Makes the first plan. */
 async function firstPlan(
   services: Services,
   entry: ClusterEntry,
@@ -194,8 +189,10 @@ async function firstPlan(
 ) {
   const { name } = entry.config;
   const answers = entry.definition.capabilities.usualAnswers;
+  let isResolved = false;
   try {
     const cluster = await services.store.resolve(entry, 'storedOrPrompt');
+    isResolved = true;
     return await withDecryption(
       services,
       entry,
@@ -224,6 +221,7 @@ async function firstPlan(
       },
     );
   } catch (error) {
+    if (isResolved && isDismissal(error)) throw error;
     // If the backup's cluster is lost, there is no page on which to choose another one.
     const chooseOther = otherTargetChooser(services, entry, source);
     if (chooseOther !== undefined && options.way === undefined) {
@@ -246,7 +244,6 @@ export async function restoreFrom(
   options: RestoreOptions,
 ): Promise<boolean> {
   const planned = await firstPlan(services, entry, source, options);
-  if (planned === undefined) return false;
   const { target, plan, askKey } = planned;
   const { dryRun, replaces, reverts, way } = options;
   if (way !== undefined && hasNothingToDo(plan)) return true;
@@ -402,7 +399,7 @@ async function chooseSource(
   services: Services,
   entry: ClusterEntry,
   argument: RestoreArgument | undefined,
-): Promise<ChosenSource | undefined> {
+): Promise<ChosenSource> {
   const picked =
     backupOfRow(services, argument) ??
     (await pickBackup(services, entry, argument?.group, {
@@ -414,11 +411,10 @@ async function chooseSource(
   const secrets = async () => argument?.decryption ?? configuredDecryption(services, entry);
   if (picked === CHOOSE_FILE) {
     const path = await askFilePath(services.ui, entry, 'Restore from file');
-    if (path === undefined) return undefined;
     return { ref: { kind: 'file', path }, name: path, configured: await secrets() };
   }
-  const backup = picked?.backup;
-  if (backup === undefined) return undefined;
+  // An item without a backup only informs.
+  const backup = picked.backup ?? dismiss();
   if (!isStored(backup) && entry.definition.capabilities.hosted?.restore) {
     const { id, group, name } = backup.onPlatform;
     return { ref: { kind: 'hosted', id, group }, name, configured: {} };
@@ -426,7 +422,6 @@ async function chooseSource(
   const file = isStored(backup)
     ? backup.files[0]
     : await downloadedBackup(services, entry, backup.onPlatform);
-  if (file === undefined) return undefined;
   const ref = backupSourceOf(entry, file.manifest.id);
   return { ref, name: file.path, configured: await secrets() };
 }

@@ -9,6 +9,7 @@ import { planPageTitle } from '../../sheets/planWords';
 import { exceptionText } from '../../sheets/restoreOutcome';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
+import { unlessDismissed } from '../ui/dismissal';
 import { type AnySession, PlanSession, type Replan } from './planSession';
 import { pageTypes } from '../../ids';
 import { openPage } from '../ui/webviewPage';
@@ -33,13 +34,13 @@ export interface PlanPageOptions<Plan = AnyPlan> extends Pick<
   planAgain?: () => void;
   cancel?: () => void;
   compareBase?: (path: string) => void;
-  /** Asks for a value that the backup can't contain. Returns base64, or undefined if the user cancels. */
+  /** Asks for a value that the backup can't contain. Returns base64, or undefined if it can't be used. */
   askSecretValue?: (
     asked: { id: string; title: string },
     from: 'file' | 'text',
   ) => Promise<string | undefined>;
-  /** Returns the path of a file with patches, or undefined if the user cancels. */
-  askPatchFile?: () => Promise<string | undefined>;
+  /** Returns the path of a file with patches. */
+  askPatchFile?: () => Promise<string>;
   /** Plans another restore of the same backup. */
   planOther?: (only: ItemSelector[]) => void;
   saveTable?: (path: string) => void;
@@ -201,7 +202,8 @@ export function handlePlanRequest(key: string, request: PlanRequest): void {
   else if (type === 'otherTarget') page.chooseOtherTarget?.();
   else if (type === 'diff' || type === 'history') page.openObject?.(type, request.path);
   else if (type === 'patch') {
-    void page.askPatchFile?.().then((file) => {
+    if (page.askPatchFile === undefined) return;
+    void unlessDismissed(page.askPatchFile()).then((file) => {
       if (file === undefined) return;
       const { choices, edit, way } = session.shown;
       session.choose({ ...choices, patch: { ...(way && choices.patch), file } }, edit);
@@ -214,8 +216,9 @@ export function handlePlanRequest(key: string, request: PlanRequest): void {
     const { changes, items } = session.shown.plan;
     const requester =
       changes?.find((one) => one.id === id) ?? items.find(({ asks }) => asks?.id === id);
-    if (requester?.asks === undefined) return;
-    void page.askSecretValue?.({ id, title: requester.asks.title }, from).then((secretValue) => {
+    if (requester?.asks === undefined || page.askSecretValue === undefined) return;
+    const asking = page.askSecretValue({ id, title: requester.asks.title }, from);
+    void unlessDismissed(asking).then((secretValue) => {
       if (secretValue !== undefined) session.setSecretValue(id, secretValue);
     });
   } else if (type === 'ready' || !session.confirm(request.edit)) postPlan(key);

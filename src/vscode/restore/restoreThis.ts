@@ -57,5 +57,5 @@ async function pickObjects(
     placeHolder: 'Select an object to restore. You see the plan first.',
     matchOnDescription: true,
   });
-  return picked?.objects ?? [];
+  return picked.objects;
 }

@@ -7,7 +7,6 @@ import type { RestoreOptions, RestoreResult } from '../../core/operations/restor
 import { type Revert, revertOf } from '../../core/operations/restore/revert';
 import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
 import type { AskKey, DecryptionSecrets } from '../../core/ports';
-import { cancel } from '../../flows/dialog';
 import { confirmAndRestore, type RestoreDialog } from '../../flows/restore/confirmAndRestore';
 import { mayContinueAfter } from '../../flows/restore/endUnfinishedRestore';
 import { commands } from '../../ids';
@@ -74,10 +73,10 @@ function pageDialog(services: Services, { entry, page }: ShownRestore): RestoreD
   const { cluster } = page.shown.plan;
   return {
     review: () => page.waitForConfirmation(),
-    askCheckSecret: async ({ field, reason }) => {
+    askCheckSecret: ({ field, reason }) => {
       const title = `Restore ${entryTitle(entry)}`;
       const prompt = `${reason}. Enter a ${field} from the time of the backup to check the restore with. Leave it empty to keep using the current one.`;
-      return (await ui.input({ title, prompt, password: true })) ?? cancel();
+      return ui.input({ title, prompt, password: true });
     },
     confirm: () => confirmPlan(services, page),
     planAgain: (reason) => {

@@ -33,10 +33,8 @@ export async function saveTable(
     description: FORMAT_HINTS[format],
     format,
   }));
-  const { format } = (await ui.pick(items, { title, placeHolder: 'Select a format' })) ?? {};
-  if (format === undefined) return;
+  const { format } = await ui.pick(items, { title, placeHolder: 'Select a format' });
   const file = await askWhereToSave(ui, `${name}.${format}`, { title, saveLabel: 'Save' });
-  if (file === undefined) return;
   const request = { source: source.ref, cluster: entry.config, path, format };
   const save = async (decryption: DecryptionSecrets) => {
     await receiveFile(file.fsPath, (to) =>

@@ -53,23 +53,20 @@ export function undoOfRevert({ safetyBackup, to, paths, except }: Extract<Revert
 export async function undoChanges(
   services: Services,
   argument?: unknown,
-): Promise<PlanSession<UndoPlan> | undefined> {
+): Promise<PlanSession<UndoPlan>> {
   const shown = argument instanceof vscode.Uri ? undoableChanges(services) : undefined;
   const changes = shown ?? (await askForBackups(services));
-  if (changes === undefined) return undefined;
   return showUndoPlan(services, { ...changes, paths: applicableEntries([changes.path]) });
 }
 
-async function askForBackups(services: Services): Promise<BackupChanges | undefined> {
+async function askForBackups(services: Services): Promise<BackupChanges> {
   const entry = await chooseCluster(
     services,
     undefined,
     'Select a cluster to undo changes in',
     canUndo,
   );
-  if (entry === undefined) return undefined;
   const from = await chooseBackupByTime(services, entry, 'Undo Changes Since');
-  if (from === undefined) return undefined;
   const now = {
     icon: 'pulse',
     label: `${entry.config.name} now`,
@@ -81,15 +78,14 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
     placeHolder: 'Select a state from after the changes',
     matchOnDescription: true,
   });
-  return picked && { entry, from: from.id, to: picked.backup?.id, choices: {} };
+  return { entry, from: from.id, to: picked.backup?.id, choices: {} };
 }
 
-/** Returns undefined if a backup is encrypted and the user cancels. */
 export async function showUndoPlan(
   services: Services,
   request: UndoRequest,
   known?: DecryptionSecrets,
-): Promise<PlanSession<UndoPlan> | undefined> {
+): Promise<PlanSession<UndoPlan>> {
   const { store } = services;
   const { entry, from, to, choices, paths = [] } = request;
   const cluster = await store.resolve(entry, 'storedOrPrompt');
@@ -145,7 +141,8 @@ function openUndoPage(
   const planAgain = async () => {
     // The conflicts may have other values by now, so the user decides about them again.
     const choices = choicesByPath(page.shown.plan, { ...page.shown.choices, conflicts: {} });
-    if (await planOther({ from, to, choices, reverts })) closeUnusedPlan(page);
+    await planOther({ from, to, choices, reverts });
+    closeUnusedPlan(page);
   };
   const abort = new AbortController();
   const page: PlanSession<UndoPlan> = showRestorePlan(services, plan, {

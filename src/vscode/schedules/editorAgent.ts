@@ -19,6 +19,7 @@ import { withLogPrefix } from '../logPrefix';
 import { assertApproved } from '../secrets/approvals';
 import type { Services } from '../services';
 import { editorProxyVariables, networkEnvironment } from '../settings';
+import { wasDismissed } from '../ui/dismissal';
 import { messageFrom } from '../ui/messages/message';
 
 type AgentServices = Omit<Services, 'schedules'>;
@@ -155,5 +156,5 @@ async function notifyMissingSecret(
   }
   const enter = 'Enter Secret…';
   if ((await ui.warn(messageFrom(text), enter)) !== enter) return false;
-  return (await machines.local.secrets.ask(need)) !== undefined;
+  return !(await wasDismissed(machines.local.secrets.ask(need)));
 }

@@ -18,8 +18,7 @@ export async function startServerSchedules(
     const needs = config.policy
       ? [...secretNeeds(config, definition), ...webhookNeeds(config)]
       : [];
-    for (const need of needs)
-      if ('secret' in need.reference && (await secrets.storedOrPrompt(need)) === undefined) return;
+    for (const need of needs) if ('secret' in need.reference) await secrets.storedOrPrompt(need);
   }
   const starting = withProgress(`Schedules on ${server}`, ({ signal, report }) =>
     machine.call(

@@ -35,11 +35,9 @@ export async function setUpSchedules(
   const entry =
     argument?.entry ??
     (hasServers ? await chooseCluster(services, argument, 'Select a cluster') : undefined);
-  if (hasServers && entry === undefined) return;
   if (entry?.server !== undefined)
     return setUpOnServer(services, services.machines.serverNamed(entry.server));
   const file = entry?.config.file ?? (await pickFile(services));
-  if (file === undefined) return;
   const clusters = store
     .entriesOn(THIS_MACHINE)
     .filter(({ config }) => config.file === file && config.policy);
@@ -58,7 +56,6 @@ export async function setUpSchedules(
       ),
       buttons: ['Set Up and Test Again', STOP],
     });
-    if (answer === undefined) return;
     if (answer === STOP) return stopSchedules(services, file);
   }
   if (clusters.length === 0) {
@@ -79,10 +76,10 @@ export async function setUpSchedules(
   for (const entry of clusters) {
     const { parts } = entry.config.policy ?? {};
     const cluster = await store.resolve(entry, 'storedOrPrompt');
-    if (!(await askApproval(services, cluster, parts && { parts }))) return;
+    await askApproval(services, cluster, parts && { parts });
   }
   const outdated = await findOutdated();
-  if (!(await ui.confirm(setupDialog(file, folders.configFile, outdated)))) return;
+  await ui.confirm(setupDialog(file, folders.configFile, outdated));
   const script = commandLineOf(services);
   const replace = outdated.flatMap((name) => ['--replace', name]);
   const output = await withProgress('Starting and testing the schedules', async ({ signal }) => {
@@ -122,18 +119,18 @@ async function setUpOnServer(services: Services, machine: ServerMachine): Promis
     'Its systemd or cron then runs all its policies and hooks.',
     'What is due starts now.',
   ]);
-  if (await services.ui.confirm({ ...dialog, accept: 'Run Schedules' }))
-    await startServerSchedules(services, machine);
+  await services.ui.confirm({ ...dialog, accept: 'Run Schedules' });
+  await startServerSchedules(services, machine);
 }
 
 /** An agent runs the policies of one configuration file. */
-async function pickFile({ machines, store, ui }: Services): Promise<string | undefined> {
+async function pickFile({ machines, store, ui }: Services): Promise<string> {
   const files = new Set(
     store.entriesOn(THIS_MACHINE).flatMap(({ config }) => (config.policy ? config.file : [])),
   );
   const items = [...files].map((label) => ({ label }));
   if (items.length === 0) return machines.local.folders.configFile;
-  return (await ui.pick(items, { placeHolder: 'Select a configuration file' }))?.label;
+  return (await ui.pick(items, { placeHolder: 'Select a configuration file' })).label;
 }
 
 function setupDialog(file: string, userConfigFile: string, outdated: readonly string[]) {

@@ -4,6 +4,7 @@ import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
+import { unlessDismissed } from '../ui/dismissal';
 import { withStatusBarProgress } from '../ui/progress';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
@@ -29,20 +30,21 @@ export async function sendTestNotification(
     'Select a cluster to test its notifications',
     notifies,
   );
-  if (entry === undefined) return;
   const { name, policy: { notices = [] } = {} } = entry.config;
   const programs = notices.flatMap((hook) => ('command' in hook ? hook.command.join(' ') : []));
-  const isAllowed =
-    programs.length === 0 ||
-    (await ui.confirm({
+  if (programs.length > 0) {
+    await ui.confirm({
       ...fitDialog(`Run the notification commands of cluster "${name}"?`, programs),
       accept: 'Run',
-    }));
-  if (!isAllowed) return;
+    });
+  }
   const machine = services.machines.of(entry);
   const secrets: { need: SecretNeed; value: string | undefined }[] = [];
-  for (const need of webhookNeeds({ ...entry.config, policy: { notices } }))
-    secrets.push({ need, value: await machine.secrets.storedOrPrompt(need) });
+  for (const need of webhookNeeds({ ...entry.config, policy: { notices } })) {
+    // Without this secret, the other recipients are still tested.
+    const value = await unlessDismissed(machine.secrets.storedOrPrompt(need));
+    secrets.push({ need, value });
+  }
   const reports = await withStatusBarProgress(`Sending a test notification for ${name}`, () =>
     store.refreshAfter(entry, machine.call('testNotifications', { config: entry.config, secrets })),
   );

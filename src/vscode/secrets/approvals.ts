@@ -25,26 +25,23 @@ type ApprovalServices = Pick<Services, 'context' | 'ui'>;
 /**
  * Asks the user to allow a backup to read secrets or to run commands in containers. An approval lasts until the request
  * changes.
- *
- * @returns false if the user declines
  */
 export async function askApproval(
   services: ApprovalServices,
   cluster: ResolvedCluster,
   scope: BackupScope | undefined,
-): Promise<boolean> {
+): Promise<void> {
   const sensitive = sensitiveAccessOf(cluster, scope);
-  if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return true;
+  if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return;
   const { name } = cluster.connected;
-  const allowed = await services.ui.confirm({
+  await services.ui.confirm({
     ...fitDialog(`Allow this for backups of "${name}"?`, [
       ...sensitive.lines,
       describeWhoCanDecrypt(cluster),
     ]),
     accept: 'Allow',
   });
-  if (allowed) await services.context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
-  return allowed;
+  await services.context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
 }
 
 /** Records that the user has allowed, on another screen, what a backup of the whole cluster does. */

@@ -1,6 +1,7 @@
 import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
 import { newPassphraseProblem, type SecretNeed, secretProblem } from '../../core/config/secrets';
 import type { DecryptionSecrets } from '../../core/ports';
+import { dismiss } from '../ui/dismissal';
 import type { Ui } from '../ui/ui';
 
 /** Tries a passphrase on a cluster's newest encrypted backup. Returns undefined if there is none. */
@@ -20,18 +21,17 @@ const MISMATCH_NOTE = 'The passphrases did not match. Try again. ';
  * make backups unreadable. Only a passphrase that opens the newest backup is exempt from the rule for new ones.
  *
  * @param first a passphrase that was already typed twice
- * @returns undefined if the user cancels
  */
 export async function askPassphrase(
   ui: Ui,
   need: SecretNeed,
   tryPassphrase: TryPassphrase | undefined,
   first?: string,
-): Promise<string | undefined> {
+): Promise<string> {
   let note = '';
   for (let typed = first; ; typed = undefined) {
     typed ??= await askOnce(ui, `${note}Enter the ${need.title}.`, anyPassphraseProblem);
-    if (!typed) return undefined;
+    if (typed === '') dismiss();
     const newest = need.opens && (await tryPassphrase?.(need.opens, { passphrase: typed }));
     if (newest?.opens === 'present') return typed;
     const problem = newPassphraseProblem(typed, need.rule);
@@ -51,7 +51,6 @@ export async function askPassphrase(
         more: `${newest.file} was encrypted with a different passphrase.`,
         buttons: ['Enter Again', USE_AS_NEW],
       });
-      if (answer === undefined) return undefined;
       note = '';
       if (answer !== USE_AS_NEW) continue;
     }
@@ -66,7 +65,7 @@ function askOnce(
   ui: Ui,
   prompt: string,
   validateInput: (value: string) => string | undefined,
-): Promise<string | undefined> {
+): Promise<string> {
   return ui.input({ title: TITLE, prompt, password: true, validateInput });
 }
 
@@ -75,14 +74,11 @@ function anyPassphraseProblem(value: string): string | undefined {
   return problem && `The passphrase ${problem}.`;
 }
 
-async function askConfirmation(
-  ui: Ui,
-  typed: string,
-): Promise<string | typeof MISMATCH | undefined> {
+async function askConfirmation(ui: Ui, typed: string): Promise<string | typeof MISMATCH> {
   const confirmed = await ui.input({
     title: TITLE,
     prompt: 'Enter the new passphrase again. Keep a copy: without it, nobody can open the backups.',
     password: true,
   });
-  return confirmed === undefined || confirmed === typed ? confirmed : MISMATCH;
+  return confirmed === typed ? confirmed : MISMATCH;
 }

@@ -6,6 +6,7 @@ import type { Services } from '../services';
 import type { ClusterEntry, OnMachine } from '../../runtime/cluster/clusterEntry';
 import { basename } from 'node:path';
 import { toErrorInfo } from '../../core/errors';
+import { dismiss } from '../ui/dismissal';
 
 /** Returns the decryption secrets from a cluster's configuration, without prompting. */
 export async function configuredDecryption(
@@ -42,14 +43,14 @@ export async function configuredDecryption(
   }
 }
 
-/** Asks for the passphrase or key of an encrypted file, without storing it. Returns undefined if the user cancels. */
+/** Asks for the passphrase or key of an encrypted file, without storing it. */
 export async function askDecryption(
   services: Services,
   on: OnMachine,
   path: string,
   kind: 'passphrase' | 'openpgp',
   isRetry: boolean,
-): Promise<DecryptionSecrets | undefined> {
+): Promise<DecryptionSecrets> {
   const name = basename(path);
   // The user must see who gets the secret.
   const title = `${on.server === undefined ? 'Cluster Backup' : `For the server ${on.server}`}: Open ${name}`;
@@ -61,7 +62,7 @@ export async function askDecryption(
         : `Enter the passphrase of ${name}.`,
       password: true,
     });
-    return passphrase ? { passphrase } : undefined;
+    return passphrase === '' ? dismiss() : { passphrase };
   }
   const file = await services.ui.openFile({
     title: isRetry
@@ -70,14 +71,12 @@ export async function askDecryption(
     openLabel: 'Use Private Key',
     filters: { 'OpenPGP keys': ['asc', 'key', 'pgp', 'gpg'], 'All files': ['*'] },
   });
-  if (file === undefined) return undefined;
   const privateKey = await services.machines.local.secrets.keyFile(file.fsPath);
   const keyPassphrase = await services.ui.input({
     title,
     prompt: `Enter the passphrase of ${basename(file.fsPath)}. Leave it empty if there is none.`,
     password: true,
   });
-  if (keyPassphrase === undefined) return undefined;
   return { privateKeys: [privateKey], ...(keyPassphrase !== '' && { keyPassphrase }) };
 }
 
@@ -91,8 +90,8 @@ export async function withDecryption<T>(
   path: string,
   configured: DecryptionSecrets,
   run: (secrets: DecryptionSecrets) => Promise<T>,
-): Promise<T | undefined> {
-  let secrets: DecryptionSecrets | undefined = configured;
+): Promise<T> {
+  let secrets = configured;
   for (let isRetry = false; ; isRetry = true) {
     try {
       return await run(secrets);
@@ -106,7 +105,6 @@ export async function withDecryption<T>(
           ? 'openpgp'
           : 'passphrase';
       secrets = await askDecryption(services, on, path, kind, isRetry || isWrongPassphrase);
-      if (secrets === undefined) return undefined;
     }
   }
 }

@@ -3,7 +3,6 @@ import type { AccessKeys } from '../../core/copies/bucketKeys';
 import type { KeySource } from '../../core/ports';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { Connection } from '../../servers/workers/caller';
-import { setupUiFor } from '../ui/machineUi';
 import type { Ui } from '../ui/ui';
 import type { TryPassphrase } from './askPassphrase';
 
@@ -21,7 +20,7 @@ export abstract class MachineSecrets implements OnMachine {
     previous: (need: SecretNeed) => this.previous(need),
   });
 
-  /** Looks up a secret, and prompts if it is not stored. Returns undefined if the user cancels. */
+  /** Looks up a secret, and prompts if it is not stored. Returns undefined for an environment variable that is not set. */
   readonly storedOrPrompt: SecretLookup = Object.assign(
     async (need: SecretNeed) => (await this.current(need)) ?? this.ask(need),
     { previous: (need: SecretNeed) => this.previous(need) },
@@ -30,21 +29,12 @@ export abstract class MachineSecrets implements OnMachine {
   readonly tryPassphrase: TryPassphrase = async (of, decryption) =>
     (await this.connection.call('tryPassphrases', { ...of, decryption, newest: true }))[0];
 
-  /** Asks for a secret and stores it. */
+  /** Asks for a secret and stores it. Returns undefined for an environment variable, which can't be entered. */
   async ask(need: SecretNeed): Promise<string | undefined> {
     const { reference } = need;
     if ('env' in reference) return undefined;
-    const ui = setupUiFor(this.ui(), this);
-    const { askPassphrase } = await import('./askPassphrase');
-    const value =
-      need.opens === undefined
-        ? await ui.input({
-            title: 'Cluster Backup: Enter Secret',
-            prompt: `Enter the ${need.title}. It will be stored as "${reference.secret}" and used only for this purpose.`,
-            password: true,
-          })
-        : await askPassphrase(ui, need, this.tryPassphrase);
-    if (value === undefined || value === '') return undefined;
+    const { askSecret } = await import('./askSecret');
+    const value = await askSecret(this.ui(), this, need, reference.secret);
     await this.store(need, value);
     return value;
   }

@@ -1,5 +1,4 @@
 import { tryParse } from '../../core/util/catchErrors';
-import { cancel } from '../../flows/dialog';
 import { addServer as runJourney, type ServerCaller } from '../../flows/setup/addServer';
 import { commands } from '../../ids';
 import { type Server, serverAt } from '../../servers/serverList';
@@ -7,6 +6,7 @@ import { counted } from '../../text/figures';
 import { addClusterOn } from '../clusters/addCluster';
 import type { ServerMachine } from '../machines/serverMachine';
 import type { Services } from '../services';
+import { dismiss } from '../ui/dismissal';
 import { editorDialog } from '../ui/editorDialog';
 import { notify } from '../ui/messages/notify';
 import { connectWith, logIn } from './logIn';
@@ -51,7 +51,7 @@ export function serverCaller(
     askAddress: (hosts, listed) => askAddress(services, title, hosts, listed),
     logIn: (server) => logIn(services, server),
     showWarning: (text) => dialog.note(text, 'warning'),
-    throwDeclined: cancel,
+    throwDeclined: () => dismiss(),
     async connect(login) {
       const machine = await connectWith(services, login);
       const { entries = [], missing = [], problems = [] } = store.mirrorOf(machine) ?? {};
@@ -93,5 +93,5 @@ async function askAddress(
         : [{ icon: 'info', label: 'Enter USER@HOST, or kubernetes://CONTEXT/NAMESPACE' }];
     },
   });
-  return server?.address ?? cancel();
+  return server.address;
 }

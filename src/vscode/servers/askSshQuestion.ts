@@ -8,7 +8,7 @@ export async function askSshQuestion(
   server: string,
   kind: string,
   question: string,
-): Promise<string | undefined> {
+): Promise<string> {
   if (kind === 'none') {
     void ui.info(messageFrom(question));
     return '';
@@ -26,5 +26,6 @@ export async function askSshQuestion(
           [fingerprint, 'Connect only if that is the fingerprint of its key.'],
           [question],
         );
-  return (await ui.confirm({ ...dialog, accept: 'Connect' })) ? 'yes' : undefined;
+  await ui.confirm({ ...dialog, accept: 'Connect' });
+  return 'yes';
 }

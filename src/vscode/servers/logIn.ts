@@ -5,6 +5,7 @@ import type { Server } from '../../servers/serverList';
 import type { ServerMachine } from '../machines/serverMachine';
 import type { Services } from '../services';
 import { editorProxyVariables } from '../settings';
+import { unlessDismissed } from '../ui/dismissal';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import { askSshQuestion } from './askSshQuestion';
 
@@ -43,7 +44,8 @@ export function logIn(services: Services, server: Server): Promise<ServerLogin> 
     return login;
   };
   const ask = async (kind: string, question: string) => {
-    const answer = await askSshQuestion(services.ui, server.name, kind, question);
+    // The ssh process waits for a reply, also if the user gives no answer.
+    const answer = await unlessDismissed(askSshQuestion(services.ui, server.name, kind, question));
     if (answer === undefined) abort.abort();
     return answer;
   };

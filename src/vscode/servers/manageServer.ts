@@ -8,6 +8,7 @@ import { recoverOn } from '../clusters/recoverFromLocation';
 import type { ClusterArgument } from '../commands/choose';
 import type { ServerMachine } from '../machines/serverMachine';
 import type { Services } from '../services';
+import { dismiss } from '../ui/dismissal';
 import { fitDialog } from '../ui/messages/dialog';
 import { notify } from '../ui/messages/notify';
 import { serverCaller } from './addServer';
@@ -17,13 +18,12 @@ import { fullNameOf } from '../../core/model/machineNames';
 /** *Connect to Server*: unlike the attempts in the background, it can ask for a password or about a host key. */
 export async function connectServer(services: Services, argument?: ClusterArgument): Promise<void> {
   const machine = await chooseServer(services, argument, 'Select a server to connect to');
-  if (machine !== undefined) await connectWith(services, await logIn(services, machine.listed));
+  await connectWith(services, await logIn(services, machine.listed));
 }
 
 /** *Update Server…*: installs this extension's version. */
 export async function updateServer(services: Services, argument?: ClusterArgument): Promise<void> {
   const machine = await chooseServer(services, argument, 'Select a server to update');
-  if (machine === undefined) return;
   const caller = { ...serverCaller(services, 'Update Server'), keepsFitting: false };
   await installAndConnect(caller, machine.listed);
   void services.ui.info(`${machine.server} is up to date.`);
@@ -33,7 +33,6 @@ export async function updateServer(services: Services, argument?: ClusterArgumen
 export async function removeServer(services: Services, argument?: ClusterArgument): Promise<void> {
   const { machines, store, ui } = services;
   const machine = await chooseServer(services, argument, 'Select a server to remove');
-  if (machine === undefined) return;
   const locations = [...(await rememberedLocations(services, machine)).keys()];
   const dialog = fitDialog(
     `Remove the server ${machine.server} from the list?`,
@@ -43,7 +42,7 @@ export async function removeServer(services: Services, argument?: ClusterArgumen
     ],
     locations,
   );
-  if (!(await ui.confirm({ ...dialog, accept: 'Remove Server' }))) return;
+  await ui.confirm({ ...dialog, accept: 'Remove Server' });
   await removeFromList(machines.local.folders, machine.listed);
   await store.reload();
 }
@@ -51,7 +50,6 @@ export async function removeServer(services: Services, argument?: ClusterArgumen
 /** *Recover on a New Server…*: leads from the copies of a lost server to a restore plan on another. */
 export async function recoverServer(services: Services, argument?: ClusterArgument): Promise<void> {
   const lost = await chooseServer(services, argument, 'Select the lost server');
-  if (lost === undefined) return;
   const title = `Recover the Clusters of ${lost.server}`;
   const items = [...(await rememberedLocations(services, lost))].map(([at, clusters]) => ({
     icon: 'cloud',
@@ -67,7 +65,6 @@ export async function recoverServer(services: Services, argument?: ClusterArgume
     title,
     placeHolder: 'Select a location with its copies',
   });
-  if (picked === undefined) return;
   const { machine } = await connectToHost(serverCaller(services, title));
   await recoverOn(services, machine, picked.at, contact?.machine && fullNameOf(contact.machine));
 }
@@ -88,7 +85,7 @@ async function chooseServer(
   { machines, ui }: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-): Promise<ServerMachine | undefined> {
+): Promise<ServerMachine> {
   const name = argument?.server ?? argument?.entry?.server;
   if (name !== undefined) return machines.serverNamed(name);
   const items = machines.servers.map((machine) => ({
@@ -97,7 +94,7 @@ async function chooseServer(
     description: machine.listed.address,
     machine,
   }));
-  if (items.length > 0) return (await ui.pick(items, { placeHolder }))?.machine;
+  if (items.length > 0) return (await ui.pick(items, { placeHolder })).machine;
   notify(ui.info, 'There is no server yet.', ['Add Server…', commands.addServer]);
-  return undefined;
+  dismiss();
 }

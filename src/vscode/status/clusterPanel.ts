@@ -18,13 +18,13 @@ const panels = new ClusterPanels((...parts) => new ClusterPanel(...parts));
 /** *Show Cluster Page*: a cluster's problems, its settings, and what is protected. */
 export async function showClusterPage(services: Services, argument?: ClusterArgument) {
   const entry = await chooseCluster(services, argument, 'Select a cluster');
-  if (entry !== undefined) await panels.of(services, entry).show();
+  await panels.of(services, entry).show();
 }
 
 /** *Edit Policy (Schedule, Retention, How Long to Keep)…*: opens the cluster's page at its form. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
-  if (entry !== undefined) await showPolicyForm(services, entry);
+  await showPolicyForm(services, entry);
 }
 
 /** Resolves when the policy has been read, or could not be. */

@@ -10,6 +10,7 @@ import { TRY_AGAIN } from '../commands/runCommand';
 import { bucketsOf, copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { wasDismissed } from '../ui/dismissal';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { messageFrom } from '../ui/messages/message';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
@@ -47,7 +48,8 @@ async function askMissingSecrets(
   for (const need of storedSecretNeeds(entry)) {
     if (await secrets.stored(need)) continue;
     hasAsked = true;
-    if ((await secrets.ask(need)) === undefined) break;
+    // The secrets that were entered so far may already solve the problem, so the health is refreshed in any case.
+    if (await wasDismissed(secrets.ask(need))) break;
   }
   if (hasAsked) await store.refreshHealth(entry);
   return hasAsked;

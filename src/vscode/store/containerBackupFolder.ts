@@ -5,7 +5,6 @@ import { backupsInFolder, type ClusterEntry } from '../../runtime/cluster/cluste
 import { isDeletedWithContainer } from '../../host/environment/container';
 import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { editConfig } from '../../core/config/edit';
-import { coreErrors } from '../../core/errors';
 import { homeFolder } from '../../core/util/home';
 import { isInside } from '../../core/util/paths';
 import { changeConfigText, configFileOf } from '../configText';
@@ -19,7 +18,7 @@ import type { Services } from '../services';
 const PROJECT_BACKUP_FOLDER = '.cluster-backup';
 
 interface FolderPick extends PickItem {
-  folder: () => Promise<string | undefined>;
+  folder: () => Promise<string>;
 }
 
 /**
@@ -45,9 +44,7 @@ export async function ensureBackupFolderSurvivesRebuild(
     title: `Backup folder for ${name}`,
     placeHolder: 'Select where to store the backups',
   });
-  const folder = await picked?.folder();
-  if (folder === undefined)
-    throw coreErrors.cancelled({ message: 'No backup folder was selected.' });
+  const folder = await picked.folder();
   if (folder !== backupFolder) await createFolderAndMoveBackups(services, entry, folder);
   await changeConfigText(services, configFileOf(entry), (text) =>
     editConfig(text, ['clusters', name, backupFolderFieldFor(text)], portablePath(file, folder)),
@@ -79,7 +76,7 @@ async function folderPicks(
       detail: 'For example, a volume that is mounted in the container',
       folder: async () => {
         const options = { canSelectFiles: false, canSelectFolders: true, openLabel: 'Select' };
-        return (await ui.openFile({ title: 'Select a folder for backups', ...options }))?.fsPath;
+        return (await ui.openFile({ title: 'Select a folder for backups', ...options })).fsPath;
       },
     },
     {

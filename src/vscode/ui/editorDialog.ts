@@ -1,8 +1,9 @@
 import { type ErrorInfo, isCancellation } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
-import { cancel, GoBack, type Question, type SetupDialog } from '../../flows/dialog';
+import { GoBack, type Question, type SetupDialog } from '../../flows/dialog';
 import { type OnMachine, THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
+import { unlessDismissed, wasDismissed } from './dismissal';
 import { askFilePath, setupUiFor } from './machineUi';
 import { dialogLines, fitDialog, fitSummaryDialog, MAX_DIALOG_LINES } from './messages/dialog';
 import { editorAdvice, errorMessage } from './messages/errorMessage';
@@ -28,40 +29,44 @@ export function editorDialog(
     async pick(question) {
       const { given, prompt, choices, proposed: chosen, step } = question;
       if (given !== undefined) return given;
-      if (step === undefined) return answerTo(ui.pick(choices, { title, placeHolder: prompt }));
-      return answerTo(ui.pickStep({ ...stepOf(question), chosen }, choices, prompt));
+      if (step === undefined) return ui.pick(choices, { title, placeHolder: prompt });
+      return answerOrGoBack(ui.pickStep({ ...stepOf(question), chosen }, choices, prompt));
     },
     pickMany: (question) =>
-      answerTo(ui.pickManyStep(stepOf(question), question.choices, question.prompt)),
+      answerOrGoBack(ui.pickManyStep(stepOf(question), question.choices, question.prompt)),
     async input(question) {
       const { given, prompt, kind, proposed: value = '', placeholder = '', problemOf } = question;
       if (given !== undefined) return given;
       const step = stepOf(question);
       if (kind === 'file') {
-        const path = await askFilePath(ui, on, `${step.title}. ${prompt}`);
-        // A file dialog has no Back button.
-        if (path === undefined && step.canGoBack) throw new GoBack();
-        return path ?? cancel();
+        const asking = askFilePath(ui, on, `${step.title}. ${prompt}`);
+        if (!step.canGoBack) return asking;
+        // A file dialog has no Back button, so closing it goes back.
+        const path = await unlessDismissed(asking);
+        if (path === undefined) throw new GoBack();
+        return path;
       }
       const box = { prompt, value, placeHolder: placeholder, password: kind === 'secret' };
-      return answerTo(
-        question.step === undefined
-          ? ui.input({ title, ...box, ...defined({ validateInput: problemOf }) })
-          : ui.inputStep(step, { ...box, ...defined({ problem: problemOf }) }),
-      );
+      if (question.step === undefined)
+        return ui.input({ title, ...box, ...defined({ validateInput: problemOf }) });
+      return answerOrGoBack(ui.inputStep(step, { ...box, ...defined({ problem: problemOf }) }));
     },
     async confirm({ given, prompt, summary = [], mustRead = [], more, accept, decline }) {
       if (given !== undefined) return given;
       const text = fitSummaryDialog(prompt, summary, mustRead, more);
-      if (decline === undefined) return ui.confirm({ ...text, accept });
-      return (await ui.decide({ ...text, buttons: [accept], leave: decline })) === accept;
+      const asking =
+        decline === undefined
+          ? ui.confirm({ ...text, accept })
+          : ui.decide({ ...text, buttons: [accept], leave: decline });
+      // A journey goes on after a no.
+      return !(await wasDismissed(asking));
     },
     async either({ given, prompt, yes, no, proposed }) {
       const choices = proposed === 'yes' ? [yes, no] : [no, yes];
-      return given ?? (await answerTo(ui.pick(choices, { title, placeHolder: prompt }))) === yes;
+      return given ?? (await ui.pick(choices, { title, placeHolder: prompt })) === yes;
     },
     afterFailure: (message, error, buttons) =>
-      answerTo(ui.decide({ ...failureDialog(message, error), buttons })),
+      ui.decide({ ...failureDialog(message, error), buttons }),
     note: (text, tone) => void (tone === 'warning' ? ui.warn : ui.info)(messageFrom(text)),
     nextStep: editorAdvice,
     busy: (activity, work) =>
@@ -72,7 +77,7 @@ export function editorDialog(
       const abort = new AbortController();
       const working = work(abort.signal);
       try {
-        await answerTo(ui.busyStep(stepOf(defined({ step })), activity, working));
+        await answerOrGoBack(ui.busyStep(stepOf(defined({ step })), activity, working));
       } catch (error) {
         abort.abort();
         throw error;
@@ -87,10 +92,10 @@ export function editorDialog(
   };
 }
 
-async function answerTo<T>(asking: Promise<T | typeof BACK | undefined>): Promise<T> {
+async function answerOrGoBack<T>(asking: Promise<T | typeof BACK>): Promise<T> {
   const answer = await asking;
   if (answer === BACK) throw new GoBack();
-  return answer ?? cancel();
+  return answer;
 }
 
 export function failureDialog(title: string, error: ErrorInfo) {

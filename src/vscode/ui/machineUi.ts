@@ -24,12 +24,8 @@ export function setupUiFor(ui: Ui, on: OnMachine): Ui {
 }
 
 /** Asks for a file on a machine, and returns its path there. */
-export async function askFilePath(
-  ui: Ui,
-  { server }: OnMachine,
-  title: string,
-): Promise<string | undefined> {
-  if (server === undefined) return (await ui.openFile({ title, openLabel: 'Choose' }))?.fsPath;
+export async function askFilePath(ui: Ui, { server }: OnMachine, title: string): Promise<string> {
+  if (server === undefined) return (await ui.openFile({ title, openLabel: 'Choose' })).fsPath;
   return ui.input({
     title,
     prompt: `Enter the path of the file on the server ${server}.`,

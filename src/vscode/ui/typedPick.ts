@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { dismiss } from './dismissal';
 import { type PickItem, type QuickPickRow, toQuickPickRows } from './quickPickItems';
 
 /** An item without a value only explains, and can't be picked. */
@@ -12,7 +13,7 @@ export interface TypedPick<T> {
   itemsFor: ItemsFor<T> | Promise<ItemsFor<T>>;
 }
 
-export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefined> {
+export async function pickOrType<T>(options: TypedPick<T>): Promise<T> {
   const pick = vscode.window.createQuickPick<QuickPickRow<PickItem & { value?: T }>>();
   Object.assign(pick, {
     title: options.title,
@@ -29,7 +30,7 @@ export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefine
     pick.onDidChangeValue(update);
   };
   try {
-    return await new Promise((resolve, reject) => {
+    const value = await new Promise<T | undefined>((resolve, reject) => {
       Promise.resolve(options.itemsFor).then(start).catch(reject);
       pick.onDidAccept(() => {
         // After fast typing, the selection is still an item for an earlier text.
@@ -39,6 +40,7 @@ export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefine
       pick.onDidHide(() => resolve(undefined));
       pick.show();
     });
+    return value ?? dismiss();
   } finally {
     pick.dispose();
   }

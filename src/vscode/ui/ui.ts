@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { editorText } from '../../text/escape';
+import { dismiss } from './dismissal';
 import type { Message } from './messages/message';
 import { showDialog, showNotification } from './messages/showMessage';
 import { type PickItem, type QuickPickRow, toQuickPickRows } from './quickPickItems';
@@ -37,34 +38,34 @@ type Notifier = (message: string | Message, ...buttons: string[]) => Promise<str
 /**
  * All prompts and notifications. Commands never call VS Code's dialogs directly, so that tests can answer for the user
  * and untrusted text is shown literally.
+ *
+ * A question that the user closes or declines throws (see `dismiss`), so a command goes on only with an answer. A
+ * notification is only an offer: `info`, `warn` and `error` return undefined if the user ignores it.
  */
 export interface Ui {
-  /**
-   * A single item is taken without a question.
-   *
-   */
+  /** A single item is taken without a question. */
   pick<T extends PickItem>(
     items: readonly T[] | Promise<readonly T[]>,
     options: PickOptions,
-  ): Promise<T | undefined>;
-  pickOrType<T>(options: TypedPick<T>): Promise<T | undefined>;
+  ): Promise<T>;
+  pickOrType<T>(options: TypedPick<T>): Promise<T>;
   /** A multi-select. Items with `picked` are checked initially. */
   pickMany<T extends PickItem>(
     items: readonly T[],
     options: vscode.QuickPickOptions,
-  ): Promise<readonly T[] | undefined>;
-  input(options: InputOptions): Promise<string | undefined>;
+  ): Promise<readonly T[]>;
+  input(options: InputOptions): Promise<string>;
   pickStep<T extends PickItem>(
     step: Step,
     items: readonly T[],
     placeholder: string,
-  ): Promise<T | typeof BACK | undefined>;
+  ): Promise<T | typeof BACK>;
   /** A multi-select step. The selection may be empty. */
   pickManyStep<T extends PickItem>(
     step: Step,
     items: readonly T[],
     placeholder: string,
-  ): Promise<readonly T[] | typeof BACK | undefined>;
+  ): Promise<readonly T[] | typeof BACK>;
   /**
    * Shows a busy step until `until` settles. The user can go back or cancel meanwhile.
    *
@@ -74,18 +75,19 @@ export interface Ui {
     step: Step,
     placeholder: string,
     until: Promise<unknown>,
-  ): Promise<'loaded' | typeof BACK | undefined>;
+  ): Promise<'loaded' | typeof BACK>;
   inputStep(
     step: Step,
     options: Pick<vscode.InputBoxOptions, 'prompt' | 'placeHolder' | 'value' | 'password'> & {
       problem?: (value: string) => string | undefined;
     },
-  ): Promise<string | typeof BACK | undefined>;
-  confirm(confirmation: Confirmation): Promise<boolean>;
-  /** Returns the selected button, if any. */
-  decide(decision: Decision): Promise<string | undefined>;
-  openFile(options: vscode.OpenDialogOptions): Promise<vscode.Uri | undefined>;
-  saveFile(options: vscode.SaveDialogOptions): Promise<vscode.Uri | undefined>;
+  ): Promise<string | typeof BACK>;
+  /** Returns only if the user accepts. */
+  confirm(confirmation: Confirmation): Promise<void>;
+  /** Returns the selected button. */
+  decide(decision: Decision): Promise<string>;
+  openFile(options: vscode.OpenDialogOptions): Promise<vscode.Uri>;
+  saveFile(options: vscode.SaveDialogOptions): Promise<vscode.Uri>;
   info: Notifier;
   warn: Notifier;
   error: Notifier;
@@ -103,21 +105,22 @@ export const editorUi: Ui = {
   pickOrType,
   pickMany,
   input: async ({ prompt = '', validateInput, ...options }) =>
-    vscode.window.showInputBox({
+    (await vscode.window.showInputBox({
       ...options,
       ...KEEP_OPEN,
       prompt: editorText(prompt),
       validateInput: (value) => escapeOptional(validateInput?.(value)),
-    }),
+    })) ?? dismiss(),
   pickStep,
   pickManyStep,
   busyStep,
   inputStep,
-  confirm: async ({ accept, ...question }) =>
-    (await editorUi.decide({ ...question, buttons: [accept] })) === accept,
-  decide: showDialog,
-  openFile: async (options) => (await vscode.window.showOpenDialog(options))?.[0],
-  saveFile: async (options) => vscode.window.showSaveDialog(options),
+  confirm: async ({ accept, ...question }) => {
+    await editorUi.decide({ ...question, buttons: [accept] });
+  },
+  decide: async (decision) => (await showDialog(decision)) ?? dismiss(),
+  openFile: async (options) => (await vscode.window.showOpenDialog(options))?.[0] ?? dismiss(),
+  saveFile: async (options) => (await vscode.window.showSaveDialog(options)) ?? dismiss(),
   info: (message, ...actions) => showNotification('info', message, actions),
   warn: (message, ...actions) => showNotification('warning', message, actions),
   error: (message, ...actions) => showNotification('bad', message, actions),
@@ -129,8 +132,9 @@ const escapeOptional = (text: string | undefined) =>
 async function pickOne<T extends PickItem>(
   items: readonly T[] | Promise<readonly T[]>,
   { isConsent, ...options }: PickOptions,
-): Promise<T | undefined> {
-  if (!isConsent && !(items instanceof Promise) && items.length === 1) return items[0];
+): Promise<T> {
+  const [first, second] = items instanceof Promise ? [] : items;
+  if (!isConsent && first !== undefined && second === undefined) return first;
   const closing = new vscode.CancellationTokenSource();
   let only: T | undefined;
   const rows = Promise.resolve(items).then((all) => {
@@ -143,23 +147,23 @@ async function pickOne<T extends PickItem>(
     { ...options, ...KEEP_OPEN },
     closing.token,
   );
-  return only ?? picked?.item;
+  return only ?? picked?.item ?? dismiss();
 }
 
 async function pickMany<T extends PickItem>(
   items: readonly T[],
   options: vscode.QuickPickOptions,
-): Promise<readonly T[] | undefined> {
+): Promise<readonly T[]> {
   const many = { ...options, ...KEEP_OPEN, canPickMany: true } as const;
   const picked = await vscode.window.showQuickPick<QuickPickRow<T>>(toQuickPickRows(items), many);
-  return picked?.map(({ item }) => item);
+  return picked?.map(({ item }) => item) ?? dismiss();
 }
 
 async function pickStep<T extends PickItem>(
   step: Step,
   items: readonly T[],
   placeholder: string,
-): Promise<T | typeof BACK | undefined> {
+): Promise<T | typeof BACK> {
   const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
   pick.placeholder = placeholder;
   pick.matchOnDescription = true;
@@ -173,7 +177,7 @@ async function pickManyStep<T extends PickItem>(
   step: Step,
   items: readonly T[],
   placeholder: string,
-): Promise<readonly T[] | typeof BACK | undefined> {
+): Promise<readonly T[] | typeof BACK> {
   const pick = vscode.window.createQuickPick<QuickPickRow<T>>();
   pick.placeholder = placeholder;
   pick.canSelectMany = true;
@@ -185,14 +189,14 @@ async function busyStep(
   step: Step,
   placeholder: string,
   until: Promise<unknown>,
-): Promise<'loaded' | typeof BACK | undefined> {
+): Promise<'loaded' | typeof BACK> {
   const pick = vscode.window.createQuickPick();
   pick.placeholder = placeholder;
   pick.busy = true;
-  const dismissed = showStep(pick, step, () => undefined);
+  const left = showStep<never>(pick, step, () => undefined);
   const loaded = until.then(() => 'loaded' as const);
   try {
-    return await Promise.race([loaded, dismissed]);
+    return await Promise.race([loaded, left]);
   } finally {
     // Hide it now, so that the next step shows at once. If the user left, it is already hidden.
     pick.hide();
@@ -203,7 +207,7 @@ async function busyStep(
 async function inputStep(
   step: Step,
   options: Parameters<Ui['inputStep']>[1],
-): Promise<string | typeof BACK | undefined> {
+): Promise<string | typeof BACK> {
   const input = vscode.window.createInputBox();
   input.prompt = escapeOptional(options.prompt);
   input.placeholder = options.placeHolder;
@@ -222,13 +226,13 @@ async function showStep<T>(
   input: vscode.QuickPick<vscode.QuickPickItem> | vscode.InputBox,
   step: Step,
   answer: () => T | undefined,
-): Promise<T | typeof BACK | undefined> {
+): Promise<T | typeof BACK> {
   Object.assign(input, KEEP_OPEN);
   input.title = [step.title, step.note].filter(Boolean).join(' · ');
   input.step = step.step;
   input.buttons = step.canGoBack ? [vscode.QuickInputButtons.Back] : [];
   try {
-    return await new Promise((resolve) => {
+    const outcome = await new Promise<T | typeof BACK | undefined>((resolve) => {
       input.onDidTriggerButton(() => resolve(BACK));
       input.onDidHide(() => resolve(undefined));
       input.onDidAccept(() => {
@@ -237,6 +241,7 @@ async function showStep<T>(
       });
       input.show();
     });
+    return outcome ?? dismiss();
   } finally {
     input.dispose();
   }

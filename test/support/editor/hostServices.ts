@@ -3,11 +3,12 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { openActivityFolder } from '../../../src/host/state/activityFolder';
+import { dismiss } from '../../../src/vscode/ui/dismissal';
 import { removeFolder } from '../../programs/folders';
 import type { Services } from '../../../src/vscode/services';
 import { applicableEntries, factsWithValues, noticeText } from '../../../src/core/model/sheet';
 import { hasDetails, type Message } from '../../../src/vscode/ui/messages/message';
-import type { BACK, Ui } from '../../../src/vscode/ui/ui';
+import type { Ui } from '../../../src/vscode/ui/ui';
 import type { DialogText } from '../../../src/vscode/ui/messages/dialog';
 import { dialogBreach, notificationBreach, recordBreach } from './textRules';
 
@@ -89,6 +90,11 @@ function detailsText({ text, more, next, notices, facts, code }: Message): strin
   ]).join(' ');
 }
 
+/** As in the editor, a dismissal rejects the promise, and is not thrown at the call. */
+function answer<T>(give: () => T): Promise<T> {
+  return new Promise((resolve) => resolve(give()));
+}
+
 /** Returns a UI that gives the scripted answers, and records the notifications and questions. */
 export function scriptedUi(answers: Answers): Ui & Seen {
   const details: string[] = [];
@@ -104,18 +110,18 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     icon === undefined ? label : `$(${icon}) ${label}`;
   const matches = (item: vscode.QuickPickItem, wanted: string | RegExp | undefined) =>
     typeof wanted === 'string' ? item.label.includes(wanted) : wanted?.test(displayedLabel(item));
-  const choose = <T extends vscode.QuickPickItem>(items: readonly T[]): T | undefined => {
+  const choose = <T extends vscode.QuickPickItem>(items: readonly T[]): T => {
     const wanted = picks.shift();
-    if (wanted === ESCAPE) return undefined;
+    if (wanted === ESCAPE) dismiss();
     assert.ok(wanted !== undefined, `nobody foresaw ${items.map((i) => i.label).join()}`);
     const item = items.find((i) => matches(i, wanted));
     assert.ok(item, `${String(wanted)} is not among ${items.map((i) => i.label).join()}`);
     return item;
   };
-  const type = (problem: ((value: string) => unknown) | undefined): string | undefined => {
+  const type = (problem: ((value: string) => unknown) | undefined): string => {
     assert.ok(inputs.length > 0, `nobody foresaw ${asked.at(-1) ?? ''}`);
-    const value = inputs.shift();
-    if (value !== undefined) assert.equal(problem?.(value) ?? undefined, undefined);
+    const value = inputs.shift() ?? dismiss();
+    assert.equal(problem?.(value) ?? undefined, undefined);
     return value;
   };
   const decisions = [...(answers.decisions ?? [])];
@@ -148,7 +154,7 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     },
     pickOrType: async ({ title, itemsFor }) => {
       asked.push(title);
-      return choose((await itemsFor)(typed.shift() ?? ''))?.value;
+      return choose((await itemsFor)(typed.shift() ?? '')).value ?? dismiss();
     },
     pickMany: (items, options) => {
       asked.push(options.placeHolder ?? '');
@@ -156,18 +162,18 @@ export function scriptedUi(answers: Answers): Ui & Seen {
       const wanted = ticks.shift();
       if (wanted === undefined) return Promise.resolve(items.filter((i) => i.picked === true));
       picks.unshift(...wanted);
-      return Promise.resolve(wanted.flatMap(() => choose(items) ?? []));
+      return answer(() => wanted.map(() => choose(items)));
     },
     pickStep: (step, items) => {
       asked.push(step.title);
-      return Promise.resolve(choose(items) as (typeof items)[number] | typeof BACK | undefined);
+      return answer(() => choose(items));
     },
     pickManyStep: (step, items, placeholder) => {
       asked.push(`${step.title}: ${placeholder}`);
       assert.ok(ticks.length > 0, `nobody foresaw ${items.map((i) => i.label).join()}`);
       const wanted = ticks.shift() ?? [];
       picks.unshift(...wanted);
-      return Promise.resolve(wanted.flatMap(() => choose(items) ?? []));
+      return answer(() => wanted.map(() => choose(items)));
     },
     busyStep: async (_step, _placeholder, loading) => {
       await loading;
@@ -175,18 +181,18 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     },
     input: (options) => {
       asked.push(options.prompt ?? '');
-      return Promise.resolve(type((value) => options.validateInput?.(value)));
+      return answer(() => type((value) => options.validateInput?.(value)));
     },
     inputStep: (step, options) => {
       asked.push(step.title);
-      return Promise.resolve(type(options.problem));
+      return answer(() => type(options.problem));
     },
     confirm: (dialog) => {
       const { message } = dialog;
       showDialog(dialog);
       asked.push(message);
       assert.ok(answers.confirm !== undefined, `nobody foresaw "${message}"`);
-      return Promise.resolve(answers.confirm);
+      return answer(() => (answers.confirm ? undefined : dismiss()));
     },
     decide: (dialog) => {
       const { message, detail, buttons } = dialog;
@@ -195,7 +201,7 @@ export function scriptedUi(answers: Answers): Ui & Seen {
       assert.ok(decisions.length > 0, `nobody foresaw "${message}"`);
       const decision = decisions.shift();
       if (decision !== undefined) assert.ok(buttons.includes(decision), buttons.join());
-      return Promise.resolve(decision);
+      return answer(() => decision ?? dismiss());
     },
     openFile: () => assert.fail('nobody foresaw a file dialog'),
     saveFile: () => assert.fail('nobody foresaw a save dialog'),

@@ -3,6 +3,7 @@ import { isCancellation } from '../../../src/core/errors';
 import type { PlanRequest, ShownPlan, Way } from '../../../src/runtime/messages/planMessages';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
+import { dismiss } from '../../../src/vscode/ui/dismissal';
 import { backup, cluster, ID } from '../cli/mocks';
 
 /** Stands for whatever has no effect on a restore: each member can be called, and does nothing. */
@@ -87,7 +88,7 @@ export async function restoreInMockEditor(
   const asked: string[] = [];
   const ask = async (question: string) => {
     asked.push(question);
-    return pending.shift();
+    return pending.shift() ?? dismiss();
   };
   const entry = {
     config: cluster(),
@@ -98,7 +99,9 @@ export async function restoreInMockEditor(
   const services = ignoringOthers({
     ui: ignoringOthers({
       input: ({ prompt }: { prompt: string }) => ask(prompt),
-      confirm: async ({ message }: { message: string }) => (await ask(message)) === 'prod',
+      confirm: async ({ message }: { message: string }) => {
+        if ((await ask(message)) !== 'prod') dismiss();
+      },
     }),
     machines: { of: () => ({ call: (name: string, params: never) => operations[name]?.(params) }) },
     store: ignoringOthers({

@@ -4,6 +4,7 @@ import { readFile, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupsOf } from '../../../../src/core/backups/backup';
+import { dismiss } from '../../../../src/vscode/ui/dismissal';
 import { type RunningConsul, startConsul } from '../../../programs/consul/server';
 import { removeFolder } from '../../../programs/folders';
 import type { Services } from '../../../../src/vscode/services';
@@ -210,8 +211,8 @@ describe('The backup commands in the editor @repeatable', function () {
       const ui = scriptedUi({ picks: ['Back Up Now'] });
       services.ui = {
         ...ui,
-        decide: ({ buttons }) => Promise.resolve(buttons[0]),
-        confirm: ({ accept }) => Promise.resolve(accept === answer),
+        decide: ({ buttons }) => Promise.resolve(buttons[0] ?? assert.fail()),
+        confirm: async ({ accept }) => (accept === answer ? undefined : dismiss()),
       };
       await vscode.commands.executeCommand(commands.backUpWithOptions, {
         entry: services.store.entries[0],

@@ -19,6 +19,7 @@ import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/r
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
+import { dismiss } from '../../../../src/vscode/ui/dismissal';
 import type { Confirmation } from '../../../../src/vscode/ui/messages/dialog';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
@@ -561,7 +562,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
         ...scriptedUi({}),
         confirm: async (dialog) => {
           shown.push(dialog);
-          return false;
+          dismiss();
         },
       };
       const argument = { entry: entry(), backup: platformBackup(newest) };

@@ -11,6 +11,7 @@ import {
   shownPlanOf,
   showRestorePlan,
 } from '../../../../src/vscode/restore/restorePlanPanel';
+import { isDismissal } from '../../../../src/vscode/ui/dismissal';
 import { scriptedUi } from '../../../support/editor/hostServices';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 import { projectFolder } from '../../../support/snapshots/fixtures';
@@ -193,9 +194,9 @@ describe('Asking for a secret value that a backup does not contain @repeatable',
       await askSecretValue({ ui }, ASKED, 'text'),
       Buffer.from('pass').toString('base64'),
     );
-    assert.equal(
-      await askSecretValue({ ui: scriptedUi({ inputs: [undefined] }) }, ASKED, 'text'),
-      undefined,
+    await assert.rejects(
+      askSecretValue({ ui: scriptedUi({ inputs: [undefined] }) }, ASKED, 'text'),
+      isDismissal,
     );
   });
 });

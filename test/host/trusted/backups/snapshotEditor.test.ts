@@ -7,6 +7,7 @@ import type { FileRequest, RowsQuery } from '../../../../src/runtime/messages/fi
 import { commands } from '../../../../src/ids';
 import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import { connectPanel } from '../../../../src/vscode/contents/backupPanel';
+import { isDismissal } from '../../../../src/vscode/ui/dismissal';
 import { pageHtml, pageOptions } from '../../../../src/vscode/ui/webviewPage';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -165,7 +166,7 @@ describe('The backup editor @repeatable', () => {
     assert.deepEqual(document.stateMessage.state, { ...locked, wrong: false });
     const ui = scriptedUi({ inputs: ['wrong', undefined] });
     services.ui = ui;
-    await document.unlock();
+    await assert.rejects(document.unlock(), isDismissal);
     assert.match(ui.asked.join('\n'), /^Enter the passphrase.*\nThat passphrase was wrong/);
     assert.deepEqual(document.stateMessage.state, { ...locked, wrong: true });
     services.ui = scriptedUi({ inputs: [passphrase] });

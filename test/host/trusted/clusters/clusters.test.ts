@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
 import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
+import { dismiss } from '../../../../src/vscode/ui/dismissal';
 import { type RunningConsul, startConsul } from '../../../programs/consul/server';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
@@ -250,7 +251,10 @@ describe('Clusters in the editor @repeatable', function () {
     const titles: unknown[] = [];
     services.ui = {
       ...scriptedUi({}),
-      pick: (_items, { title }) => Promise.resolve(void titles.push(title)),
+      pick: async (_items, { title }) => {
+        titles.push(title);
+        dismiss();
+      },
     };
     const parameters: unknown[] = command.arguments ?? [];
     await vscode.commands.executeCommand(command.command, ...parameters);

@@ -4,6 +4,7 @@ import type { SurveyedFolder } from '../../../../src/core/ports';
 import { decideFolders, type FolderCaller } from '../../../../src/flows/folders/decideFolders';
 import { swarmCapabilities } from '../../../../src/systems/docker/swarmCapabilities';
 import { pickFolders } from '../../../../src/vscode/clusters/pickFolders';
+import { dismiss } from '../../../../src/vscode/ui/dismissal';
 import type { PickItem } from '../../../../src/vscode/ui/quickPickItems';
 import { cluster } from '../../cli/mocks';
 
@@ -37,9 +38,9 @@ async function pick(toggled: string[], pattern?: string) {
         items.filter(({ label, picked = false }) => picked !== toggled.includes(label)),
       );
     },
-    input({ validateInput }) {
+    async input({ validateInput }) {
       validate = validateInput;
-      return Promise.resolve(pattern);
+      return pattern ?? dismiss();
     },
   };
   const caller: FolderCaller = {

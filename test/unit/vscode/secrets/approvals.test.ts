@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
 import { askApproval, assertApproved } from '../../../../src/vscode/secrets/approvals';
 import type { Services } from '../../../../src/vscode/services';
+import { dismiss, isDismissal } from '../../../../src/vscode/ui/dismissal';
 import { expectError } from '../../../support/expectError';
 
 const SECRETS = { parts: ['definitions', 'secrets'] };
@@ -33,9 +34,9 @@ function editor(answer: boolean) {
       },
     },
     ui: {
-      confirm: ({ detail, unabridged }: { detail?: string; unabridged?: string }) => {
+      confirm: async ({ detail, unabridged }: { detail?: string; unabridged?: string }) => {
         asked.push(unabridged ?? detail ?? '');
-        return Promise.resolve(answer);
+        if (!answer) dismiss();
       },
     },
   } as unknown as Pick<Services, 'context' | 'ui'>;
@@ -45,19 +46,19 @@ function editor(answer: boolean) {
 describe('Secrets and commands in a backup from the editor', () => {
   it('need no approval if there are none', async () => {
     const { services, asked } = editor(false);
-    assert.equal(await askApproval(services, cluster(), undefined), true);
+    await askApproval(services, cluster(), undefined);
     assert.deepEqual(asked, []);
   });
 
   it('include another image of restic and a bucket, but not the defaults', async () => {
     const { services, asked } = editor(false);
-    const isApproved = (incremental: unknown) => {
+    const approve = (incremental: unknown) => {
       const connected = { ...cluster().connected, connection: { host: 'unix:///x', incremental } };
       return askApproval(services, cluster({ connected }), undefined);
     };
-    assert.equal(await isApproved(true), true);
-    assert.equal(await isApproved({ image: 'own:1' }), false);
-    assert.equal(await isApproved({ repository: 's3://data/prod' }), false);
+    await approve(true);
+    await assert.rejects(approve({ image: 'own:1' }), isDismissal);
+    await assert.rejects(approve({ repository: 's3://data/prod' }), isDismissal);
     assert.match(asked.join(), /own:1[^]*s3:..data.prod/);
   });
 
@@ -72,7 +73,7 @@ describe('Secrets and commands in a backup from the editor', () => {
       [cluster(other, dumps), 3],
       [cluster(other, dumps), 3],
     ] as const) {
-      assert.equal(await askApproval(services, one, SECRETS), true);
+      await askApproval(services, one, SECRETS);
       assert.equal(asked.length, questions);
     }
     assert.match(asked[1] ?? '', /pg_dumpall \(service db\)/);
@@ -90,7 +91,7 @@ describe('Secrets and commands in a backup from the editor', () => {
       ['one', 1],
       ['two', 2],
     ] as const) {
-      assert.equal(await askApproval(services, withKey(text), SECRETS), true);
+      await askApproval(services, withKey(text), SECRETS);
       assert.equal(asked.length, questions);
     }
     assert.match(asked[0] ?? '', /\/keys\/ops\.asc \(SHA-256 7692c3ad3540bb80…\)/);
@@ -106,7 +107,7 @@ describe('Secrets and commands in a backup from the editor', () => {
 
   it('are not approved if the user declines', async () => {
     const { services, stored } = editor(false);
-    assert.equal(await askApproval(services, cluster(), SECRETS), false);
+    await assert.rejects(askApproval(services, cluster(), SECRETS), isDismissal);
     assert.equal(stored.size, 0);
   });
 });
