@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import { run } from '../../programs/processes';
@@ -111,7 +112,10 @@ describe('A small repair of a large volume', () => {
   });
 
   it('deletes nothing if that data was written while the program stopped', async () => {
+    // This backup repairs the previous damage. That joins small packs, and the next file needs one of its own.
+    await site.backUp({ mode: 'live' });
     await addFile('copied', '100K');
+    assert.ok((await stat(packs.get('copied') ?? '')).size < 150_000);
     await site.engine.docker('exec', 'app', 'sh', '-c', 'mv /data/copied /copied');
     await atNextStop('cp /copied returned');
     await withDamaged('copied', () =>
