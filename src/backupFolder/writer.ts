@@ -35,15 +35,18 @@ export class FolderWriter implements BackupFolderWriter {
   private bytes = 0;
   private readonly stream: WriteStream;
   private state: 'open' | 'committed' | 'aborted' = 'open';
-  private renamed = false;
+  /** Whether the file has its final name, so that `abort` has to delete it there. */
+  private isRenamed = false;
 
   private constructor(
     public file: string,
     private path: string,
-    /** Undefined if the name is final. */
+    /** `commit` may put a mark before this ending. Undefined if the caller has given the final name. */
     private readonly ending: string | undefined,
+    /** The temporary path. */
     private readonly partial: string,
     private readonly handle: FileHandle,
+    /** Tests kill the process at each of its calls. */
     private readonly step: StepHook,
     private readonly onCommitted: (file: BackupFile) => Promise<void>,
   ) {
@@ -60,8 +63,8 @@ export class FolderWriter implements BackupFolderWriter {
     step: StepHook,
     onCommitted: (file: BackupFile) => Promise<void>,
   ): Promise<FolderWriter> {
-    const [file, ending] =
-      'finalName' in name ? [name.finalName] : [backupFileName(name), name.ending];
+    const file = 'finalName' in name ? name.finalName : backupFileName(name);
+    const ending = 'finalName' in name ? undefined : name.ending;
     const path = backupPath(root, { cluster: name.cluster, file });
     try {
       await makeClusterFolder(dirname(path));
@@ -100,7 +103,8 @@ export class FolderWriter implements BackupFolderWriter {
       await this.close();
       if (this.ending !== undefined) this.file = markedFileName(this.file, this.ending, manifest);
       this.path = join(dirname(this.path), this.file);
-      const { data, raw } = this.fullManifest(manifest, await this.hash.digest());
+      const storedSha256 = await this.hash.digest();
+      const { data, raw } = this.fullManifest(manifest, storedSha256);
       await withManifestLock(this.path, async () => {
         const prepared = await prepareManifest(this.path, raw, this.step);
         await this.renameIntoPlace(prepared);
@@ -122,17 +126,18 @@ export class FolderWriter implements BackupFolderWriter {
     await this.close().catch(() => undefined);
     activePartials.delete(this.partial);
     await rm(this.partial, { force: true }).catch(() => undefined);
-    if (!this.renamed) return;
+    if (!this.isRenamed) return;
     // Deletes only the files that this writer created.
     await rm(this.path + MANIFEST_SUFFIX, { force: true }).catch(() => undefined);
     await rm(this.path, { force: true }).catch(() => undefined);
   }
 
+  /** The manifest gets its name last. Until then the backup does not exist, so a crash leaves no half backup. */
   private async renameIntoPlace(prepared: PreparedManifest): Promise<void> {
     try {
       await this.step('commit:rename');
       await this.renameFile();
-      this.renamed = true;
+      this.isRenamed = true;
       await this.step('commit:renamed');
       await syncFolder(dirname(this.path));
       await prepared.commit();
@@ -155,6 +160,7 @@ export class FolderWriter implements BackupFolderWriter {
     }
   }
 
+  /** Adds what only the writer knows. `raw` is what is stored, and `data` is the same as readers will parse it. */
   private fullManifest(manifest: CommitManifest, stored: string) {
     const { content } = manifest.sha256;
     const raw = {

@@ -1,17 +1,17 @@
 import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../core/errors';
 import { planUndecidedFolders, surveyFolders } from '../core/operations/backup/surveyFolders';
 import type { BackupChoices, HostedRef } from '../core/model/model';
-import {
-  backUp,
-  type BackupOptions,
-  downloadHosted,
-  planBackup,
-} from '../core/operations/backup/backup';
+import { backUp } from '../core/operations/backup/backup';
+import { downloadHosted } from '../core/operations/backup/downloadHosted';
+import { planBackup } from '../core/operations/backup/planBackup';
+import type { BackupOptions } from '../core/operations/backup/backupRequest';
 import { hostedAction } from '../core/operations/backupStorage';
-import { type PlanOptions, planRestore } from '../core/operations/restore/planRestore';
+import { planRestore } from '../core/operations/restore/planRestore';
+import type { PlanOptions } from '../core/operations/restore/systemPlan';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import type { CompareWithSource } from '../core/operations/restore/replaced';
-import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
+import { restore } from '../core/operations/restore/restore';
+import { withRestoreRecorded } from '../core/operations/restore/recordRestore';
 import { revertOf } from '../core/operations/restore/revert';
 import { recordRevert } from '../core/operations/restore/revertRecord';
 import type { StoredSource } from '../core/operations/storedSource';
@@ -69,11 +69,8 @@ import { stopAwaitingRestore } from './newMachine/awaitedRestore';
 import { findClustersAt, openClusterAt } from './newMachine/findClusters';
 import { prepareRecoveredCluster } from './newMachine/prepareFolder';
 import { storeConfiguration } from './newMachine/storeConfiguration';
-import {
-  notWorkingError,
-  type RestoreOptions,
-  type RestoreResult,
-} from '../core/operations/restore/itemisedRestore';
+import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
+import { notWorkingError } from '../core/operations/restore/changeResults';
 import { continueLine } from './newMachine/continueLine';
 
 export type { ActivityParams } from './calls/runtime';

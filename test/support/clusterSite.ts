@@ -9,7 +9,7 @@ import {
 import { createOperations, type Operations } from '../../src/runtime/operations';
 import { parseConfig } from '../../src/core/config/parse';
 import type { BackupFile } from '../../src/core/model/model';
-import type { BackupOptions } from '../../src/core/operations/backup/backup';
+import type { BackupOptions } from '../../src/core/operations/backup/backupRequest';
 import type { RunContext, SystemDefinition, ClusterDependencies } from '../../src/core/ports';
 import { removeFolder } from '../programs/folders';
 import { expectStored } from './expectResult';

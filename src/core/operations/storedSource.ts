@@ -42,6 +42,11 @@ export function folderSource(
   return { name, size, backup, open: () => backupFolder.read(backup) };
 }
 
+/** Returns the manifest that describes a source's bytes. A file without one next to it has none. */
+export function manifestOf(source: StoredSource): Manifest | undefined {
+  return source.backup?.manifest ?? source.manifest;
+}
+
 /** The plain bytes of a stored source, with the checksum and size of the stored bytes. */
 export interface PlainSource {
   encryption: { kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] };
@@ -124,4 +129,15 @@ export async function openPlain(
     storedSha256: async () => (await hash?.digest()) ?? '',
     storedBytes: () => bytes,
   };
+}
+
+/** Opens a source's plain bytes without reporting progress, for a reader that needs only their beginning. */
+export async function openHead(
+  source: StoredSource,
+  { encryptor, decryption }: { encryptor: Encryptor; decryption: DecryptionSecrets },
+  context: RunContext,
+): Promise<Readable> {
+  const withoutProgress = { ...context, progress: () => undefined };
+  const { stream } = await openPlain(source, encryptor, decryption, withoutProgress, '');
+  return stream;
 }

@@ -170,8 +170,8 @@ export interface ItemisedPlan {
   safetyName?: { label: string; ending?: string };
   /** As in `RestorePlan`. */
   needsNoSafetyBackup?: true;
-  /** The cluster type's own adapter must plan these databases instead. Its plan gets this line. */
-  stoppedWay?: RestorePlanItem | undefined;
+  /** Set if the databases can't be loaded into a running server. The cluster type's own adapter then plans, and adds this line. */
+  stoppedServerLine?: RestorePlanItem | undefined;
   /** The places that the changes write. With it, `applyChanges` gets a `replacement`. */
   data?: PlannedData;
   /** As `RestorePlan.clusterId`. */

@@ -72,7 +72,7 @@ export function liveAdapter(
     comparesContent: true,
     async planChanges({ open, data, listings }, context) {
       if (together)
-        return { changes: [], items: [], stoppedWay: stoppedLine(`They are ${together}.`) };
+        return { changes: [], items: [], stoppedServerLine: stoppedLine(`They are ${together}.`) };
       await store.takeOver(listings);
       const dumps = parts.map(({ dump }) => dump);
       const search = {
@@ -101,8 +101,8 @@ export function liveAdapter(
             );
       const planning = { content, choices, parts, servers, renamed, isOtherCluster, extractsOf };
       const plan = await store.whileInUse(() => planLoads(planning, context));
-      const stoppedWay = mayStop ? stoppedLineFor(plan.items) : undefined;
-      if (stoppedWay) await store.deleteAll();
+      const stoppedServerLine = mayStop ? stoppedLineFor(plan.items) : undefined;
+      if (stoppedServerLine) await store.deleteAll();
       batches = plan.batches;
       running = servers;
       targetAnswers = answers;
@@ -114,7 +114,7 @@ export function liveAdapter(
         safetyName: { label: 'tables', ending: tablesFormatInfo.ending },
         ...(!batches.some(overwrittenBy) && { needsNoSafetyBackup: true }),
         ...(isSafetyBackup && { choices }),
-        ...defined({ clusterId, stoppedWay }),
+        ...defined({ clusterId, stoppedServerLine }),
       };
     },
     applyChanges: ({ stream, save }, context) => {

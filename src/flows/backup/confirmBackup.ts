@@ -10,7 +10,7 @@ import { destructiveLines } from '../../core/model/restoreChoices';
 import type { BackupPlan, Capabilities } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 
-/** The operations on one cluster. */
+/** Makes the backup plans of one cluster, on the machine that backs it up. */
 export interface BackupPlanner {
   capabilities: Capabilities;
   plan(method: 'planBackup' | 'planUndecidedFolders', choices: BackupChoices): Promise<BackupPlan>;
@@ -23,18 +23,22 @@ export interface PlannedBackup {
 
 export type PlanWith = (choices: BackupChoices) => Promise<PlannedBackup>;
 
-/** A question throws if the user cancels. `Consent` is the way in which the user has agreed. */
+/**
+ * How the editor or a terminal shows a backup's plan, and asks about it. A question throws if the user cancels.
+ * `Consent` is what the caller's own confirmation returns. It is passed back unchanged.
+ */
 export interface BackupPlanDialog<Consent> {
+  /** False in a script. */
   readonly canAsk: boolean;
   /** Gets the first plan, and may change its choices. */
   review(first: PlannedBackup, planWith: PlanWith): Promise<PlannedBackup>;
-  /** Without an answer, the plan stays as it would be in a script. */
+  /** Asks one of the plan's questions. Undefined keeps the default, as in a script, and ends the questions. */
   answer(open: OpenQuestion, planned: PlannedBackup): Promise<string | undefined>;
   show(planned: PlannedBackup): void;
   blockedError(planned: PlannedBackup): unknown;
-  /** Also called in a script, which can only agree with --yes. */
+  /** Confirms what the backup stops or deletes. In a script it throws, because only --yes can agree to that. */
   confirmLosses(planned: PlannedBackup, losses: readonly PlanLine[]): Promise<Consent>;
-  /** Absent if the user has read them in `show`, and can stop the backup. */
+  /** A terminal has none: `show` has printed the warnings, and the user can still stop the backup. */
   confirmWarnings?(planned: PlannedBackup): Promise<Consent>;
 }
 
@@ -46,29 +50,32 @@ export async function confirmBackup<Consent>(
   { dryRun = false, yes = false }: { dryRun?: boolean; yes?: boolean } = {},
 ): Promise<PlannedBackup & { consent?: Consent | undefined }> {
   const { capabilities } = planner;
-  const isAsked = dialog.canAsk && !dryRun && !yes;
-  const isPlanned = ({ mode }: BackupChoices) => dryRun || needsBackupPlan(capabilities, mode);
+  const isInteractive = dialog.canAsk && !dryRun && !yes;
+  const needsPlan = ({ mode }: BackupChoices) => dryRun || needsBackupPlan(capabilities, mode);
   const planWith: PlanWith = async (choices) => ({
     choices,
-    plan: isPlanned(choices) ? await planner.plan('planBackup', choices) : { items: [] },
+    plan: needsPlan(choices) ? await planner.plan('planBackup', choices) : { items: [] },
   });
-  let planned = await dialog.review(await planWith(requested), planWith);
-  if (isAsked) {
+
+  const first = await planWith(requested);
+  let planned = await dialog.review(first, planWith);
+  if (isInteractive) {
     planned = await answerQuestions(dialog, planned, planWith);
     const { choices } = planned;
-    // Someone who is watching can still decide on them before a long backup.
-    if (capabilities.folders !== undefined && !isPlanned(choices))
+    // Even without a full plan, new mounted folders are named, so that the user can include them before a long backup.
+    if (capabilities.folders !== undefined && !needsPlan(choices))
       planned = { choices, plan: await planner.plan('planUndecidedFolders', choices) };
   }
   dialog.show(planned);
+
   const { items } = planned.plan;
   if (items.some(({ severity }) => severity === 'blocker')) throw dialog.blockedError(planned);
   if (dryRun || yes) return planned;
-  if (isAsked) planned = onShownServer(capabilities, planned);
+  if (isInteractive) planned = withShownServer(capabilities, planned);
   const losses = destructiveLines(items);
   if (losses.length > 0)
     return { ...planned, consent: await dialog.confirmLosses(planned, losses) };
-  if (!isAsked || !hasWarnings(items)) return planned;
+  if (!isInteractive || !hasWarnings(items)) return planned;
   return { ...planned, consent: await dialog.confirmWarnings?.(planned) };
 }
 
@@ -83,14 +90,17 @@ async function answerQuestions(
 ): Promise<PlannedBackup> {
   const { choices, plan } = planned;
   const open = firstOpenQuestion(plan.items, choices.answers ?? {});
-  const answer = open && (await dialog.answer(open, planned));
-  if (open === undefined || answer === undefined) return planned;
+  if (open === undefined) return planned;
+  const answer = await dialog.answer(open, planned);
+  if (answer === undefined) return planned;
+  // An answer changes the plan, which may then have another question.
   const answers = { ...choices.answers, [open.question.answer]: answer };
-  return answerQuestions(dialog, await planWith({ ...choices, answers }), planWith);
+  const next = await planWith({ ...choices, answers });
+  return answerQuestions(dialog, next, planWith);
 }
 
-/** While the user reads the plan, another server can become the default. */
-function onShownServer(capabilities: Capabilities, planned: PlannedBackup): PlannedBackup {
+/** Selects the server that the plan has shown, because another one can become the default while the user reads. */
+function withShownServer(capabilities: Capabilities, planned: PlannedBackup): PlannedBackup {
   const { choices, plan } = planned;
   const { mode = capabilities.modes[0]?.id ?? '', on = plan.on } = choices;
   const hasChoice = (plan.candidates ?? []).length > 1 && canChooseServer(capabilities, mode);

@@ -17,8 +17,8 @@ export interface ChangeDialog extends Pick<Dialog, 'canAsk' | 'confirm'> {
 }
 
 /**
- * Makes a backup, and asks if it is refused because the cluster or the passphrase has changed. Scripts always have
- * --yes, so that confirms neither.
+ * Makes a backup. If that is refused because the cluster or the passphrase has changed, it asks the user to confirm the
+ * change, and tries again. --yes confirms neither change, because scripts always pass it.
  */
 export async function makeBackup(
   backUp: (confirmed: ConfirmedChanges) => Promise<MadeBackup>,
@@ -39,6 +39,7 @@ export async function makeBackup(
   }
 }
 
+/** Returns the change that the user has confirmed, or undefined if the user declines or the error is about something else. */
 async function confirmChange(
   dialog: ChangeDialog,
   cluster: string,
@@ -75,7 +76,10 @@ async function confirmChange(
   return isNew ? 'newPassphrase' : undefined;
 }
 
-/** The setup does not ask for encryption if the platform stores the backups, so an export is the time to offer it. */
+/**
+ * Whether to offer encryption before a cluster's first file is written. The setup has not asked for it if the platform
+ * stores the backups.
+ */
 export function exportsUnencrypted(
   definition: SystemDefinition,
   { encryption }: Pick<ClusterConfig, 'encryption'>,

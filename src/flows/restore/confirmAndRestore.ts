@@ -4,15 +4,16 @@ import { isHostedPlan, type AnyRestorePlan } from '../../core/model/plan';
 import { secondPlanChoices } from '../../core/model/restoreChoices';
 import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/itemisedRestore';
 
-/** A plan's page, or a terminal. A question throws if the user cancels. */
+/** How a restore asks the user: on a plan's page, or in a terminal. A question throws if the user cancels. */
 export interface RestoreDialog {
-  /** Lets the user read and edit the plan. Returns undefined if it stays a plan. */
+  /** Lets the user read and edit the plan. Returns undefined if the user wants only the plan. */
   review(): Promise<Pick<RestoreOptions, 'plan' | 'payloads'> | undefined>;
-  /** Without an answer, the check after the restore uses the current secret. */
+  /** Asks for the token that will be valid after the restore. Without an answer, the check afterwards uses the current one. */
   askCheckSecret(asked: NonNullable<AnyRestorePlan['asksForSecret']>): Promise<string | undefined>;
   confirm(plan: AnyRestorePlan): Promise<void>;
-  /** The next review is of a new plan with the same choices. */
+  /** The cluster has changed since the plan. The next `review` must show a new plan with the same choices. */
   planAgain(reason: ErrorInfo): void;
+  /** The restore has failed in a way that other choices avoid. The next `review` must show a plan with those. */
   offerSecondPlan(reason: ErrorInfo, choices: RestoreChoices): void;
 }
 
@@ -27,7 +28,7 @@ export type RestoreEnd = { plan: AnyRestorePlan } & (
   { result: RestoreResult } | { error: unknown }
 );
 
-/** Returns what the next plan may reuse after the cluster has changed. A whole backup must be read to be compared again. */
+/** Returns what the next plan may reuse after the cluster has changed. That is nothing for a whole snapshot, which must be read again to be compared. */
 export function withoutClusterReads(plan: AnyRestorePlan): AnyRestorePlan | undefined {
   if (isHostedPlan(plan) || plan.changes === undefined) return undefined;
   const { cachedReads: _reads, countedRows: _rows, ...ofBackup } = plan;
@@ -45,23 +46,37 @@ export async function confirmAndRestore(
     const reviewed = await dialog.review();
     if (reviewed === undefined) return undefined;
     const { plan } = reviewed;
-    const { asksForSecret } = plan;
-    const secret = checkToken ?? (asksForSecret && (await dialog.askCheckSecret(asksForSecret)));
-    const checkSecrets = secret ? { [asksForSecret?.field ?? 'token']: secret } : undefined;
+    const checkSecrets = await askCheckSecrets(plan, dialog, checkToken);
     await dialog.confirm(plan);
-    // Further losses stop a restore only once, or a busy cluster could never be restored.
+    // Losses that the plan does not show stop a restore only once. Otherwise a busy cluster could never be restored.
     const keepsToPlan = !yes && !wasOutdated;
     try {
       return { plan, result: await restore({ ...reviewed, checkSecrets, keepsToPlan }) };
     } catch (error) {
       const reason = toErrorInfo(error);
-      // --yes does not confirm other choices, and nobody would end a series of new plans.
-      const second = yes ? undefined : secondPlanChoices(plan, reason.code);
-      if (reason.isPlanOutdated && !(yes && wasOutdated)) {
+      // With --yes, there is only one new plan, because nobody is there to end a series of them.
+      const mayPlanAgain = !yes || !wasOutdated;
+      if (reason.isPlanOutdated && mayPlanAgain) {
         wasOutdated = true;
         dialog.planAgain(reason);
-      } else if (second !== undefined) dialog.offerSecondPlan(reason, second);
-      else return { plan, error };
+        continue;
+      }
+      // --yes has confirmed these choices, and no others.
+      const otherChoices = yes ? undefined : secondPlanChoices(plan, reason.code);
+      if (otherChoices === undefined) return { plan, error };
+      dialog.offerSecondPlan(reason, otherChoices);
     }
   }
+}
+
+/** Returns the secret for the check after the restore, by the name of its field. */
+async function askCheckSecrets(
+  { asksForSecret }: AnyRestorePlan,
+  dialog: RestoreDialog,
+  checkToken: string | undefined,
+): Promise<RestoreOptions['checkSecrets']> {
+  let secret = checkToken;
+  if (secret === undefined && asksForSecret) secret = await dialog.askCheckSecret(asksForSecret);
+  if (!secret) return undefined;
+  return { [asksForSecret?.field ?? 'token']: secret };
 }

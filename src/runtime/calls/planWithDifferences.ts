@@ -1,6 +1,7 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { throwIfCancelled } from '../../core/errors';
-import { type PlanOptions, planRestore } from '../../core/operations/restore/planRestore';
+import { planRestore } from '../../core/operations/restore/planRestore';
+import type { PlanOptions } from '../../core/operations/restore/systemPlan';
 import { ifStillVerified } from '../../core/operations/restore/proofs';
 import { summarize } from '../../core/operations/restore/replaced';
 import {

@@ -1,6 +1,5 @@
 import { coreErrors, fromErrorInfo, hasCode } from '../../core/errors';
-import { openHead } from '../../core/operations/restore/planRestore';
-import type { StoredSource } from '../../core/operations/storedSource';
+import { openHead, type StoredSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';

@@ -1,7 +1,6 @@
 import type { ClusterConfig } from '../../core/config/parse';
 import { fromErrorInfo } from '../../core/errors';
-import { openHead } from '../../core/operations/restore/planRestore';
-import type { StoredSource } from '../../core/operations/storedSource';
+import { openHead, type StoredSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type {
   DatabaseSource,

@@ -4,7 +4,7 @@ import { defined } from '../../../core/util/defined';
 import { shellWord } from '../../../text/escape';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model/model';
-import { assertValidLabel } from '../../../core/operations/backup/backup';
+import { assertValidLabel } from '../../../core/operations/backup/backupRequest';
 import { noCopiesReason, impliedMode } from '../../../core/backups/hostedPolicy';
 import type { BackupModeInfo, SystemDefinition } from '../../../core/ports';
 import { confirmBackup, type BackupPlanner } from '../../../flows/backup/confirmBackup';

@@ -1,5 +1,5 @@
 import { applicableEntries } from '../../../core/model/sheet';
-import { backupBlockerError } from '../../../core/operations/backup/backup';
+import { backupBlockerError } from '../../../core/operations/backup/planBackup';
 import type { BackupPlanDialog } from '../../../flows/backup/confirmBackup';
 import type { ChangeDialog } from '../../../flows/backup/makeBackup';
 import { backupPlanSheet, planNotices } from '../../../sheets/planLines';

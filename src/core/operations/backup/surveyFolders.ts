@@ -1,6 +1,6 @@
 import { coreErrors, unlessCancelled } from '../../errors';
 import type { BackupChoices, Manifest } from '../../model/model';
-import { planBackup } from './backup';
+import { planBackup } from './planBackup';
 import type {
   BackupPlan,
   MountedFolders,

@@ -19,14 +19,15 @@ import { pipeToWriter, readAhead } from '../streams';
 /** What is known about a backup once its bytes are in the backup folder. */
 export interface WrittenContent {
   report: SnapshotReport;
-  /** SHA-256 of the plain content. */
-  content: string;
+  /** Of the plain content. `AS_STORED` if the file is not encrypted. */
+  contentSha256: string;
+  /** The public keys that the file is encrypted for. */
   keyIds: string[];
 }
 
-/** By this time the request has been sent, and the cluster is making its snapshot. */
+/** How long the encryption waits for the request to the cluster. By then it is sent, and the cluster makes its snapshot. */
 const REQUEST_HEAD_START_MS = 400;
-/** How far writing may be ahead of verifying. */
+/** How far the writing of a pre-encrypted backup may be ahead of its verification. */
 const MAX_AHEAD_BYTES = 1 << 20;
 
 /** Verifies the incoming bytes, encrypts them as configured, and writes them. The caller commits. */
@@ -40,7 +41,7 @@ export async function writePlain(
   const { encryptor, encryption } = deps;
   let checker: SnapshotChecker | undefined;
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
-  const content = encryption.kind === 'none' ? undefined : new BackgroundSha256();
+  const contentHash = encryption.kind === 'none' ? undefined : new BackgroundSha256();
   let report: SnapshotReport | undefined;
   let receivedBytes = 0;
 
@@ -51,14 +52,13 @@ export async function writePlain(
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       receivedBytes += chunk.length;
-      await Promise.all([checker.push(chunk), content?.update(chunk)]);
+      await Promise.all([checker.push(chunk), contentHash?.update(chunk)]);
       context.progress(progressOf(source, receivedBytes));
       yield chunk;
     }
     throwIfCancelled(context.signal);
     report = await checker.finish().catch((error: unknown) => {
-      const { damageAdvice: next } = source;
-      throw next && hasCode(error, /^snapshot\./) ? rewordError(error, () => ({ next })) : error;
+      throw withDamageAdvice(error, source);
     });
   }
 
@@ -79,7 +79,7 @@ export async function writePlain(
     }
     return {
       report,
-      content: (await content?.digest()) ?? AS_STORED,
+      contentSha256: (await contentHash?.digest()) ?? AS_STORED,
       keyIds,
     };
   } finally {
@@ -88,7 +88,8 @@ export async function writePlain(
 }
 
 /**
- * Stores an OpenPGP message unchanged, and decrypts it in parallel: every backup is verified before it counts.
+ * Stores a backup that the cluster has encrypted itself. Its bytes are written unchanged, and a copy of them is
+ * decrypted at the same time, because every backup is verified before it counts.
  *
  * @throws `core.needsPassphrase`, `openpgp.*`, `snapshot.*`
  */
@@ -100,72 +101,82 @@ export async function writePreEncrypted(
   context: RunContext,
 ): Promise<WrittenContent> {
   const checker = index.listAlong(source.checker ?? deps.format.checker());
-  const content = new BackgroundSha256();
-  const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
-  // The decryption may end before everything is written. `reading` reports its errors.
-  message.on('error', () => undefined);
+  const contentHash = new BackgroundSha256();
+  const toDecrypt = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
+  // The decryption may end before everything is written. `verification` reports its errors.
+  toDecrypt.on('error', () => undefined);
   let onDrain = (): void => undefined;
-  for (const event of ['drain', 'close']) message.on(event, () => onDrain());
-  const read = async (): Promise<SnapshotReport> => {
+  for (const event of ['drain', 'close']) toDecrypt.on(event, () => onDrain());
+  const waitForRoom = () =>
+    new Promise<void>((resolve) => {
+      onDrain = resolve;
+      if (toDecrypt.destroyed || !toDecrypt.writableNeedDrain) resolve();
+    });
+  const verify = async (): Promise<SnapshotReport> => {
     try {
-      const plain = await deps.encryptor.decrypt(message, deps.decryption);
+      const plain = await deps.encryptor.decrypt(toDecrypt, deps.decryption);
       for await (const chunk of plain as AsyncIterable<Uint8Array>) {
-        await Promise.all([checker.push(chunk), content.update(chunk)]);
+        await Promise.all([checker.push(chunk), contentHash.update(chunk)]);
       }
       return await checker.finish();
     } finally {
-      message.destroy();
+      toDecrypt.destroy();
     }
   };
   let cancel: () => void = () => undefined;
-  const cancelled = new Promise<void>((resolve) => (cancel = resolve));
+  const cancelled = new Promise<void>((resolve) => {
+    cancel = resolve;
+  });
   // A stuck verification must not delay a cancellation.
-  const reading = Promise.race([
-    read(),
+  const verification = Promise.race([
+    verify(),
     cancelled.then((): never => {
       throw coreErrors.cancelled({ message: 'Cancelled.' });
     }),
   ]);
-  reading.catch(() => undefined);
+  // `copiedChunks` awaits it later. Until then, a failure must not count as unhandled.
+  verification.catch(() => undefined);
   let receivedBytes = 0;
-  async function* teedChunks(): AsyncGenerator<Uint8Array> {
+  async function* copiedChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       receivedBytes += chunk.length;
-      if (!message.destroyed && !message.write(chunk)) {
-        await new Promise<void>((resolve) => {
-          onDrain = resolve;
-          if (message.destroyed || !message.writableNeedDrain) resolve();
-        });
-      }
-      // The message is destroyed early only if it can't be decrypted or is damaged.
-      if (message.destroyed) await reading;
+      if (!toDecrypt.destroyed) toDecrypt.write(chunk);
+      await waitForRoom();
+      // `toDecrypt` is destroyed early only if the verification has failed. This throws its error.
+      if (toDecrypt.destroyed) await verification;
       context.progress(progressOf(source, receivedBytes));
       yield chunk;
     }
     throwIfCancelled(context.signal);
-    message.end();
+    toDecrypt.end();
     // The stream ends only after the verification.
-    await reading;
+    await verification;
   }
   const stop = () => {
     cancel();
-    message.destroy();
+    toDecrypt.destroy();
   };
   context.signal.addEventListener('abort', stop, { once: true });
   try {
-    await pipeToWriter(Readable.from(teedChunks()), writer, context.signal);
-    return { report: await reading, content: await content.digest(), keyIds: [] };
+    await pipeToWriter(Readable.from(copiedChunks()), writer, context.signal);
+    return { report: await verification, contentSha256: await contentHash.digest(), keyIds: [] };
   } finally {
     context.signal.removeEventListener('abort', stop);
-    message.destroy();
+    toDecrypt.destroy();
     checker.destroy();
   }
 }
 
+/** Gives damaged content the next step that its cluster type knows. */
+function withDamageAdvice(error: unknown, { damageAdvice }: BackupSource): unknown {
+  if (!damageAdvice || !hasCode(error, /^snapshot\./)) return error;
+  return rewordError(error, () => ({ next: damageAdvice }));
+}
+
 function progressOf(source: BackupSource, receivedBytes: number): ProgressUpdate {
   const { size, phase, uncompressedBytes: done = receivedBytes } = source;
-  // The size can be an estimate, which lacks the dumps.
+  // `size` can be an estimate without the dumps. Once it is exceeded, no total is shown.
   const total = size !== undefined && done <= size ? size : undefined;
   return { phase: phase ?? 'Backing up', done, unit: 'bytes', ...defined({ total }) };
 }

@@ -1,15 +1,17 @@
 import type { Place, PlannedData } from '../../ports';
 import type { Mark, RestoreRecord, User } from '../../model/restoreRecord';
 
-/** Whether writing these places replaces all that a mark is about. */
+/** Whether writing these places replaces all the data that the mark calls half restored, so that the mark can go. */
 export function endsMark(places: readonly Place[], mark: Mark): boolean {
   if (places.some((place) => overwrites(place, mark) || place.supersedes === mark.id)) return true;
+  // The rest is for the mark of a dump that a running program was loading into the places `storedIn`.
   const { storedIn = [] } = mark;
-  // A built-in load of the same dump replaces the whole server.
+  // Loading the same dump into the stopped server replaces that whole server.
   if (places.some(({ id, change }) => change === mark.id && storedIn.includes(id))) return true;
   return storedIn.length > 0 && storedIn.every((id) => endsMark(places, { id }));
 }
 
+/** A place or a mark without `paths` stands for all files. A path covers everything below it. */
 function overwrites({ id, paths }: Place, mark: Mark): boolean {
   if (id !== mark.id) return false;
   if (paths === undefined) return true;
@@ -23,7 +25,7 @@ export function pathsDownTo(path: string): string[] {
   return path.split('/').map((_, at, names) => names.slice(0, at + 1).join('/'));
 }
 
-/** Whether a restore writes a place of a record, or stops one of its users. */
+/** Whether a restore writes a place that the record names, or stops one of the record's programs. */
 export function concerns({ places, users }: PlannedData, record: RestoreRecord): boolean {
   const recorded = new Set([
     ...record.marks.map(({ id }) => id),
@@ -35,13 +37,14 @@ export function concerns({ places, users }: PlannedData, record: RestoreRecord):
   );
 }
 
-/** Groups the places that are used together. One of them in the old state and another in the new one is a mix too. */
+/** Groups the places that share a program or an application. One of them in the old state and another in the new state is a mix too. */
 export function groupsOf(places: readonly Place[], users: readonly User[]): Place[][] {
   let groups: { places: Place[]; links: string[] }[] = [];
   for (const place of places) {
-    const own = users.filter((user) => user.places.includes(place.id)).map(({ id }) => id);
-    const links = [...own, ...(place.applications ?? [])];
-    const linked = groups.filter((group) => group.links.some((one) => links.includes(one)));
+    const userIds = users.filter((user) => user.places.includes(place.id)).map(({ id }) => id);
+    const links = [...userIds, ...(place.applications ?? [])];
+    // The place joins all groups with which it shares a link into one.
+    const linked = groups.filter((group) => group.links.some((link) => links.includes(link)));
     groups = groups.filter((group) => !linked.includes(group));
     groups.push({
       places: [...linked.flatMap((group) => group.places), place],
@@ -51,7 +54,7 @@ export function groupsOf(places: readonly Place[], users: readonly User[]): Plac
   return groups.map((group) => group.places);
 }
 
-/** A later entry has the newer state, and a user waits for the places of all its entries. */
+/** Joins the entries with the same ID. The program gets the `state` of its last entry, and the `places` of all. */
 export function mergeUsers(users: readonly User[]): User[] {
   const byId = new Map<string, User>();
   for (const user of users) {

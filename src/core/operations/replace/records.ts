@@ -11,12 +11,12 @@ export async function withEndedRuns(
   records: readonly RestoreRecord[],
 ): Promise<RestoreRecord[]> {
   const interrupted = records.length === 0 ? [] : await runs.interrupted();
-  return records.map((one) => ({ ...one, hasEnded: one.hasEnded || interrupted.includes(one.id) }));
+  return records.map((record) => ({ ...record, hasEnded: record.hasEnded || interrupted.includes(record.id) }));
 }
 
-/** A cluster's records. All users are released through this class, so it alone decides what may start. */
+/** The records of a cluster's running and unfinished restores. Every stopped program is started through this class, so it alone decides what may start. */
 export class Records {
-  /** Users start at the same time, so each change to a record must see the previous change. */
+  /** Runs changes of records one after another. Programs start at the same time, and one change would overwrite another. */
   readonly inTurn = pLimit(1);
 
   private constructor(
@@ -26,7 +26,7 @@ export class Records {
 
   static async of(site: DataSite, listed: readonly RestoreRecord[]): Promise<Records> {
     const records = await withEndedRuns(site, listed);
-    return new Records(site, new Map(records.map((one) => [one.id, one])));
+    return new Records(site, new Map(records.map((record) => [record.id, record])));
   }
 
   static async read(site: DataSite, signal: AbortSignal): Promise<Records> {
@@ -41,7 +41,7 @@ export class Records {
     return this.byId.get(id);
   }
 
-  /** A record without users and marks is deleted. */
+  /** Stores the record in the cluster, or deletes it there if nothing is stopped or half restored any more. */
   async save(record: RestoreRecord): Promise<void> {
     if (record.users.length + record.marks.length === 0) return this.delete(record.id);
     await this.site.records.save(record, AbortSignal.timeout(WRITE_TIMEOUT_MS));
@@ -53,14 +53,18 @@ export class Records {
     this.byId.delete(id);
   }
 
-  /** As `Replacement.waitsFor`. */
+  /** Returns the half-restored places that keep this program from starting. */
   waitsFor(user: Pick<User, 'id' | 'places'>): string[] {
     const held = this.all.flatMap(({ users }) => users.filter(({ id }) => id === user.id));
     const used = new Set([user, ...held].flatMap(({ places }) => places));
     return [...blockedPlaces(this.all)].filter((id) => used.has(id));
   }
 
-  /** Releases the users of a record that wait neither for a place nor for another running restore. */
+  /**
+   * Starts the programs that a record has stopped, unless they use a half-restored place or another running restore has stopped them too.
+   *
+   * @param only the IDs of the programs. Default: all
+   */
   async release(
     recordId: string,
     context: RunContext,
@@ -69,13 +73,10 @@ export class Records {
     const record = this.get(recordId);
     const running = this.all.filter(({ id, hasEnded }) => !hasEnded && id !== recordId);
     const heldByOthers = new Set(running.flatMap(({ users }) => users.map(({ id }) => id)));
-    const free = (record?.users ?? []).filter(
-      (user) =>
-        (only?.includes(user.id) ?? true) &&
-        !heldByOthers.has(user.id) &&
-        this.waitsFor(user).length === 0,
-    );
+    const wanted = (record?.users ?? []).filter(({ id }) => only?.includes(id) ?? true);
+    const free = wanted.filter((user) => !heldByOthers.has(user.id) && this.waitsFor(user).length === 0);
     if (record === undefined || free.length === 0) return { released: [], problems: new Map() };
+    // The reverse order of the stop starts a database before its clients.
     const problems = await this.site.release(free.toReversed(), context);
     const released = free.filter(({ id }) => !problems.has(id));
     await this.inTurn(async () => {
@@ -88,7 +89,7 @@ export class Records {
   }
 }
 
-/** The backups that are kept until the restores of these records have ended. */
+/** Returns the IDs of the backups that these records need to finish or go back. They must not be pruned. */
 export function backupsOf(records: readonly RestoreRecord[]): string[] {
   const marked = records.filter(({ marks }) => marks.length > 0);
   return marked.flatMap(({ finish, back, safetyBackups = [] }) => [

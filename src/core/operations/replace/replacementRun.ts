@@ -29,19 +29,32 @@ import { awaitsLaterStep, filledByChance, isGoingBack, waysOutOf, type Writing }
 /** Programs are started again also after a cancel. Each may first wait for the health of another. */
 const RELEASE_TIMEOUT_MS = 600_000;
 
+/**
+ * What this run has done to a place:
+ * - `begun`: it may have written a part.
+ * - `complete`: it has written and verified everything.
+ * - `kept`: it has written nothing, because the place had files that the plan did not show.
+ */
+type PlaceState = 'begun' | 'complete' | 'kept';
+
+/** What a run has from the first time that it stores its record. */
 interface Opened {
+  /** The entry on this machine by which a later run notices that this one was killed. */
   run: Awaited<ReturnType<LocalRuns['begin']>>;
   /** The unfinished restores that this one continues, as one record. */
   inherited: RestoreRecord;
 }
 
-/** Keeps the record of one restore: it is written before a user is held or a place is changed. */
+/**
+ * Keeps the record of one restore. The record is stored before a program is stopped or a place is changed, so after a
+ * crash it shows at least what was done. `Replacement` documents the public methods.
+ */
 export class ReplacementRun implements Replacement {
   safetyBackup: string | undefined;
   private opened: Opened | undefined;
-  /** `kept`: it has turned out to have files of its own. */
-  private readonly states = new Map<string, 'begun' | 'complete' | 'kept'>();
-  /** The places whose files would be kept, and that nobody has seen to be empty. */
+  /** By the ID of a place. A place without an entry is untouched. */
+  private readonly states = new Map<string, PlaceState>();
+  /** The IDs of the places that are filled only if they are empty, and that nobody has looked into yet. */
   private readonly unseen: Set<string>;
   /** Whether the stored record marks every place that may still be written. */
   private isMarked = false;
@@ -52,15 +65,16 @@ export class ReplacementRun implements Replacement {
     private readonly plan: PlannedData & Pick<Writing, 'finish' | 'objects'>,
     private readonly context: RunContext,
   ) {
-    const earlier = unseenPlaces(records.all);
-    const marked = markedPlaces(records.all);
+    const unseenEarlier = unseenPlaces(records.all);
+    const markedEarlier = markedPlaces(records.all);
+    // An unfinished restore knows more about the places that it has marked than the new plan does.
     const isUnseen = (place: Place) =>
-      marked.has(place.id) ? earlier.has(place.id) : place.isUnseen;
+      markedEarlier.has(place.id) ? unseenEarlier.has(place.id) : place.isUnseen;
     const unseen = plan.places.filter((place) => this.keepsFiles(place) && isUnseen(place));
     this.unseen = new Set(unseen.map(({ id }) => id));
   }
 
-  /** Undefined if nothing is held or half restored. */
+  /** This run's record. Undefined if nothing is stopped or half restored. */
   get record(): RestoreRecord | undefined {
     return this.opened && this.records.get(this.opened.run.id);
   }
@@ -76,15 +90,19 @@ export class ReplacementRun implements Replacement {
     const place = this.plan.places.find((planned) => planned.id === id);
     if (place === undefined) throw coreErrors.planChanged({ message: `${id} is not in the plan.` });
     await assertUnused(id, access, 'before it was written');
+    // The plan has not said that this place's files are replaced, so it must have none.
     const found = place.isReplaced ? undefined : await access.look();
     if (found === 'hasData' && this.keepsFiles(place)) {
+      // The new record has no mark for it, so that its programs can start.
       this.states.set(id, 'kept');
-      await this.mark(place);
+      await this.storeMarks(place);
     }
     if (found !== undefined) assertNoFiles(id, found);
     throwIfCancelled(this.context.signal);
-    const isNowSeen = found === 'empty' && this.unseen.delete(id);
-    if (!this.isMarked || isNowSeen || place.live) await this.mark(place);
+
+    const isNowSeen = found === 'empty' && this.unseen.has(id);
+    if (isNowSeen) this.unseen.delete(id);
+    if (!this.isMarked || isNowSeen || place.live) await this.storeMarks(place);
     this.states.set(id, 'begun');
     return {
       complete: async () => {
@@ -101,14 +119,14 @@ export class ReplacementRun implements Replacement {
     if (!this.isMarked) return;
     await this.update((record, inherited) => {
       const { complete, mixed } = this.sortPlaces(inherited);
-      const done = complete.flatMap(({ id, change }) =>
+      const written = complete.flatMap(({ id, change }) =>
         change === undefined ? [] : { id, change },
       );
-      const others = record.completed.filter(({ id }) => !done.some((one) => one.id === id));
-      return {
-        marks: this.marksOf(mixed, inherited),
-        completed: isGoingBack(this.plan, inherited) ? others : [...others, ...done],
-      };
+      const writtenIds = new Set(written.map(({ id }) => id));
+      const others = record.completed.filter(({ id }) => !writtenIds.has(id));
+      // `completed` lists what finishing may leave out. A place that has gone back has to be written again.
+      const completed = isGoingBack(this.plan, inherited) ? others : [...others, ...written];
+      return { marks: this.marksFor(mixed, inherited), completed };
     });
     this.isMarked = false;
   }
@@ -120,15 +138,22 @@ export class ReplacementRun implements Replacement {
   async release(ids?: readonly string[]): Promise<Map<string, string>> {
     if (this.record === undefined) return new Map();
     const context = { ...this.context, signal: AbortSignal.timeout(RELEASE_TIMEOUT_MS) };
-    return (await this.records.release(this.record.id, context, ids)).problems;
+    const { problems } = await this.records.release(this.record.id, context, ids);
+    return problems;
   }
 
   async forget(id: string): Promise<void> {
-    if (this.record?.users.some((one) => one.id === id) !== true) return;
-    await this.update(({ users }) => ({ users: users.filter((one) => one.id !== id) }));
+    const isHeld = this.record?.users.some((user) => user.id === id) ?? false;
+    if (!isHeld) return;
+    await this.update(({ users }) => ({ users: users.filter((user) => user.id !== id) }));
   }
 
-  /** Releases what may start. What fails here is tried again by the next run. @returns why users did not start */
+  /**
+   * Removes the marks of the complete places, and starts the programs that may run. The next run tries again what fails here.
+   *
+   * @param results those of a restore that has failed
+   * @returns a sentence for each program that did not start
+   */
   async end(results: readonly ChangeResult[] = []): Promise<string[]> {
     let isClean = false;
     try {
@@ -138,7 +163,7 @@ export class ReplacementRun implements Replacement {
       if (this.opened !== undefined)
         await this.update((record, inherited) => ({
           hasEnded: true,
-          ...this.progressOf(record, inherited, results),
+          ...this.describeProgress(record, inherited, results),
         }));
       isClean = problems.size === 0;
       return [...problems.values()];
@@ -147,48 +172,59 @@ export class ReplacementRun implements Replacement {
     }
   }
 
-  private progressOf(
+  /** Tells apart, for the error's text, the marked places that were written completely and those that were not begun. */
+  private describeProgress(
     { marks }: RestoreRecord,
     inherited: RestoreRecord,
     results: readonly ChangeResult[],
   ): Pick<RestoreRecord, 'progress'> {
     const done = new Set(results.flatMap(({ id, result }) => (result === 'done' ? id : [])));
-    const [written, notStarted]: [string[], string[]] = [[], []];
+    const written: string[] = [];
+    const notStarted: string[] = [];
     for (const { id, change = '' } of this.plan.places) {
       const isItsMark = (mark: Mark) => mark.id === id;
       if (!marks.some(isItsMark) || this.unseen.has(id)) continue;
-      if (this.states.has(id) && done.has(change)) written.push(id);
-      else if (!this.states.has(id) && !inherited.marks.some(isItsMark)) notStarted.push(id);
+      const isBegun = this.states.has(id);
+      const wasMarkedEarlier = inherited.marks.some(isItsMark);
+      if (isBegun && done.has(change)) written.push(id);
+      if (!isBegun && !wasMarkedEarlier) notStarted.push(id);
     }
     return written.length + notStarted.length > 0 ? { progress: { written, notStarted } } : {};
   }
 
+  /** Whether files that turn up in a place are kept. They are, unless the plan or the user's choices say "replace". */
   private keepsFiles({ id, change = id, isReplaced }: Place): boolean {
     return !isReplaced && conflictPolicyOf(this.plan.finish?.choices ?? {}, change) !== 'replace';
   }
 
-  /** Marks all open places at once, because a crash between two of them leaves a mix too. A live one waits for its turn. */
-  private async mark(next: Place): Promise<void> {
+  /**
+   * Stores the marks, and the two restores that would end them. All places that are still to be written are marked at
+   * once, because a crash between two of them leaves a mix too. A live place is marked only when it is `next`.
+   */
+  private async storeMarks(next: Place): Promise<void> {
     const { safetyBackup } = this;
     await this.update((_, inherited) => {
       const { mixed, untouched } = this.sortPlaces(inherited);
-      const open = untouched.filter((place) => !place.live || place === next);
-      const marks = this.marksOf([...mixed, ...open], inherited);
+      const toWrite = untouched.filter((place) => !place.live || place === next);
+      const marks = this.marksFor([...mixed, ...toWrite], inherited);
+
+      // Finishing may replace what this restore has written, but not the files that a place had by itself.
       const hasOwnFiles = (id: string) => this.unseen.has(id) || this.states.get(id) === 'kept';
       const isHalfRestored = (id: string) => marks.some((mark) => mark.id === id && !mark.isUnseen);
-      const written = this.plan.places.filter(({ id }) => !hasOwnFiles(id) || isHalfRestored(id));
+      const replaceable = this.plan.places.filter(({ id }) => !hasOwnFiles(id) || isHalfRestored(id));
       const { finish, back } = waysOutOf({ ...this.plan, safetyBackup }, inherited);
       return {
         marks,
         safetyBackups: (inherited.safetyBackups ?? []).concat(safetyBackup ?? []),
-        finish: finish.map((way) => replacing(way, written)),
+        finish: finish.map((way) => replacing(way, replaceable)),
         back,
       };
     });
     this.isMarked = true;
   }
 
-  private marksOf(places: readonly Place[], inherited: RestoreRecord): Mark[] {
+  /** Returns the marks for these places, and those of earlier restores that this run has not ended. */
+  private marksFor(places: readonly Place[], inherited: RestoreRecord): Mark[] {
     const { complete } = this.sortPlaces(inherited);
     const groups = groupsOf(places, this.plan.users);
     const earlier = inherited.marks.filter(
@@ -196,17 +232,21 @@ export class ReplacementRun implements Replacement {
     );
     const own = places.map(({ id, paths, savedAs, letsUsersRun, live }) => {
       const before = earlier.find((mark) => mark.id === id);
+      // If the place was half restored already, this run's safety backup has only that mix.
       const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
-      const group = groups.find((all) => all.some((one) => one.id === id))?.[0]?.id;
+      // A group is named after its first place.
+      const members = groups.find((candidate) => candidate.some((place) => place.id === id));
+      const group = members?.[0]?.id;
       const isUnseen = this.unseen.has(id) || undefined;
       return { id, ...defined({ paths, isSaved, isUnseen, group, letsUsersRun }), ...live };
     });
+    // An earlier mark for an unseen place is replaced by what this run has found there.
     const isOutdated = ({ id, isUnseen }: Mark) =>
       isUnseen && (this.states.get(id) === 'kept' || own.some((mark) => mark.id === id));
     return distinct([...earlier.filter((mark) => !isOutdated(mark)), ...own]);
   }
 
-  /** Sorts the places by the state of their groups. */
+  /** Places that are used together get the same state: `complete` if all are written, `untouched` if none is, and else `mixed`. */
   private sortPlaces(
     inherited: RestoreRecord,
   ): Record<'complete' | 'mixed' | 'untouched', Place[]> {
@@ -216,13 +256,16 @@ export class ReplacementRun implements Replacement {
     for (const group of groupsOf(places, this.plan.users)) {
       const states = group.map(({ id }) => this.states.get(id));
       const isWritten = states.every((state) => state === 'complete');
-      if (isWritten && !group.some((one) => filled.includes(one))) sorted.complete.push(...group);
-      else if (states.every((state) => state === undefined)) sorted.untouched.push(...group);
+      const isUntouched = states.every((state) => state === undefined);
+      const isPartOfEarlierMix = group.some((place) => filled.includes(place));
+      if (isWritten && !isPartOfEarlierMix) sorted.complete.push(...group);
+      else if (isUntouched) sorted.untouched.push(...group);
       else sorted.mixed.push(...group);
     }
     return sorted;
   }
 
+  /** Stores the record with the fields that `change` returns. The first call creates it. */
   private async update(
     change: (record: RestoreRecord, inherited: RestoreRecord) => Partial<RestoreRecord>,
   ): Promise<void> {
@@ -233,9 +276,9 @@ export class ReplacementRun implements Replacement {
     });
   }
 
-  /** Takes over the records about the same places and users, so that each has one pair of ways out. */
+  /** Merges the unfinished restores of the same places or programs into this run's record, so that a place has only one way to finish and one to go back. */
   private async open(): Promise<Opened> {
-    const earlier = this.records.all.filter((one) => concerns(this.plan, one));
+    const earlier = this.records.all.filter((record) => concerns(this.plan, record));
     const marked = earlier.filter(({ marks }) => marks.length > 0);
     const run = await this.site.runs.begin(this.context);
     const inherited: RestoreRecord = {
@@ -247,17 +290,20 @@ export class ReplacementRun implements Replacement {
       marks: distinct(marked.flatMap(({ marks }) => marks)),
       completed: distinct(marked.flatMap(({ completed }) => completed)),
       finish: distinct(marked.flatMap(({ finish }) => finish)),
+      // Going back undoes the newest restore first.
       back: distinct(marked.toReversed().flatMap(({ back }) => back)),
       safetyBackups: distinct(marked.flatMap(({ safetyBackups = [] }) => safetyBackups)),
     };
     try {
+      // The merged record is stored before the others are deleted, so that a crash loses no mark.
       if (earlier.length > 0) await this.records.save(inherited);
       for (const { id } of earlier) await this.records.delete(id);
     } catch (error) {
       await run.end(false);
       throw error;
     }
-    return (this.opened = { run, inherited });
+    this.opened = { run, inherited };
+    return this.opened;
   }
 }
 

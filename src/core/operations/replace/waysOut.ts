@@ -21,12 +21,14 @@ export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
 /** A restore that is about to write. */
 export interface Writing {
   places: readonly Place[];
+  /** How to run this restore again. Undefined if its choices must not be stored. */
   finish: WayOut | undefined;
   safetyBackup: string | undefined;
   /** The objects other than places that it overwrites. */
   objects: readonly ItemSelector[];
 }
 
+/** Whether a restore reads one of the safety backups through which the earlier record goes back. */
 export function isGoingBack({ finish }: Pick<Writing, 'finish'>, earlier: RestoreRecord): boolean {
   return earlier.back.some(({ backup }) => backup === finish?.backup);
 }
@@ -39,51 +41,60 @@ export function filledByChance(
   { places, finish }: Pick<Writing, 'places' | 'finish'>,
   { marks }: RestoreRecord,
 ): Place[] {
-  const kept = marks.filter(
-    (mark) => !endsMark(places, mark) && !finish?.choices.except?.includes(mark.id),
-  );
-  const groups = new Set(kept.map(({ id, group = id }) => group));
-  const waiting = new Set(
-    marks.filter(({ id, group = id }) => groups.has(group)).map(({ id }) => id),
-  );
+  const isExcluded = (mark: Mark) => finish?.choices.except?.includes(mark.id);
+  const groupOf = (mark: Mark) => mark.group ?? mark.id;
+  const remaining = marks.filter((mark) => !endsMark(places, mark) && !isExcluded(mark));
+  const mixedGroups = new Set(remaining.map(groupOf));
+  const inMixedGroups = marks.filter((mark) => mixedGroups.has(groupOf(mark)));
+  const waiting = new Set(inMixedGroups.map(({ id }) => id));
   return places.filter(({ id, isReplaced }) => !isReplaced && waiting.has(id));
 }
 
-/** Adds a restore to the ways out of the unfinished ones that it continues. */
-export function waysOutOf(
-  { places, finish, safetyBackup, objects }: Writing,
-  earlier: RestoreRecord,
-): Pick<RestoreRecord, 'finish' | 'back'> {
-  const filled = filledByChance({ places, finish }, earlier);
-  const own = places.filter((one) => !filled.includes(one));
-  if (own.length === 0 || isGoingBack({ finish }, earlier))
+/**
+ * Returns the restores that would finish this one, and those that would go back. Each list is run in order.
+ *
+ * @param earlier the unfinished restores that this one continues; its lists are empty if there are none
+ */
+export function waysOutOf(writing: Writing, earlier: RestoreRecord): Pick<RestoreRecord, 'finish' | 'back'> {
+  const { places, finish } = writing;
+  const filled = filledByChance(writing, earlier);
+  const own = places.filter((place) => !filled.includes(place));
+  if (own.length === 0 || isGoingBack(writing, earlier))
     return { finish: earlier.finish, back: earlier.back };
 
-  const isSuperseded = earlier.marks.every((mark) => endsMark(places, mark));
-  // Each place is in one of the restores. Otherwise its programs would start between them.
-  const changesOf = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
-  const remaining = isSuperseded ? [] : earlier.finish.map((way) => without(way, changesOf(own)));
-  // This safety backup has a mix of what was marked before, so that goes back to the earlier one.
+  // Each place is finished by only one of the restores. Otherwise its programs would start between two of them.
+  const changeIds = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
+  const isEarlierReplaced = earlier.marks.every((mark) => endsMark(places, mark));
+  const finishEarlier = isEarlierReplaced ? [] : earlier.finish.map((way) => without(way, changeIds(own)));
+  const finishOwn = finish ? [without(finish, changeIds(filled))] : [];
+  return {
+    finish: distinct([...finishEarlier, ...finishOwn]),
+    back: [...backToSafetyBackup(writing, earlier), ...earlier.back],
+  };
+}
+
+/** Returns the restore of this run's safety backup, or nothing if that backup has nothing to go back to. */
+function backToSafetyBackup({ places, safetyBackup, objects }: Writing, earlier: RestoreRecord): WayOut[] {
+  // Of a place that was marked before, this safety backup has only a mix. That place goes back to the earlier safety
+  // backup instead, unless that one lacks some of the files that are written now.
   const marked = new Set(earlier.marks.map(({ id }) => id));
   const extended = places.filter((place) => writesMoreFiles(place, earlier));
-  const saving = [...places.filter(({ id }) => !marked.has(id)), ...extended];
-  // One restore has either files or whole places.
-  const hasOnlyFiles = saving.every(({ savedAs, savedFiles }) => savedFiles ?? !savedAs);
-  const saved = saving.flatMap(
-    ({ savedAs, savedDatabase, savedFiles }) =>
-      savedDatabase?.path ?? (hasOnlyFiles ? savedFiles : savedAs) ?? [],
-  );
+  const saved = [...places.filter(({ id }) => !marked.has(id)), ...extended];
+
+  // One restore selects either single files or whole places.
+  const hasOnlyFiles = saved.every(({ savedAs, savedFiles }) => savedFiles !== undefined || !savedAs);
+  const paths = saved.flatMap(({ savedAs, savedDatabase, savedFiles }) => {
+    if (savedDatabase !== undefined) return savedDatabase.path;
+    return (hasOnlyFiles ? savedFiles : savedAs) ?? [];
+  });
+  if (!safetyBackup || paths.length === 0) return [];
   const choices: RestoreChoices = {
-    only: [...saved.map(selectorOfId), ...objects],
+    only: [...paths.map(selectorOfId), ...objects],
     except: [...marked].filter((id) => !extended.some((place) => place.id === id)),
     conflict: 'replace',
     ...(extended.length > 0 && { accept: ['core.halfRestoredBackup'] }),
   };
-  const back = safetyBackup && saved.length > 0 ? [{ backup: safetyBackup, choices }] : [];
-  return {
-    finish: distinct([...remaining, ...(finish ? [without(finish, changesOf(filled))] : [])]),
-    back: [...back, ...earlier.back],
-  };
+  return [{ backup: safetyBackup, choices }];
 }
 
 /** Whether a place goes back file by file, and the restore writes other files of it than those. */
@@ -114,15 +125,17 @@ function selectedPaths({ choices: { only = [] } }: WayOut): string[] {
   return only.map(({ kind, name }) => `${kind}/${name}`);
 }
 
+/** Returns the same restore without these changes. */
 function without(way: WayOut, changes: readonly string[]): WayOut {
   const except = [...new Set([...(way.choices.except ?? []), ...changes])];
   return { ...way, choices: { ...way.choices, except } };
 }
 
+/** Returns a record as callers show it. Finishing leaves out what was completed, because programs have used that since. */
 export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
   const { since, hasEnded, marks, users, completed } = record;
   const marked = new Set(marks.map(({ id }) => id));
-  const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
+  const inUse = completed.filter(({ id }) => !marked.has(id)).map(({ change }) => change);
   const unseen = unseenPlaces([record]);
   return {
     since,
@@ -142,10 +155,10 @@ export function waysOutAdvice(cluster: string, all: readonly UnfinishedRestore[]
     const way = all.some(({ mayBeRunning }) => mayBeRunning) ? 'keep' : undefined;
     return advise`No data is half restored. To start the programs, run ${resumeCommand(cluster, way)}.`;
   }
-  const finish = all.some((one) => one.finish.length > 0)
+  const finish = all.some((restore) => restore.finish.length > 0)
     ? advise`To finish the restore, run ${resumeCommand(cluster, 'finish')}.`
     : 'Restore this data again with "replace".';
-  const back = all.some((one) => one.back.length > 0)
+  const back = all.some((restore) => restore.back.length > 0)
     ? advise`To go back to the state before it, run ${resumeCommand(cluster, 'goBack')}.`
     : advise`No safety backup has an earlier state. To use the files as they are, run ${resumeCommand(cluster, 'keep')}.`;
   return advise`${finish} ${back}`;

@@ -5,11 +5,12 @@ import { coreErrors, throwIfCancelled, rewordError } from '../../errors';
 import type { HostedBackup } from '../../model/model';
 import type { HostedRestorePlan } from '../../model/plan';
 import type { HostedRestoreRequest, RunContext, ClusterDependencies } from '../../ports';
-import { hostedMode } from '../backup/backup';
+import { hostedMode } from '../backup/backupRequest';
 import { hostedAction, readRecord } from '../backupStorage';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 import { recordRestore } from '../platformRecord';
 import { endRecords } from '../replace/resumeRestores';
+import type { MakeSafetyBackup } from './preparedRestore';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
 export async function planOnPlatform(
@@ -63,7 +64,7 @@ export async function prepareHostedRestore(
     });
   }
   const restore = hostedAction(deps, 'restore');
-  const run = async (save: (() => Promise<{ previous: string }>) | undefined) => {
+  const run = async (save: MakeSafetyBackup | undefined) => {
     const safetyHint = (await save?.())?.previous;
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {

@@ -1,10 +1,6 @@
-import { createHash } from 'node:crypto';
-import type { Readable } from 'node:stream';
-import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../util/defined';
 import { runBothOrCancel } from '../../util/concurrent';
-import { coreErrors, toErrorInfo } from '../../errors';
-import { TABLES_FORMAT } from '../../model/dumpId';
+import { coreErrors } from '../../errors';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model/model';
 import type {
   AnyRestorePlan,
@@ -12,78 +8,47 @@ import type {
   RestoreComparison,
   RestorePlan,
   RestorePlanItem,
-  FileListings,
 } from '../../model/plan';
-import { NO_SAFETY_BACKUP_CODE, warning, blocker, info, unlistedCode } from '../../model/planLines';
+import { warning } from '../../model/planLines';
 import {
   type ClusterDependencies,
   isItemised,
-  type ItemisedPlan,
   restoresFromBackupFolder,
   type RunContext,
   type SnapshotReport,
   type SystemDefinition,
-  type WholeRestorePlan,
 } from '../../ports';
 import { isPossible } from '../planGuards';
-import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';
-import { openPlain, type StoredSource } from '../storedSource';
-import { isOtherFileCode } from '../../backups/otherFiles';
-import { isUnwritable } from '../optionalWrite';
-import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
-import {
-  countReplacedRows,
-  replacedDatabases,
-  withNewDatabases,
-  withSavedPaths,
-  withoutFalseConflicts,
-} from './plannedDatabases';
+import { manifestOf, type StoredSource } from '../storedSource';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
-import { lossLines, wholeServerLines } from './lossLines';
+import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../model/restoreNeeds';
 import { liveEntryDifferences } from './entryDifferences';
 import { summarize } from './replaced';
-import { followerLines } from './followers';
 import { lackLines } from './lackLines';
 import { newerRowLines } from './tablesInstead';
-import { verifyAndList } from './verifyAndList';
-import { withRestoringAdapter } from './restoringAdapter';
-import { ifStillVerified, readsForNextPlan } from './proofs';
+import { ifStillVerified } from './proofs';
 import { otherMachineLines } from './otherMachineLines';
+import { readSource, sourceLines, type SourceReport } from './readSource';
+import { planSafetyBackup } from './safetyPlan';
+import {
+  notRestorableFromBackupFolderError,
+  planBySystem,
+  type PlanOptions,
+  type SystemPlan,
+} from './systemPlan';
 
-export interface PlanOptions {
-  safetyBackup: boolean;
-  /** The objects to restore, and the answers to the plan's questions. */
-  choices?: RestoreChoices | undefined;
-  payloads?: Readonly<Record<string, string>> | undefined;
-  /** An earlier plan for the same source and cluster. What it has proved is not read again: see `proofs.ts`. */
-  known?: RestorePlan | undefined;
-}
+/** A file has a `RestorePlan`, and a backup on the platform a `HostedRestorePlan`. */
+type PlanFor<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
 
-/** The part of a plan that comes from reading the source. */
-type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & {
-  damage?: RestorePlanItem;
-  listings?: FileListings | undefined;
-  sourceVersion?: string | undefined;
-};
-
-/** @param consequence a sentence about what happens to the cluster that is changed */
-export function otherClusterWarning(cluster: string, consequence: string): RestorePlanItem {
-  const title = `This is a backup of another cluster, "${cluster}"`;
-  return warning('core.otherCluster', title, consequence);
-}
-
-/** The type of the plan depends on its source. */
-type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
-
-/** Works out what a restore of stored bytes, or of a backup on the platform, would do. Changes nothing. */
+/** Works out what a restore of a file, or of a backup on the platform, would do. Changes nothing. */
 export async function planRestore<Source extends StoredSource | HostedRef>(
   source: Source,
   deps: ClusterDependencies,
   options: PlanOptions,
   context: RunContext,
-): Promise<PlanOf<Source>> {
+): Promise<PlanFor<Source>> {
   const { choices = {}, safetyBackup } = options;
   if (choices.patch && deps.definition.capabilities.patches !== true) {
     throw coreErrors.unsupported({
@@ -91,122 +56,84 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
       next: 'Remove --patch.',
     });
   }
-  const from: StoredSource | HostedRef = source;
+  const fileOrRef: StoredSource | HostedRef = source;
   const found =
-    'open' in from
-      ? await readAndCompare(from, deps, options, context)
-      : (await planOnPlatform(deps, { ref: from, choices, safetyBackup }, context)).found;
+    'open' in fileOrRef
+      ? await readAndCompare(fileOrRef, deps, options, context)
+      : (await planOnPlatform(deps, { ref: fileOrRef, choices, safetyBackup }, context)).found;
+  const canSave = found.noSafetyBackup === undefined;
+  const needsSaving = !('needsNoSafetyBackup' in found);
   const plan: AnyRestorePlan = {
     cluster: deps.name,
     system: deps.definition.id,
     ...found,
     possible: isPossible(found),
-    safetyBackup:
-      safetyBackup && found.noSafetyBackup === undefined && !('needsNoSafetyBackup' in found),
+    safetyBackup: safetyBackup && canSave && needsSaving,
   };
-  return plan as PlanOf<Source>;
+  return plan as PlanFor<Source>;
 }
 
-/**
- * Reads the whole backup and the cluster's inventory, and collects the lines of the plan. A damaged backup or an
- * incompatible cluster is a blocker.
- */
+/** Plans the restore of a file. A damaged backup or an incompatible cluster is no error, but a blocker in the plan. */
 async function readAndCompare(
   source: StoredSource,
   deps: ClusterDependencies,
-  given: PlanOptions,
+  requested: PlanOptions,
   context: RunContext,
 ): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
-  const { adapter } = deps;
-  if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
-  const options = { ...given, known: await ifStillVerified(given.known, source) };
-  context.progress({ phase: 'Reading the contents of the cluster' });
-  const [current, report] = await runBothOrCancel(
-    context,
-    (c) => adapter.inventory(c),
-    async (c): Promise<SourceReport> =>
-      options.known ?? readSource(source, deps, options.choices ?? {}, c),
-  );
-  const { content, fingerprint, damage } = report;
-  const manifest = source.backup?.manifest;
-  const items =
-    damage === undefined ? [...dataDamageLines(source), ...failedRehearsalLines(source)] : [damage];
-  if (manifest !== undefined && manifest.cluster !== deps.name) {
-    items.push(
-      otherClusterWarning(
-        manifest.cluster,
-        isItemised(adapter, options.choices)
-          ? `Objects from "${manifest.cluster}" will be restored into "${deps.name}".`
-          : `Everything in "${deps.name}" will be replaced with the contents of "${manifest.cluster}".`,
-      ),
-    );
-  }
-  const cluster =
-    options.safetyBackup && damage === undefined ? await withSafetyEncryption(deps, source) : deps;
-  if (options.safetyBackup) items.push(...(await safetyEncryptionWarnings(cluster, manifest)));
-  const selection = { content, items, ...defined({ choices: options.choices }) };
-  const restoring = damage
-    ? cluster
-    : await withRestoringAdapter(cluster, source, selection, context);
-  if (!damage && restoring === cluster) assertNotForTables(options.choices);
-  const { stoppedWay, ...first } = await planBySystem(source, restoring, report, options, context);
-  const systemPlan = stoppedWay
-    ? await planBySystem(source, cluster, report, options, context)
-    : first;
-  if (stoppedWay) items.push(stoppedWay);
-  items.push(...(await otherMachineLines(deps, source, systemPlan.changes)));
-  items.push(...(await lossLines(deps, manifest)), ...systemPlan.items);
-  items.push(...newerRowLines({ ...systemPlan, content }, manifest ?? source.manifest));
-  if (damage === undefined && systemPlan.changes === undefined)
-    items.push(...needLines(joinedNeeds(content, manifest ?? source.manifest), systemPlan.items));
-  const selected = defined({ changes: systemPlan.changes, choices: options.choices });
-  const recorded = manifest ?? source.manifest ?? content.leftOut ?? {};
-  items.push(...lackLines(recorded, { cluster: deps.name, items, ...selected }));
-  const { needsNoSafetyBackup } = systemPlan;
-  const wantsSafety =
-    options.safetyBackup && !needsNoSafetyBackup && systemPlan.noSafetyBackup === undefined;
-  const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
-  if (backupFolderWarning !== undefined) items.push(backupFolderWarning);
-  const noSafetyBackup = systemPlan.noSafetyBackup ?? backupFolderWarning?.detail;
-  if (cluster !== deps && wantsSafety && noSafetyBackup === undefined) {
-    const detail =
-      'It opens with the same passphrase or private key as the backup that is restored.';
-    items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
-  }
-  const shouldCompare = !systemPlan.changes && !options.known?.differences && isPossible({ items });
-  const differences = shouldCompare && (await liveEntryDifferences(source, deps, context));
-  if (differences) {
-    const changed = differences.flatMap(({ change, path }) => (change === 'changed' ? path : []));
-    items.push(...((await deps.definition.capabilities.changeLines?.(changed)) ?? []));
-  }
-  // Lists show when a backup was started. Only a file that was imported or downloaded has older content.
-  const [time] = [content.identity.time, manifest?.created]
-    .filter((one) => one !== undefined)
-    .sort((a, b) => Date.parse(a) - Date.parse(b));
-  const now = context.clock.now().getTime();
+  if (!restoresFromBackupFolder(deps.adapter)) throw notRestorableFromBackupFolderError(deps);
+  const options = { ...requested, known: await ifStillVerified(requested.known, source) };
+
+  // 1. Read the cluster, and verify the backup.
+  const [current, report] = await readClusterAndSource(source, deps, options, context);
+  const { content, damage } = report;
+
+  // 2. Let the cluster type decide what the restore changes.
+  const savesFirst = options.safetyBackup && damage === undefined;
+  const safetyDeps = savesFirst ? await withSafetyEncryption(deps, source) : deps;
+  const encryptionLines = options.safetyBackup
+    ? await safetyEncryptionWarnings(safetyDeps, source.backup?.manifest)
+    : [];
+  const systemPlan = await planBySystem(source, safetyDeps, report, options, context);
+
+  // 3. Add the lines that all cluster types have.
+  const items = [
+    ...sourceLines(source, report),
+    ...otherClusterLines(source, deps, options.choices),
+    ...encryptionLines,
+    ...(await changeLines(source, deps, report, systemPlan)),
+  ];
+  const recordedLacks = manifestOf(source) ?? content.leftOut ?? {};
+  const selection = defined({ changes: systemPlan.changes, choices: options.choices });
+  items.push(...lackLines(recordedLacks, { cluster: deps.name, items, ...selection }));
+
+  // 4. Find out whether a safety backup can be made.
+  const usesSourceEncryption = safetyDeps !== deps;
+  const safety = await planSafetyBackup(deps, systemPlan, {
+    isWanted: options.safetyBackup,
+    usesSourceEncryption,
+  });
+  items.push(...safety.items);
+
+  // 5. A whole snapshot has no list of changes, so compare its objects with those of the cluster.
+  const isWhole = systemPlan.changes === undefined;
+  const shouldCompare = isWhole && !options.known?.differences && isPossible({ items });
+  const differences = shouldCompare ? await liveEntryDifferences(source, deps, context) : undefined;
+  if (differences) items.push(...(await differenceLines(deps.definition, differences)));
+  const hasCounts = isWhole && content.notUnderstood === undefined && damage === undefined;
+
   return {
-    ...defined({ backupId: manifest?.id }),
+    ...defined({ backupId: source.backup?.manifest.id }),
     source: source.name,
-    ...(time !== undefined && {
-      contentTime: time,
-      age: Math.max(0, (now - Date.parse(time)) / 1000),
-    }),
+    ...contentAge(source, content, context),
     content,
     current,
-    comparison:
-      systemPlan.changes === undefined &&
-      content.notUnderstood === undefined &&
-      damage === undefined
-        ? compareCounts(content, current, deps.definition)
-        : [],
+    comparison: hasCounts ? compareCounts(content, current, deps.definition) : [],
     ...(differences && summarize(differences)),
-    items: items.toSorted((a, b) => Number(b.prominent ?? false) - Number(a.prominent ?? false)),
+    items: prominentFirst(items),
     ...defined({
       changes: systemPlan.changes,
       conflictPolicies: systemPlan.conflictPolicies,
-      choices: systemPlan.choices ?? options.choices ?? (systemPlan.changes && {}),
-    }),
-    ...defined({
+      choices: systemPlan.choices ?? options.choices ?? (isWhole ? undefined : {}),
       clusterId: systemPlan.clusterId,
       safetyScope: systemPlan.safety,
       databases: systemPlan.databases,
@@ -214,195 +141,106 @@ async function readAndCompare(
       cachedReads: systemPlan.cachedReads,
       listings: systemPlan.listings ?? report.listings,
       sourceVersion: report.sourceVersion,
-      noSafetyBackup,
-      needsNoSafetyBackup,
+      noSafetyBackup: safety.noSafetyBackup,
+      needsNoSafetyBackup: systemPlan.needsNoSafetyBackup,
+      asksForSecret: systemPlan.asksForSecret,
     }),
-    ...defined({ asksForSecret: systemPlan.asksForSecret }),
-    fingerprint,
+    fingerprint: report.fingerprint,
   };
 }
 
-/** A cluster type's own adapter would ignore these choices, and replace what the user wants to keep. */
-function assertNotForTables({ conflict, conflicts = {}, answers = {} }: RestoreChoices = {}): void {
-  const addsRows = [conflict, ...Object.values(conflicts)].includes('add');
-  if (!addsRows && !('into' in answers) && !('intoDatabase' in answers)) return;
-  throw coreErrors.unsupported({
-    message: addsRows
-      ? 'Missing rows can only be added to a table.'
-      : 'Only a table or a database can go into another server or database.',
-    next: 'Select it by the path that "ls BACKUP dump/" shows.',
-  });
-}
-
-/** Returns a warning if the backup folder can't store a safety backup. This does not block the restore. */
-export async function unwritableBackupFolderWarning({
-  backupFolder,
-}: ClusterDependencies): Promise<RestorePlanItem | undefined> {
-  try {
-    await backupFolder.assertWritable();
-    return undefined;
-  } catch (error) {
-    if (!isUnwritable(error)) throw error;
-    return warning(
-      NO_SAFETY_BACKUP_CODE,
-      "The safety backup can't be made",
-      toErrorInfo(error).message,
-    );
-  }
-}
-
-async function readSource(
+/** Reads both at the same time. A backup that the `known` plan has verified is not read again. */
+function readClusterAndSource(
   source: StoredSource,
   deps: ClusterDependencies,
-  choices: RestoreChoices,
+  { known, choices = {} }: PlanOptions,
   context: RunContext,
-): Promise<SourceReport> {
-  // This comes first, so that a write during the verification is noticed too.
-  const sourceVersion = await source.version?.();
-  const verified = await verifyAndList(source, deps, choices, context);
-  const content = verified.report;
-  const fingerprint = planFingerprint(verified.storedSha256, content, deps);
-  const {
-    format,
-    capabilities: { otherFormats },
-  } = deps.definition;
-  if (
-    otherFormats &&
-    ![format?.id, TABLES_FORMAT, ...otherFormats].includes(content.format) &&
-    !verified.error
-  ) {
-    const damage = blocker(
-      'snapshot.otherProduct',
-      'This is a backup of another cluster type',
-      `Select a backup of ${deps.definition.title}.`,
-    );
-    return { content, fingerprint, damage };
-  }
-  if (verified.error === undefined)
-    return { content, fingerprint, sourceVersion, listings: verified.listings };
-  const { code, message, next } = verified.error;
-  const title = isOtherFileCode(code) ? 'The file is not a backup' : 'The backup is damaged';
-  return {
-    content,
-    fingerprint,
-    damage: blocker(unlistedCode(code), title, `${message} ${next}`),
-  };
+): Promise<[Inventory, SourceReport]> {
+  context.progress({ phase: 'Reading the contents of the cluster' });
+  return runBothOrCancel(
+    context,
+    (inner) => deps.adapter.inventory(inner),
+    async (inner): Promise<SourceReport> => known ?? readSource(source, deps, choices, inner),
+  );
 }
 
-/** No blocker, because the volumes and files that the damage does not affect can still be restored. */
-function dataDamageLines({ backup, manifest = backup?.manifest }: StoredSource): RestorePlanItem[] {
-  if (!isDataDamage(manifest?.verification)) return [];
-  const detail = `${manifest?.verification?.message ?? ''} The restore may fail halfway. Use another backup if you can.`;
-  return [warning(unlistedCode(DATA_DAMAGE), 'Data of this backup is damaged', detail)];
+/** @param consequence a sentence about what happens to the cluster that is changed */
+export function otherClusterWarning(cluster: string, consequence: string): RestorePlanItem {
+  const title = `This is a backup of another cluster, "${cluster}"`;
+  return warning('core.otherCluster', title, consequence);
 }
 
-/** No blocker, because the cause may be a mistyped key, or affect only a part of the backup. */
-function failedRehearsalLines({ inFolder, backup, manifest }: StoredSource): RestorePlanItem[] {
-  const rehearsal = ((inFolder ?? backup)?.manifest ?? manifest)?.drill;
-  if (rehearsal === undefined || rehearsal.result === 'ok') return [];
-  const detail = `${rehearsal.message ?? ''} Rehearse the backup again first, or use another backup.`;
+function otherClusterLines(
+  source: StoredSource,
+  { name, adapter }: ClusterDependencies,
+  choices: RestoreChoices | undefined,
+): RestorePlanItem[] {
+  const origin = source.backup?.manifest.cluster;
+  if (origin === undefined || origin === name) return [];
+  const consequence = isItemised(adapter, choices)
+    ? `Objects from "${origin}" will be restored into "${name}".`
+    : `Everything in "${name}" will be replaced with the contents of "${origin}".`;
+  return [otherClusterWarning(origin, consequence)];
+}
+
+/** Returns the cluster type's own lines, between those about what its changes lose and what they need. */
+async function changeLines(
+  source: StoredSource,
+  deps: ClusterDependencies,
+  { content, damage }: SourceReport,
+  systemPlan: SystemPlan,
+): Promise<RestorePlanItem[]> {
+  const manifest = manifestOf(source);
+  const restoresWhole = damage === undefined && systemPlan.changes === undefined;
   return [
-    warning('core.rehearsalFailed', 'The last rehearsal of this backup failed', detail.trim()),
+    ...(systemPlan.stoppedServerLine ? [systemPlan.stoppedServerLine] : []),
+    ...(await otherMachineLines(deps, source, systemPlan.changes)),
+    ...(await lossLines(deps, source.backup?.manifest)),
+    ...systemPlan.items,
+    ...newerRowLines({ ...systemPlan, content }, manifest),
+    ...(restoresWhole ? needLines(joinedNeeds(content, manifest), systemPlan.items) : []),
   ];
 }
 
-async function planBySystem(
+/** Asks the cluster type what follows from the objects that go back to an earlier value. */
+async function differenceLines(
+  { capabilities }: SystemDefinition,
+  differences: readonly { change: string; path: string }[],
+): Promise<RestorePlanItem[]> {
+  const changed = differences.filter(({ change }) => change === 'changed');
+  return (await capabilities.changeLines?.(changed.map(({ path }) => path))) ?? [];
+}
+
+/**
+ * Takes the earlier of the snapshot's and the manifest's time. Usually that is the manifest's, which lists show too.
+ * An imported or downloaded file has content that is older than its manifest.
+ */
+function contentAge(
   source: StoredSource,
-  deps: ClusterDependencies,
-  { content, damage, listings }: SourceReport,
-  { choices, payloads, known, safetyBackup }: PlanOptions,
-  context: RunContext,
-): Promise<
-  Partial<ItemisedPlan> & WholeRestorePlan & Pick<RestorePlan, 'databases' | 'countedRows'>
-> {
-  const { adapter } = deps;
-  if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
-  const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
-  const manifest = source.backup?.manifest ?? source.manifest;
-  if (!isItemised(adapter, choices)) {
-    const whole = await adapter.planRestore({ ...request, manifest }, context);
-    if (!damage) return whole;
-    // The other lines describe a restore that can't happen, from contents that were not fully read.
-    return { ...whole, items: whole.items.filter(({ severity }) => severity === 'blocker') };
-  }
-  // The contents of a damaged backup can't be trusted, so they are not read.
-  if (damage) return { items: [], changes: [] };
-  const open = () => openHead(source, deps, context);
-  const safety = safetyBackup && { safetyBackup: { encryption: deps.encryption } };
-  const { cachedReads, countedRows: earlierRows } = readsForNextPlan(known, context);
-  const data = content.incremental && (await source.openData?.(deps));
-  const plan = await adapter.planChanges(
-    { ...request, ...safety, open, data, cachedReads, listings },
-    context,
-  );
-  const lines = await dataLines(deps, plan, request);
-  const planned = { content, changes: plan.changes, choices: plan.choices };
-  // An answer may lead to other servers.
-  const hasSameAnswers = isDeepStrictEqual(
-    known?.choices?.answers,
-    (plan.choices ?? choices)?.answers,
-  );
-  const earlier = hasSameAnswers ? earlierRows : undefined;
-  const countedRows = await countReplacedRows(deps, planned, earlier, context);
-  const changes = withoutFalseConflicts(
-    withNewDatabases(withSavedPaths(plan.changes, plan.data?.places), countedRows),
-    content,
-    countedRows,
-  );
-  return {
-    ...plan,
-    items: [
-      ...lines,
-      ...plan.items,
-      ...wholeServerLines(changes, countedRows, manifest),
-      ...followerLines({ content, changes }, countedRows),
-    ],
-    changes,
-    ...replacedDatabases({ content, changes }, countedRows),
-    ...defined({ countedRows }),
-  };
-}
-
-/** The error for a cluster type that restores only backups on its platform. */
-export function notRestorableFromBackupFolderError({ definition }: ClusterDependencies) {
-  const { exports } = definition.capabilities;
-  return coreErrors.unsupported({
-    message:
-      exports === undefined
-        ? `Backups in a backup folder can't be restored to ${definition.title}: its backups are stored on the platform.`
-        : `${exports.plural} of ${definition.title} can be viewed and compared, but not restored.`,
-    next: 'Restore one of the backups on the platform.',
-  });
-}
-
-/** Opens the backup's plain bytes without reporting progress, to read their beginning. */
-export async function openHead(
-  source: StoredSource,
-  deps: Pick<ClusterDependencies, 'encryptor' | 'decryption'>,
-  context: RunContext,
-): Promise<Readable> {
-  const quiet = { ...context, progress: () => undefined };
-  return (await openPlain(source, deps.encryptor, deps.decryption, quiet, '')).stream;
-}
-
-/** Identifies the exact bytes and the cluster of a plan. */
-export function planFingerprint(
-  storedSha256: string,
   content: SnapshotReport,
-  deps: ClusterDependencies,
-): string {
-  return createHash('sha256')
-    .update(JSON.stringify([storedSha256, content.identity.id, content.totalSize, deps.name]))
-    .digest('hex');
+  { clock }: RunContext,
+): Pick<RestorePlan, 'contentTime' | 'age'> {
+  const times = [content.identity.time, source.backup?.manifest.created];
+  const knownTimes = times.filter((time) => time !== undefined);
+  const [earliest] = knownTimes.sort((a, b) => Date.parse(a) - Date.parse(b));
+  if (earliest === undefined) return {};
+  const seconds = (clock.now().getTime() - Date.parse(earliest)) / 1000;
+  return { contentTime: earliest, age: Math.max(0, seconds) };
 }
 
+function prominentFirst(items: readonly RestorePlanItem[]): RestorePlanItem[] {
+  const prominent = items.filter((item) => item.prominent);
+  const others = items.filter((item) => !item.prominent);
+  return [...prominent, ...others];
+}
+
+/** Returns the number of objects of each kind, now and after the restore. Kinds that the cluster can't count are left out. */
 function compareCounts(
   content: SnapshotReport,
   current: Inventory,
   { countTitles }: SystemDefinition,
 ): RestoreComparison[] {
-  const names = new Set([...Object.keys(current.counts), ...Object.keys(content.counts)]);
-  return [...names]
+  return Object.keys(current.counts)
     .filter((name) => current.counts[name] !== undefined)
     .map((name) => ({
       name,
@@ -411,3 +249,5 @@ function compareCounts(
       after: content.counts[name] ?? 0,
     }));
 }
+
+export { unwritableBackupFolderWarning } from './safetyPlan';

@@ -3,18 +3,18 @@ import type { RunContext } from '../../ports';
 import type { StoredSource } from '../storedSource';
 import { isDamageCode } from '../verifySource';
 
-/* A plan contains what it has proved. This file decides how much of that the next plan or the restore takes over. */
+/* A plan contains the results of slow reads of the backup and the cluster. This file decides how long the next plan or the restore may reuse them. */
 
-/** For a plan with other choices. It is short because programs keep writing. */
+/** How long a plan with other choices reuses reads of the cluster. It is short, because programs keep writing. */
 const NEXT_PLAN_MS = 60_000;
-/** For a read that `isLasting`. A page may stay open for days. */
+/** How long a restore reuses a read with `isLasting`. It needs a limit, because a plan's page may stay open for days. */
 const LASTING_MS = 15 * 60_000;
-/** A plan that is confirmed at once, as by a script, does not count the rows again. */
+/** A restore that starts this soon after its plan, as in a script, does not count the rows again. */
 const AT_ONCE_MS = 500;
 
 type Timed = Pick<RunContext, 'clock'>;
 
-/** Returns an earlier plan, if its verification still applies. A damaged backup may have been repaired. */
+/** Returns `known` if the backup's file is unchanged since that plan has verified it. A damaged backup is verified again, because it may have been repaired. */
 export async function ifStillVerified(
   known: RestorePlan | undefined,
   source: StoredSource,

@@ -4,9 +4,9 @@ import { selectorPath } from '../../model/restoreChoices';
 import { readKnownFolders } from '../../mountedFolders/knownFolders';
 import type { ClusterDependencies, RunContext } from '../../ports';
 import { endDatabaseMarks } from '../replace/resumeRestores';
-import type { StoredSource } from '../storedSource';
+import { manifestOf, type StoredSource } from '../storedSource';
 
-/** Returns the cluster with the adapter that restores this selection. Tables have the same one on all cluster types. */
+/** Returns `deps` with the adapter for tables, which all cluster types share, if that restores this selection. Otherwise it returns `deps` itself. */
 export async function withRestoringAdapter(
   deps: ClusterDependencies,
   source: StoredSource,
@@ -14,19 +14,18 @@ export async function withRestoringAdapter(
   context: RunContext,
 ): Promise<ClusterDependencies> {
   if (!deps.databaseHost) return deps;
-  // The confirmed plan decides, even if the server runs by now.
+  // A plan that writes the files of a stopped server is carried out that way, even if the server runs by now.
   if (items.some(({ code }) => code === 'database.stopped')) return deps;
   const mayHaveTables =
     content.format === TABLES_FORMAT || choices.only?.map(selectorPath).some(isDumpId) === true;
   if (!mayHaveTables) return deps;
   const databases = await deps.definition.loadDatabases?.();
-  const manifest = source.backup?.manifest ?? source.manifest;
   const adapter = databases?.liveAdapter?.({
     ...deps.databaseHost,
     adapter: deps.adapter,
     content,
     choices,
-    isOtherCluster: manifest?.cluster !== deps.name,
+    isOtherCluster: manifestOf(source)?.cluster !== deps.name,
     readKnownFolders: () => readKnownFolders(deps, context),
     endMarks: (loaded) => endDatabaseMarks(deps, loaded, context),
   });

@@ -6,8 +6,8 @@ import type { PlanLine } from '../../model/plan';
 import type { Manifest } from '../../model/model';
 
 /**
- * Returns the cluster as its safety backup needs it. It gets the encryption of the backup that is restored if it has none,
- * as on a new machine, or if its passphrase may be mistyped. In all other cases the result is `deps` itself.
+ * Returns `deps` with the encryption for the safety backup. That is the encryption of `source` if the cluster has none
+ * configured, as on a new machine, or if the configured passphrase may be mistyped. Otherwise it returns `deps` itself.
  *
  * @param decryption the secrets that open the source
  */

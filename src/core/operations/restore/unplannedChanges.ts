@@ -21,17 +21,39 @@ export function checkUnplanned(
   const unplanned: PlannedChange[] = [];
   const refused = [...shown.keys()].filter((id) => !current.has(id));
   for (const now of current.values()) {
-    const planned = shown.get(now.id);
-    if (planned && signatureOf(planned) === signatureOf(now)) {
-      if (!replacesMoreFields(planned, now)) continue;
-      if (keepsToPlan) refused.push(now.id);
-    } else if (!planned || !hasWrites || missesItsAim(planned, now)) refused.push(now.id);
-    else if (now.action === 'leave') continue;
-    else if (keepsToPlan !== false) refused.push(now.id);
+    const deviation = deviationOf(shown.get(now.id), now, hasWrites);
+    if (deviation === 'none') continue;
     unplanned.push(now);
+    const isRefused = {
+      moreFields: keepsToPlan === true,
+      otherAction: keepsToPlan !== false,
+      otherOutcome: true,
+    };
+    if (isRefused[deviation]) refused.push(now.id);
   }
   if (refused.length > 0) throw outdatedPlanError(plan, refused);
   return unplanned;
+}
+
+/**
+ * How a change differs from the one that the plan shows:
+ * - `moreFields`: the same update now replaces further fields.
+ * - `otherAction`: the object was changed or deleted meanwhile, but still gets the backup's state.
+ * - `otherOutcome`: the user would not get what they have confirmed.
+ *
+ * @param hasWrites whether the new plan has anything to do
+ */
+function deviationOf(
+  planned: PlannedChange | undefined,
+  now: PlannedChange,
+  hasWrites: boolean,
+): 'none' | 'moreFields' | 'otherAction' | 'otherOutcome' {
+  if (planned === undefined) return 'otherOutcome';
+  if (signatureOf(planned) === signatureOf(now))
+    return replacesMoreFields(planned, now) ? 'moreFields' : 'none';
+  if (!hasWrites || missesItsAim(planned, now)) return 'otherOutcome';
+  // An object that has the backup's state by now is left alone, which loses nothing.
+  return now.action === 'leave' ? 'none' : 'otherAction';
 }
 
 function chosenById(changes: readonly PlannedChange[]): Map<string, PlannedChange> {

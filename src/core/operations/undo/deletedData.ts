@@ -9,7 +9,7 @@ import type {
 } from '../../ports';
 import { defined } from '../../util/defined';
 import { replaceData } from '../replace/replaceData';
-import { makeSafetyBackupOrFail } from '../restore/restore';
+import { makeSafetyBackupOrFail } from '../restore/safetyBackup';
 import { DATA_BACKUP_LABEL } from './undoResult';
 
 interface Written {

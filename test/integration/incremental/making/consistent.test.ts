@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { planBackup } from '../../../../src/core/operations/backup/backup';
+import { planBackup } from '../../../../src/core/operations/backup/planBackup';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { noLog } from '../../../programs/log';
 import { run, startProcess } from '../../../programs/processes';

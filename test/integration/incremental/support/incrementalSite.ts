@@ -8,7 +8,8 @@ import {
 } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { IncrementalData } from '../../../../src/core/model/incrementalData';
 import type { Manifest } from '../../../../src/core/model/model';
-import { backUp, type BackupOptions } from '../../../../src/core/operations/backup/backup';
+import { backUp } from '../../../../src/core/operations/backup/backup';
+import type { BackupOptions } from '../../../../src/core/operations/backup/backupRequest';
 import { openDataReader, type ReadingOptions } from '../../../../src/restic/read/dataReader';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { run } from '../../../programs/processes';

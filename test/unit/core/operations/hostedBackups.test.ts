@@ -6,7 +6,9 @@ import { openActivityFolder } from '../../../../src/host/state/activityFolder';
 import { coreErrors } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model/model';
 import { recordActivity } from '../../../../src/core/operations/activity';
-import { backUp, planBackup, downloadHosted } from '../../../../src/core/operations/backup/backup';
+import { backUp } from '../../../../src/core/operations/backup/backup';
+import { downloadHosted } from '../../../../src/core/operations/backup/downloadHosted';
+import { planBackup } from '../../../../src/core/operations/backup/planBackup';
 import {
   backupStorageOf,
   hostedAction,

@@ -17,10 +17,8 @@ import {
   listUnfinished,
   resumeRestores,
 } from '../../../../../src/core/operations/replace/resumeRestores';
-import {
-  prepareItemisedRestore,
-  type VerifiedStream,
-} from '../../../../../src/core/operations/restore/itemisedRestore';
+import { prepareItemisedRestore } from '../../../../../src/core/operations/restore/itemisedRestore';
+import type { VerifiedStream } from '../../../../../src/core/operations/restore/verifiedSource';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type {
   DataSite,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { downloadHosted } from '../../../../../../src/core/operations/backup/backup';
+import { downloadHosted } from '../../../../../../src/core/operations/backup/downloadHosted';
 import type {
   BackupSource,
   HostedBackups,

@@ -1,0 +1,208 @@
+import { defined } from '../../util/defined';
+import { awaitAll } from '../../util/concurrent';
+import { isCancellation, toErrorInfo } from '../../errors';
+import type { ChangeResult } from '../../model/model';
+import type { PlanLine, PlannedChange, RestorePlan } from '../../model/plan';
+import type {
+  AskPrograms,
+  ClusterDependencies,
+  DatabaseChange,
+  DataSite,
+  ItemisedAdapter,
+  ItemisedPlan,
+  ItemisedRequest,
+  PlannedData,
+  ProgramAnswer,
+  Replacement,
+  RunContext,
+} from '../../ports';
+import { keepNeededBackups } from '../replace/neededBackups';
+import { replaceData, type ReplaceRequest } from '../replace/replaceData';
+import { finishChoices } from '../replace/finishChoices';
+import type { ProgramWatch } from './askDatabases';
+import { manifestOf, type StoredSource } from '../storedSource';
+import { overwrittenObjects } from './revert';
+import { withUnplanned } from './unplannedChanges';
+import { recordWrittenPlaces } from './writtenPlaces';
+import type { MakeSafetyBackup, RestoreResult, SafetyBackup } from './preparedRestore';
+import type { VerifiedStream } from './verifiedSource';
+import {
+  assertRestoreComplete,
+  interruptedError,
+  logResults,
+  predictedProblems,
+  withDatabaseAnswers,
+  withNotReached,
+  withProblemAsWarning,
+  withProblems,
+} from './changeResults';
+import type { WayOut } from '../../model/restoreRecord';
+
+export type ItemisedDependencies = ClusterDependencies & { adapter: ItemisedAdapter };
+
+/** What `prepareItemisedRestore` has found under the cluster's lock. */
+interface CheckedRestore {
+  /** The plan that the user has confirmed. */
+  plan: RestorePlan;
+  /** The plan that was made again. This is the one that is carried out. */
+  newPlan: ItemisedPlan;
+  request: ItemisedRequest;
+  /** The lines of `newPlan`, with those about its data. */
+  lines: readonly PlanLine[];
+  /** The changes in which `newPlan` differs from `plan`. Their results get a warning. */
+  unplannedChanges: readonly PlannedChange[];
+  openVerified: () => Promise<VerifiedStream>;
+  /** Asks each written database whether it works. */
+  askDatabases: (watch?: ProgramWatch) => Promise<DatabaseChange[]>;
+}
+
+interface Written {
+  result: RestoreResult;
+  databases: DatabaseChange[];
+}
+
+/** Carries out a restore of single objects: saves, writes, and then asks the programs and databases whether they work. */
+export class ItemisedRun {
+  private safety: SafetyBackup | undefined;
+  private readonly programs: ProgramAnswer[] = [];
+
+  constructor(
+    private readonly source: StoredSource,
+    private readonly deps: ItemisedDependencies,
+    private readonly checked: CheckedRestore,
+    private readonly context: RunContext,
+  ) {}
+
+  async run(makeSafetyBackup: MakeSafetyBackup | undefined): Promise<RestoreResult> {
+    const { newPlan, lines } = this.checked;
+    let save: MakeSafetyBackup | undefined;
+    if (makeSafetyBackup !== undefined && !newPlan.needsNoSafetyBackup) {
+      save = async (standstill) => {
+        this.safety = await makeSafetyBackup(standstill);
+        return this.safety;
+      };
+    }
+    const written = await this.saveAndWrite(save);
+    const result = withProblems(written.result, predictedProblems(lines));
+    if (this.programs.length > 0) result.programs = this.programs;
+    return withDatabaseAnswers(result, written.databases);
+  }
+
+  /** The three cases differ in when the safety backup is made. It must have the last write before the restore. */
+  private async saveAndWrite(save: MakeSafetyBackup | undefined): Promise<Written> {
+    const { adapter } = this.deps;
+    const { newPlan, askDatabases } = this.checked;
+    if (adapter.holdsWriters) {
+      // Tables in a running server: the adapter saves once it has locked them.
+      const result = await this.applyChanges({ save });
+      return { result, databases: await askDatabases() };
+    }
+    if (adapter.site !== undefined && newPlan.data !== undefined) {
+      // Files that programs use: `replaceData` completes the safety backup once it has stopped the programs.
+      const askPrograms = await adapter.site.watchStarts?.(newPlan.data, this.context);
+      const result = await this.replaceFiles(adapter.site, newPlan.data, save);
+      if (askPrograms === undefined) return { result, databases: await askDatabases() };
+      return this.askProgramsAndDatabases(result, askPrograms);
+    }
+    // Objects of an API: nothing is stopped.
+    await save?.();
+    const result = await this.applyChanges({});
+    return { result, databases: await askDatabases() };
+  }
+
+  private replaceFiles(
+    site: DataSite,
+    data: PlannedData,
+    save: MakeSafetyBackup | undefined,
+  ): Promise<RestoreResult> {
+    const { deps, context } = this;
+    const request: ReplaceRequest<RestoreResult> = {
+      ...data,
+      cluster: deps.name,
+      finish: data.hasSecretChoices ? undefined : this.wayToFinish(data),
+      objects: overwrittenObjects(this.checked.newPlan.changes, data.places),
+      save: save && (async (standstill) => (await save(standstill)).id),
+      write: (replacement) => this.applyChanges({ replacement }),
+      keepBackups: (ids) => keepNeededBackups(deps, ids, context),
+    };
+    return replaceData(site, request, context);
+  }
+
+  /** Describes this restore so that any machine can run it again after a crash. */
+  private wayToFinish({ places }: PlannedData): WayOut {
+    const { source } = this;
+    const { request, newPlan } = this.checked;
+    // The ID alone finds a backup of the backup folder.
+    const path = source.inFolder ? undefined : (source.backup?.path ?? source.path);
+    return {
+      backup: manifestOf(source)?.id ?? source.name,
+      ...defined({ path }),
+      choices: finishChoices(request.choices, newPlan.changes, places),
+    };
+  }
+
+  /** Lets the adapter write. Throws unless every change is done, and the error then has the results so far. */
+  private async applyChanges(protection: {
+    replacement?: Replacement;
+    save?: MakeSafetyBackup | undefined;
+  }): Promise<RestoreResult> {
+    const { plan, newPlan, request, openVerified } = this.checked;
+    const { stream, close } = await openVerified();
+    let results: ChangeResult[];
+    try {
+      const reported = await this.deps.adapter.applyChanges(
+        {
+          ...request,
+          ...protection,
+          changes: newPlan.changes,
+          listings: newPlan.listings ?? request.listings,
+          stream,
+          reportProgram: (answer) => void this.programs.push(answer),
+        },
+        this.context,
+      );
+      results = await this.record(reported);
+    } catch (error) {
+      const reported = toErrorInfo(error).changes;
+      if (reported === undefined && !isCancellation(error)) throw error;
+      const changes = await this.record(withNotReached(reported ?? [], newPlan.changes));
+      throw interruptedError(error, changes, this.safety?.previous);
+    } finally {
+      close();
+    }
+    assertRestoreComplete(plan, results, this.safety?.previous);
+    return { checks: [], changes: results };
+  }
+
+  /** Adds the warnings to the adapter's results, logs them, and notes for the next backup what was written. */
+  private async record(reported: readonly ChangeResult[]): Promise<ChangeResult[]> {
+    const { newPlan, unplannedChanges } = this.checked;
+    const results = withUnplanned(reported, unplannedChanges).map(withProblemAsWarning);
+    logResults(results, this.context);
+    await recordWrittenPlaces(this.deps, newPlan, results, this.context);
+    return results;
+  }
+
+  /** Asks both at the same time. A database that answers shows that its program has started, which shortens the wait. */
+  private async askProgramsAndDatabases(
+    result: RestoreResult,
+    askPrograms: AskPrograms,
+  ): Promise<Written> {
+    const { askDatabases } = this.checked;
+    const answered = new Set<string>();
+    const ended = askPrograms(answered).catch((error: unknown) => {
+      throw interruptedError(error, result.changes ?? [], this.safety?.previous);
+    });
+    const [programs, databases] = await awaitAll([ended, askDatabases({ ended, answered })]);
+    this.programs.push(...programs);
+
+    const failing = programs.filter(({ works }) => works === 'no');
+    const problems = new Map(failing.map(({ id, text }) => [id, text]));
+    // A failing program may be a database server that crashed after its answer.
+    const mustAskAgain = answered.size > 0 && failing.length > 0;
+    return {
+      result: withProblems(result, problems),
+      databases: mustAskAgain ? await askDatabases() : databases,
+    };
+  }
+}
