@@ -16,12 +16,16 @@ concurrency:
 
 jobs:
   linux:
-    name: Tests on Linux
+    name: All tests on Linux, part ${{ matrix.part }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4]
     env:
-      # The nightly run has more time, and kills at every step instead of a sample.
-      MINUTES: ${{ github.event_name == 'schedule' && 240 || 52 }}
+      PART: ${{ matrix.part }}/${{ strategy.job-total }}
+      # The nightly run kills at every step instead of a sample.
       CLUSTER_BACKUP_TEST_CRASHES: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
     # The tests install Debian packages, and start Docker engines in their own network namespaces.
     container:
@@ -29,25 +33,17 @@ jobs:
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
-        with:
-          # The history says which tests are affected, and whose turn it is.
-          fetch-depth: 0
       # The container's root does not own the checkout.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache@v4
-        with:
-          path: ~/.cache/cluster-backup-tests
-          key: passes-${{ github.run_id }}
-          restore-keys: passes-
       # For the servers that come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/run --minutes "$MINUTES"
+      - run: npm test -- all --part "$PART"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output-linux
+          name: test-output-linux-${{ matrix.part }}
           path: test-output
 
   desktop:

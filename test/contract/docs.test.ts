@@ -138,7 +138,7 @@ describe('the documentation', () => {
     const commands = Object.values(jobs).flatMap(({ steps }) => steps.flatMap((s) => s.run ?? []));
     assert.deepEqual(
       commands.filter((command) => !command.startsWith('git ')),
-      ['bash .ci/run --minutes "$MINUTES"', 'npm test'],
+      ['npm test -- all --part "$PART"', 'npm test'],
     );
     for (const os of ['ubuntu', 'windows', 'macos']) assert.ok(workflow.includes(`${os}-latest`));
     assert.match(read('CONTRIBUTING.md'), /`\.ci\/run`/);

@@ -3,6 +3,7 @@ import { ALWAYS, QUICK } from './always';
 import { type Checkout, filesUsedBy } from './changes';
 import { allJobs, isNamed, type Job, preparations } from './jobs';
 import { findReason, orderByNeed, type Reason } from './order';
+import { jobsOfPart, type Part } from './parts';
 import { currentVariant, readEstimates, readPass } from './records';
 import type { Queues } from './schedule';
 
@@ -13,6 +14,8 @@ export interface Request {
   fillsTime: boolean;
   /** Whether to leave out jobs that have passed with exactly these files. */
   skipsPassed: boolean;
+  /** Set if other machines run the other parts of the named jobs. */
+  part?: Part | undefined;
 }
 
 export class UsageError extends Error {}
@@ -54,19 +57,20 @@ function orderOptional(jobs: readonly Job[], checkout: Checkout): Map<Job, Reaso
 
 export function chooseJobs(
   checkout: Checkout,
-  { names, fillsTime, skipsPassed }: Request,
+  { names, fillsTime, skipsPassed, part }: Request,
 ): { queues: Queues; reasons: Map<Job, Reason> } {
   const isOpen = (job: Job): boolean => {
     const pass = skipsPassed && checkout.tree !== '' ? readPass(job) : undefined;
     return pass?.tree !== checkout.tree || pass.variant !== currentVariant();
   };
   const jobs = allJobs();
+  const estimate = readEstimates();
   const named = findJobs(jobs, names.length > 0 ? names : QUICK);
+  const own = part ? jobsOfPart(named, part, (job) => estimate(job).cpuSeconds) : named;
   const others = fillsTime ? jobs.filter((job) => !named.includes(job) && isOpen(job)) : [];
   const reasons = orderOptional(others, checkout);
-  const estimate = readEstimates();
   // The longest start first, so that none ends up running alone.
-  const required = named.filter(isOpen).sort((a, b) => estimate(b).seconds - estimate(a).seconds);
+  const required = own.filter(isOpen).sort((a, b) => estimate(b).seconds - estimate(a).seconds);
   const suites = [...required, ...others].map(({ suite }) => suite);
   // The quick tests install their two servers themselves, instead of waiting for all.
   const isNeeded = ({ name }: Job): boolean =>

@@ -10,6 +10,7 @@ import { measureMachine } from './cpuTime';
 import { JobProcess, outputFolder, stopAllProcesses } from './jobProcess';
 import { allJobs } from './jobs';
 import { findProblem, hasFailed, hasPassed, type Outcome } from './outcome';
+import { parsePart } from './parts';
 import { readEstimates, recordOutcome, saveTimes } from './records';
 import { printOutcome, printSummary } from './report';
 import { type Machine, runJobs } from './schedule';
@@ -23,6 +24,7 @@ const { values: options, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     minutes: { type: 'string' },
+    part: { type: 'string' },
     continue: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
     'save-times': { type: 'boolean', default: false },
@@ -76,6 +78,9 @@ async function main(): Promise<number> {
     return 0;
   }
   if (Number.isNaN(minutes)) throw new UsageError('--minutes takes a number, such as 20.');
+  const part = options.part === undefined ? undefined : parsePart(options.part);
+  if (options.part !== undefined && part === undefined)
+    throw new UsageError('--part takes the part and the number of parts, such as 2/4.');
   const checkout = new Checkout();
   if (checkout.tree === '') {
     console.log(
@@ -86,6 +91,7 @@ async function main(): Promise<number> {
     names,
     fillsTime: options.minutes !== undefined,
     skipsPassed: options.continue,
+    part,
   });
   if (options.list) {
     for (const job of [...queues.required, ...queues.optional]) {

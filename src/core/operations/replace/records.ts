@@ -11,7 +11,10 @@ export async function withEndedRuns(
   records: readonly RestoreRecord[],
 ): Promise<RestoreRecord[]> {
   const interrupted = records.length === 0 ? [] : await runs.interrupted();
-  return records.map((record) => ({ ...record, hasEnded: record.hasEnded || interrupted.includes(record.id) }));
+  return records.map((record) => ({
+    ...record,
+    hasEnded: record.hasEnded || interrupted.includes(record.id),
+  }));
 }
 
 /** The records of a cluster's running and unfinished restores. Every stopped program is started through this class, so it alone decides what may start. */
@@ -74,7 +77,9 @@ export class Records {
     const running = this.all.filter(({ id, hasEnded }) => !hasEnded && id !== recordId);
     const heldByOthers = new Set(running.flatMap(({ users }) => users.map(({ id }) => id)));
     const wanted = (record?.users ?? []).filter(({ id }) => only?.includes(id) ?? true);
-    const free = wanted.filter((user) => !heldByOthers.has(user.id) && this.waitsFor(user).length === 0);
+    const free = wanted.filter(
+      (user) => !heldByOthers.has(user.id) && this.waitsFor(user).length === 0,
+    );
     if (record === undefined || free.length === 0) return { released: [], problems: new Map() };
     // The reverse order of the stop starts a database before its clients.
     const problems = await this.site.release(free.toReversed(), context);

@@ -6,7 +6,14 @@ import {
   toErrorInfo,
 } from '../../errors';
 import type { RestoreRecord } from '../../model/restoreRecord';
-import type { DataSite, Place, PlannedData, Replacement, RunContext, Standstill } from '../../ports';
+import type {
+  DataSite,
+  Place,
+  PlannedData,
+  Replacement,
+  RunContext,
+  Standstill,
+} from '../../ports';
 import { concerns } from './marks';
 import { backupsOf, Records } from './records';
 import { ReplacementRun } from './replacementRun';
@@ -56,8 +63,11 @@ export async function replaceData<T>(
   if (writesData) await request.keepBackups(backupsOf(records.all));
 
   // A record is deleted when nothing is stopped or half restored any more.
-  const remaining = records.all.filter((record) => record === run.record || concerns(request, record));
-  if (remaining.length > 0) throw unfinishedError(request.cluster, remaining, outcome, startProblems);
+  const remaining = records.all.filter(
+    (record) => record === run.record || concerns(request, record),
+  );
+  if (remaining.length > 0)
+    throw unfinishedError(request.cluster, remaining, outcome, startProblems);
   if ('error' in outcome) throw outcome.error;
   return outcome.value;
 }
@@ -101,7 +111,11 @@ function assertCanBeSaved(places: readonly Place[]): void {
 }
 
 /** Starts the programs that may run. It never throws, but returns a sentence for each failure. */
-async function endRun(run: ReplacementRun, outcome: Outcome<unknown>, { log }: RunContext): Promise<string[]> {
+async function endRun(
+  run: ReplacementRun,
+  outcome: Outcome<unknown>,
+  { log }: RunContext,
+): Promise<string[]> {
   const writeError = 'error' in outcome ? outcome.error : undefined;
   const results = 'error' in outcome ? toErrorInfo(writeError).changes : undefined;
   try {

@@ -211,7 +211,9 @@ export class ReplacementRun implements Replacement {
       // Finishing may replace what this restore has written, but not the files that a place had by itself.
       const hasOwnFiles = (id: string) => this.unseen.has(id) || this.states.get(id) === 'kept';
       const isHalfRestored = (id: string) => marks.some((mark) => mark.id === id && !mark.isUnseen);
-      const replaceable = this.plan.places.filter(({ id }) => !hasOwnFiles(id) || isHalfRestored(id));
+      const replaceable = this.plan.places.filter(
+        ({ id }) => !hasOwnFiles(id) || isHalfRestored(id),
+      );
       const { finish, back } = waysOutOf({ ...this.plan, safetyBackup }, inherited);
       return {
         marks,

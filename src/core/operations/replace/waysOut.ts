@@ -55,7 +55,10 @@ export function filledByChance(
  *
  * @param earlier the unfinished restores that this one continues; its lists are empty if there are none
  */
-export function waysOutOf(writing: Writing, earlier: RestoreRecord): Pick<RestoreRecord, 'finish' | 'back'> {
+export function waysOutOf(
+  writing: Writing,
+  earlier: RestoreRecord,
+): Pick<RestoreRecord, 'finish' | 'back'> {
   const { places, finish } = writing;
   const filled = filledByChance(writing, earlier);
   const own = places.filter((place) => !filled.includes(place));
@@ -65,7 +68,9 @@ export function waysOutOf(writing: Writing, earlier: RestoreRecord): Pick<Restor
   // Each place is finished by only one of the restores. Otherwise its programs would start between two of them.
   const changeIds = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
   const isEarlierReplaced = earlier.marks.every((mark) => endsMark(places, mark));
-  const finishEarlier = isEarlierReplaced ? [] : earlier.finish.map((way) => without(way, changeIds(own)));
+  const finishEarlier = isEarlierReplaced
+    ? []
+    : earlier.finish.map((way) => without(way, changeIds(own)));
   const finishOwn = finish ? [without(finish, changeIds(filled))] : [];
   return {
     finish: distinct([...finishEarlier, ...finishOwn]),
@@ -74,7 +79,10 @@ export function waysOutOf(writing: Writing, earlier: RestoreRecord): Pick<Restor
 }
 
 /** Returns the restore of this run's safety backup, or nothing if that backup has nothing to go back to. */
-function backToSafetyBackup({ places, safetyBackup, objects }: Writing, earlier: RestoreRecord): WayOut[] {
+function backToSafetyBackup(
+  { places, safetyBackup, objects }: Writing,
+  earlier: RestoreRecord,
+): WayOut[] {
   // Of a place that was marked before, this safety backup has only a mix. That place goes back to the earlier safety
   // backup instead, unless that one lacks some of the files that are written now.
   const marked = new Set(earlier.marks.map(({ id }) => id));
@@ -82,7 +90,9 @@ function backToSafetyBackup({ places, safetyBackup, objects }: Writing, earlier:
   const saved = [...places.filter(({ id }) => !marked.has(id)), ...extended];
 
   // One restore selects either single files or whole places.
-  const hasOnlyFiles = saved.every(({ savedAs, savedFiles }) => savedFiles !== undefined || !savedAs);
+  const hasOnlyFiles = saved.every(
+    ({ savedAs, savedFiles }) => savedFiles !== undefined || !savedAs,
+  );
   const paths = saved.flatMap(({ savedAs, savedDatabase, savedFiles }) => {
     if (savedDatabase !== undefined) return savedDatabase.path;
     return (hasOnlyFiles ? savedFiles : savedAs) ?? [];
