@@ -221,7 +221,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./restore/undoChanges')).undoChanges(s, a),
   ),
   [commands.restoreFile]: fileCommand(async (s, path) =>
-    (await loadRestore()).restoreFile(s, THIS_MACHINE, path),
+    (await import('./restore/restoreFile')).restoreFile(s, THIS_MACHINE, path),
   ),
   [commands.importFile]: fileCommand(async (s, path) =>
     (await import('./import/importFile')).importFile(s, path),

@@ -148,7 +148,7 @@ export class ActivityTree extends Observable<undefined> {
     const sheet: RowSheet = {
       ...ICONS[state],
       ...(isUnknown && { icon: 'question' }),
-      // A side bar has room for the user, and the tooltip has the rest.
+      // `activity.by` is USER@HOST. The side bar is narrow, so the row shows only USER; "Started by" in the tooltip has both.
       words: [
         activity.server !== undefined &&
           !activity.scheduled &&

@@ -1,39 +1,46 @@
-import { parse } from 'jsonc-parser';
-import { BACKUP_FOLDER_FIELDS } from '../../core/config/backupFolderField';
 import { canChooseServer } from '../../core/backups/backupQuestions';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { clusterNameProblem, type ContentsItem } from '../../core/model/model';
-import type { SystemDefinition } from '../../core/ports';
+import type { ContentsItem } from '../../core/model/model';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
-import { systemById } from '../../systems/registry';
 import { runCommand, showCommandError, withCurrentEntry } from '../commands/runCommand';
-import { addCluster } from '../../core/config/edit';
-import { changeConfigText, configFileOf } from '../configText';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { ensureBackupFolderSurvivesRebuild } from '../store/containerBackupFolder';
-import { dismiss, wasDismissed } from '../ui/dismissal';
+import { wasDismissed } from '../ui/dismissal';
 import { askBackup, type BackupRequest } from './askBackup';
 import { chooseCluster, chooseItem, type ClusterArgument, type KindsOf } from '../commands/choose';
+import { type Companion, companionOf, findOrAddCompanion } from './companion';
 import { offerEncryption } from './offerEncryption';
 import { approveBackup, type BackupRun, runBackup } from './runBackup';
 
-/** *Back Up Now*, or without `quick`, *Back Up with Options…*. */
+/**
+ * *Back Up Now* and *Back Up with Options…*.
+ *
+ * @param options.quick true for *Back Up Now*, which skips the list of settings
+ */
 export async function createBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   options: { quick: boolean },
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
+  const { name } = entry.config;
   const { modes } = entry.definition.capabilities;
-  // A backup in the other storage would not replace an overdue one.
-  const { storage, policy } = entry.judged;
-  const mode = options.quick && storage && policy?.schedules?.length ? policy.mode : undefined;
-  const on = argument?.group;
-  const subject = on === undefined ? entry.config.name : `${on} of ${entry.config.name}`;
-  const choices = defined({ mode, on });
+  const mode = options.quick ? scheduledMode(entry) : undefined;
+  const environment = argument?.group;
+  const subject = environment === undefined ? name : `${environment} of ${name}`;
+  const choices = defined({ mode, on: environment });
   await askAndRunBackup(services, { entry, subject, modes, choices }, options);
+}
+
+/**
+ * Returns the mode of a cluster's scheduled backups, if its backups can be on the platform. The verdict counts only the
+ * backups in that mode's `storage`, so after a backup in another mode, the cluster would still be overdue.
+ */
+function scheduledMode({ judged: { storage, policy } }: ClusterEntry): string | undefined {
+  const hasSchedule = (policy?.schedules ?? []).length > 0;
+  return storage !== undefined && hasSchedule ? policy?.mode : undefined;
 }
 
 /** *Back Up…* of one object of a cluster: a stack, a service, a volume. */
@@ -41,104 +48,106 @@ export async function backUpSingleObject(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
-  const kindsOf: KindsOf = ({ contents }) => contents?.scopes ?? [];
-  const chosen = await chooseItem(services, argument, kindsOf, 'Select an object to back up');
-  const { entry, item } = chosen;
-  const of = `${item.kindTitle ?? item.kind} ${item.name} of ${entry.config.name}`;
+  const objectKinds: KindsOf = ({ contents }) => contents?.scopes ?? [];
+  const { entry, item } = await chooseItem(
+    services,
+    argument,
+    objectKinds,
+    'Select an object to back up',
+  );
+  const subject = `${item.kindTitle ?? item.kind} ${item.name} of ${entry.config.name}`;
   const { modes } = entry.definition.capabilities;
-  await askAndRunBackup(services, {
-    entry,
-    subject: of,
-    modes,
-    choices: { scope: { only: [selectorOf(item)] } },
-  });
+  const choices = { scope: { only: [selectorOf(item)] } };
+  await askAndRunBackup(services, { entry, subject, modes, choices });
 }
 
-/** *Back Up Here*: backs up from the selected server, if the system allows choosing one. */
+/** *Back Up Here*: lets the selected manager or environment make the backup, if the cluster type allows that choice. */
 export async function backUpFromSelectedServer(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
-  const kindsOf: KindsOf = ({ takenOn }) => (takenOn === undefined ? [] : [takenOn.kind]);
-  const chosen = await chooseItem(
-    services,
-    argument,
-    kindsOf,
-    'Select a manager or environment to back up from',
-  );
-  const { entry, item } = chosen;
+  const serverKinds: KindsOf = ({ takenOn }) => (takenOn === undefined ? [] : [takenOn.kind]);
+  const placeHolder = 'Select a manager or environment to back up from';
+  const { entry, item } = await chooseItem(services, argument, serverKinds, placeHolder);
   const { name } = entry.config;
   const { capabilities } = entry.definition;
   const modes = capabilities.modes.filter(({ id }) => canChooseServer(capabilities, id));
-  const on = selectorOf(item).name;
-  const of = capabilities.takenOn?.equal === true ? name : `${on} of ${name}`;
-  await askAndRunBackup(services, { entry, subject: of, modes, choices: { on } });
+  const server = selectorOf(item).name;
+  const allServersHaveSameData = capabilities.takenOn?.equal === true;
+  const subject = allServersHaveSameData ? name : `${server} of ${name}`;
+  await askAndRunBackup(services, { entry, subject, modes, choices: { on: server } });
 }
 
 /**
- * Returns the scope selector of an object. It uses the name in the ID, which distinguishes volumes on different nodes.
+ * Returns the selector of one object. Its name is the part of `id` after the kind, because the displayed name is the same
+ * for volumes on different nodes.
  */
 export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
   return { kind, name: id.slice(id.indexOf('/') + 1) };
 }
 
+/** Asks all questions about a backup, and then makes it. A cluster with a companion can get a backup of that too. */
 async function askAndRunBackup(
   services: Services,
   request: BackupRequest,
   { quick = false } = {},
 ): Promise<void> {
-  const isStored = request.modes.some(({ hosted }) => hosted !== true);
-  const entry = isStored
+  const mayUseBackupFolder = request.modes.some(({ hosted }) => hosted !== true);
+  const entry = mayUseBackupFolder
     ? await ensureBackupFolderSurvivesRebuild(services, request.entry)
     : request.entry;
-  const start = { ...request, entry };
   const companion = companionOf(entry);
-  const asked = await askBackup(services, start, companion?.title, { quick });
-  const confirmed = await offerEncryption(services, asked);
+  const planned = await askBackup(services, { ...request, entry }, companion?.title, { quick });
+  const confirmed = await offerEncryption(services, planned);
   if (companion === undefined) return runBackupWithRetry(services, confirmed);
-  const askCompanion = () =>
-    askCompanionBackup(services, start, companion, confirmed.choices.label);
-  const first = confirmed.withCompanion ? await askCompanion() : undefined;
+
+  const askAboutCompanion = () =>
+    askCompanionBackup(services, entry, companion, confirmed.choices.label);
   // The companion is restored first, so it is backed up first.
-  if (first !== undefined) await runBackupAndShowError(services, first);
-  const backUpCompanion = () =>
+  if (confirmed.withCompanion) await runCompanionBackupFirst(services, await askAboutCompanion());
+
+  const backUpCompanionLater = () =>
     runCommand(services, commands.createBackup, async () => {
-      const other = await askCompanion();
-      await runBackup(services, other);
+      const companionBackup = await askAboutCompanion();
+      await runBackup(services, companionBackup);
     });
-  await runBackupWithRetry(services, {
-    ...confirmed,
-    companion: { title: companion.title, start: backUpCompanion },
-  });
+  const companionButton = { title: companion.title, start: backUpCompanionLater };
+  await runBackupWithRetry(services, { ...confirmed, companionButton });
 }
 
-/** Try Again repeats the backup with the same choices. Its plan is made again, and so are the plan's questions. */
+/**
+ * Runs a backup in a `runCommand` of its own, so that Try Again keeps the user's choices. Only `answers` are dropped: the plan
+ * is made again, and its questions may be different ones.
+ */
 async function runBackupWithRetry(services: Services, run: BackupRun): Promise<void> {
   const { entry, subject, modes } = run;
   const request = { entry, subject, modes, choices: { ...run.choices, answers: undefined } };
-  const retry = () =>
-    askAndRunBackup(services, withCurrentEntry(services, request) as BackupRequest, {
-      quick: true,
-    });
+  const retry = () => {
+    const current = withCurrentEntry(services, request) as BackupRequest;
+    return askAndRunBackup(services, current, { quick: true });
+  };
   await runCommand(services, commands.createBackup, () => runBackup(services, run), { retry });
 }
 
-/** Asks about a full backup of the companion in its default mode. */
+/** Asks about a full backup of the companion in its default mode. It gets the `label` of the main cluster's backup. */
 async function askCompanionBackup(
   services: Services,
-  { entry: mainCluster }: BackupRequest,
+  mainCluster: ClusterEntry,
   companion: Companion,
   label: string | undefined,
 ): Promise<BackupRun> {
-  const found = await findOrAddCompanion(services, mainCluster, companion);
-  const entry = await ensureBackupFolderSurvivesRebuild(services, found);
+  const configured = await findOrAddCompanion(services, mainCluster, companion);
+  const entry = await ensureBackupFolderSurvivesRebuild(services, configured);
   const { modes } = entry.definition.capabilities;
-  const start = { entry, subject: entry.config.name, modes, choices: { label } };
-  return askBackup(services, start, undefined, { quick: true });
+  const request = { entry, subject: entry.config.name, modes, choices: { label } };
+  return askBackup(services, request, undefined, { quick: true });
 }
 
-/** Runs the first of two backups. A failure is shown but does not stop the second backup; a cancellation does. */
-async function runBackupAndShowError(services: Services, run: BackupRun): Promise<void> {
+/**
+ * The main cluster's backup follows also if the companion's backup fails, or if the user does not allow what it reads. So
+ * this throws only a cancellation.
+ */
+async function runCompanionBackupFirst(services: Services, run: BackupRun): Promise<void> {
   try {
     if (await wasDismissed(approveBackup(services, run))) return;
     await runBackup(services, run);
@@ -146,87 +155,4 @@ async function runBackupAndShowError(services: Services, run: BackupRun): Promis
     if (isCancellation(error)) throw error;
     void showCommandError(services, commands.createBackup, toErrorInfo(error));
   }
-}
-
-/** A second cluster that covers what this cluster's backup leaves out, such as the swarm under UCP. */
-interface Companion {
-  definition: SystemDefinition;
-  /** "Back Up the Swarm Too". */
-  title: string;
-  fields: Record<string, unknown>;
-}
-
-function companionOf({ definition, config }: ClusterEntry): Companion | undefined {
-  const found = definition.companion?.(config.connection);
-  const system = found === undefined ? undefined : systemById(found.system);
-  return found && system && { definition: system, title: found.title, fields: found.fields };
-}
-
-/**
- * Returns the configured cluster with the companion's system and address. If there is none, asks for a name and adds it
- * to the same file as `entry`.
- */
-async function findOrAddCompanion(
-  services: Services,
-  entry: ClusterEntry,
-  companion: Companion,
-): Promise<ClusterEntry> {
-  const { store, ui } = services;
-  const existing = findCompanion(store.entriesOn(entry), entry, companion);
-  if (existing !== undefined) return existing;
-  const { file, name: mainName } = entry.config;
-  const taken = store.entriesOn(entry).map(({ config }) => config.name);
-  const name = await ui.input({
-    title: companion.title,
-    prompt: `The ${companion.definition.title} cluster of ${mainName} is not configured yet. Enter a name to add it to ${file}.`,
-    value: `${mainName}-${companion.definition.id}`,
-    validateInput: (value) => clusterNameProblem(value, taken),
-  });
-  await changeConfigText(services, configFileOf(entry), (text) =>
-    addCluster(text, name, buildCompanionEntry(text, mainName, companion)),
-  );
-
-  const added = store
-    .entriesOn(entry)
-    .find(({ config }) => config.file === file && config.name === name);
-  return added ?? dismiss();
-}
-
-/** Prefers a cluster from the same file, because two files may name the same engine. */
-function findCompanion(
-  entries: readonly ClusterEntry[],
-  { config: { file } }: Pick<ClusterEntry, 'config'>,
-  { definition, fields }: Companion,
-): ClusterEntry | undefined {
-  const address = definition.secretBinding(definition.schema.parse(fields));
-  const found = entries.filter(
-    ({ config }) =>
-      config.system === definition.id && definition.secretBinding(config.connection) === address,
-  );
-  return found.find(({ config }) => config.file === file) ?? found[0];
-}
-
-/**
- * Builds the companion's entry from the unresolved text of the main cluster, so that relative paths and secret
- * references are kept.
- */
-function buildCompanionEntry(
-  text: string,
-  mainName: string,
-  { definition, fields }: Companion,
-): Record<string, unknown> {
-  const document = parse(text) as {
-    clusters?: Record<string, Record<string, unknown>>;
-  };
-  const mainEntry = document.clusters?.[mainName] ?? {};
-  const inherit = (field: string, value: unknown): [string, unknown] => [
-    field,
-    mainEntry[field] ?? value,
-  ];
-  const common = [...BACKUP_FOLDER_FIELDS, 'encryption'].filter((field) => field in mainEntry);
-  return {
-    system: definition.id,
-    ...Object.fromEntries(Object.entries(fields).map(([field, value]) => inherit(field, value))),
-    ...Object.fromEntries(common.map((field) => inherit(field, undefined))),
-  };
 }

@@ -1,27 +1,12 @@
-import * as vscode from 'vscode';
-import {
-  backupFolderErrorOf,
-  type ClusterEntry,
-  withServer,
-} from '../../runtime/cluster/clusterEntry';
-import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
-import type { BackupFile, HostedBackup } from '../../core/model/model';
+import { backupFolderErrorOf, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
-import { platformBackupsOf } from '../../core/backups/platformBackups';
-import { inventoryReasons } from '../../core/protection/protection';
 import { commands } from '../../ids';
-import { applicableEntries } from '../../core/model/sheet';
-import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
 import { askApproval } from '../secrets/approvals';
 import { initialProgressText } from './backupPlanText';
 import { copyAndPrune } from '../../flows/backup/afterBackup';
-import { hasWarnings } from '../../flows/backup/confirmBackup';
 import { makeBackup, type ConfirmedChanges } from '../../flows/backup/makeBackup';
 import type { ConfirmQuestion } from '../../flows/dialog';
 import { editorDialog } from '../ui/editorDialog';
-import { notify, type CommandButton } from '../ui/messages/notify';
-import { resultMessage } from '../ui/messages/resultMessage';
-import { nextSetupStep } from '../ui/setupSteps';
 import { finishWalkthroughStep } from '../ui/walkthrough';
 import { runCommand } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
@@ -30,56 +15,25 @@ import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../text/figures';
 import type { Ui } from '../ui/ui';
 import { prunableCluster, pruneDialog } from '../policy/applyRetention';
-import { FIX_BUTTONS } from '../ui/messages/fixButtons';
-
-const OPEN = 'Open';
+import { type FinishedBackup, notifyBackupDone, notifyHostedBackupDone } from './notifyBackup';
 
 /** A backup that is ready to run. */
-export interface BackupRun extends ConfirmedBackup {
-  /** Offered when the backup is done. */
-  companion?: { title: string; start: () => Promise<unknown> } | undefined;
-}
+export type BackupRun = ConfirmedBackup & Pick<FinishedBackup, 'companionButton'>;
 
-/** Runs a backup with cancellable progress, and reports the result. */
+/** Makes a backup with cancellable progress, reports it, and then copies and prunes as the policy says. */
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
-  const { entry, cluster, choices, items } = run;
-  const { mode, on } = choices;
-  const title =
-    on === undefined || run.subject !== entry.config.name ? run.title : `${run.title} on ${on}`;
+  const { entry } = run;
   await approveBackup(services, run);
-  const isHosted = isHostedMode(entry, mode);
-  const newBackupFolder = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
-  let start = 0;
-  const backUp = async ({ newCluster, newPassphrase = false }: ConfirmedChanges) => {
-    start = performance.now();
-    const params = {
-      ...choices,
-      cluster,
-      newBackupFolder,
-      newCluster,
-      handOverCopying: () => Promise.resolve(),
-      knownPassphrase: newPassphrase,
-    };
-    const progress = initialProgressText(items);
-    try {
-      return await runOperation(services, entry, title, 'backup', params, undefined, progress);
-    } finally {
-      // The platform also lists backups that failed or are still running.
-      if (isHosted) void services.hosted.reload(entry);
-      void services.store.refreshHealth(entry);
-    }
-  };
-  const dialog = editorDialog(services.ui, title);
-  const confirmByName = (question: ConfirmQuestion) => dialog.confirm(question);
-  const made = await makeBackup(backUp, { ...dialog, confirmByName }, entry.config.name);
-  const took = spanText((performance.now() - start) / 1000);
+  const { made, duration } = await makeTimedBackup(services, run);
   void finishWalkthroughStep('backUp');
-  if (made.backup === undefined) notifyHostedBackupDone(services, run, made.hosted, took);
-  else notifyBackupDone(services, run, made.backup, took);
-  const isCopied = made.backup !== undefined && (entry.config.policy?.copies ?? []).length > 0;
-  const finishing = finishBackup(services, entry, isCopied);
-  // The backup is done, so the command does not wait for a location.
-  if (!isCopied) await finishing;
+  if (made.backup === undefined) notifyHostedBackupDone(services, run, made.hosted, duration);
+  else notifyBackupDone(services, run, made.backup, duration);
+
+  const hasLocations = (entry.config.policy?.copies ?? []).length > 0;
+  const needsCopy = made.backup !== undefined && hasLocations;
+  const followUp = copyAndPruneAfterBackup(services, entry, needsCopy);
+  // A location may be slow, and the backup is done. So the command ends without waiting for the copy.
+  if (!needsCopy) await followUp;
 }
 
 /** Asks the user to allow a backup that reads secrets or runs commands, unless that is allowed already. */
@@ -87,19 +41,67 @@ export async function approveBackup(
   services: Services,
   { entry, cluster, choices }: BackupRun,
 ): Promise<void> {
-  // A server's configuration is its user's own, and no workspace can change it.
+  // Someone else may have written a workspace's configuration. No workspace can change that of a server, so it needs no approval.
   if (entry.server === undefined) await askApproval(services, cluster, choices.scope);
 }
 
-/** Never rejects. */
-function finishBackup(services: Services, entry: ClusterEntry, isCopied: boolean): Promise<void> {
+/** Calls the operation `backup` on the cluster's machine. `duration` leaves out the time that the user took to answer. */
+async function makeTimedBackup(services: Services, run: BackupRun) {
+  const { entry, cluster, choices, items } = run;
+  const title = progressTitle(run);
+  const isHosted = isHostedMode(entry, choices.mode);
+  const newBackupFolder = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
+
+  let startOfLastAttempt = 0;
+  // `makeBackup` calls this again after the user has confirmed that the cluster or the passphrase is a new one.
+  const attempt = async ({ newCluster, newPassphrase = false }: ConfirmedChanges) => {
+    startOfLastAttempt = performance.now();
+    const params = {
+      ...choices,
+      cluster,
+      newBackupFolder,
+      newCluster,
+      knownPassphrase: newPassphrase,
+      // The reply tells the operation that this window is still there to copy the backup. Without one, it copies by itself.
+      handOverCopying: () => Promise.resolve(),
+    };
+    const initialMessage = initialProgressText(items);
+    try {
+      return await runOperation(services, entry, title, 'backup', params, { initialMessage });
+    } finally {
+      // The platform also lists backups that failed or are still running, so its list changes in any case.
+      if (isHosted) void services.hosted.reload(entry);
+      void services.store.refreshHealth(entry);
+    }
+  };
+  const dialog = editorDialog(services.ui, title);
+  // Only a terminal has the user type the cluster's name. The editor shows its usual dialog.
+  const confirmByName = (question: ConfirmQuestion) => dialog.confirm(question);
+  const made = await makeBackup(attempt, { ...dialog, confirmByName }, entry.config.name);
+  const seconds = (performance.now() - startOfLastAttempt) / 1000;
+  return { made, duration: spanText(seconds) };
+}
+
+/** Adds the server that makes the backup, unless `subject` says more than the cluster's name: "Back Up prod on manager2". */
+function progressTitle({ entry, subject, title, choices }: BackupRun): string {
+  const namesOnlyCluster = subject === entry.config.name;
+  return choices.on !== undefined && namesOnlyCluster ? `${title} on ${choices.on}` : title;
+}
+
+/** Never rejects: copying and pruning each run in a `runCommand`, which shows their failures. */
+function copyAndPruneAfterBackup(
+  services: Services,
+  entry: ClusterEntry,
+  needsCopy: boolean,
+): Promise<void> {
+  const copyNewBackup = async () => {
+    const copies = await import('../copies/copyBackups');
+    await copies.copyNewBackup(services, entry);
+  };
   return copyAndPrune(
     {
       async copy() {
-        if (!isCopied) return;
-        await runCommand(services, commands.copyBackups, async () =>
-          (await import('../copies/copyBackups')).copyNewBackup(services, entry),
-        );
+        if (needsCopy) await runCommand(services, commands.copyBackups, copyNewBackup);
       },
       currentCluster() {
         const current = services.store.entries.find(({ key }) => key === entry.key);
@@ -109,65 +111,6 @@ function finishBackup(services: Services, entry: ClusterEntry, isCopied: boolean
     },
     pruneDialog(services),
     [entry.config],
-  );
-}
-
-function notifyBackupDone(
-  services: Services,
-  run: BackupRun,
-  backup: BackupFile,
-  took: string,
-): void {
-  const { entry, subject, companion, items } = run;
-  // If there was a warning, its dialog already offered the companion.
-  const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
-  const sheet = newBackupSheet(
-    backedUpTitle(withServer(subject, entry), entry.definition.capabilities),
-    backup,
-    took,
-  );
-  const [level, message] = resultMessage(sheet);
-  const isUndecided = undecidedFoldersOf(backup.manifest).length > 0;
-  const isFirst = entry.backups.every(({ id }) => id === backup.manifest.id);
-  const reasons = inventoryReasons(backup.manifest, entry.config.name);
-  const needsRelay = reasons.some(({ fixes }) => fixes.some(({ type }) => type === 'allowRelay'));
-  const allowRelay: CommandButton = ['Allow Relay…', commands.allowRelay, { entry }];
-  const setupStep = isFirst ? nextSetupStep(entry) : undefined;
-  const step = needsRelay ? allowRelay : setupStep;
-  const buttons = applicableEntries([
-    isUndecided && FIX_BUTTONS.chooseFolders.title,
-    step?.[0],
-    !isUndecided && OPEN,
-    ...offered,
-  ]);
-  void services.ui[level](message, ...buttons).then(async (answer) => {
-    if (step && answer === step[0]) {
-      await vscode.commands.executeCommand(step[1], step[2]);
-    } else if (answer === FIX_BUTTONS.chooseFolders.title) {
-      await vscode.commands.executeCommand(FIX_BUTTONS.chooseFolders.command, { entry });
-    } else if (answer === OPEN) {
-      await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
-    } else if (answer !== undefined) await companion?.start();
-  });
-}
-
-function notifyHostedBackupDone(
-  services: Services,
-  { entry, subject }: BackupRun,
-  hosted: HostedBackup,
-  took: string,
-): void {
-  const downloads = entry.definition.capabilities.hosted?.download !== undefined;
-  const context = { cluster: entry.config.name, downloads, took };
-  const title = backedUpTitle(`${subject} on the platform`);
-  const sheet = newHostedSheet(title, hosted, context);
-  const [level, message] = resultMessage(sheet);
-  const [download] = applicableEntries(sheet.actions);
-  const row = { entry, backup: platformBackupsOf({ backups: [hosted] })[0] };
-  notify(
-    services.ui[level],
-    message,
-    download ? [download.title, commands.fetchHosted, row] : [OPEN, commands.openBackup, row],
   );
 }
 

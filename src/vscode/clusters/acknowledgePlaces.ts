@@ -38,7 +38,6 @@ export async function acknowledgePlaces(
     ),
     buttons: mayRecur ? [ONCE, ALWAYS] : [ONCE],
   });
-  if (answer === undefined) return;
   const { name: cluster, backupFolder } = entry.config;
   await services.store.refreshAfter(
     entry,

@@ -42,6 +42,15 @@ type LongMethod =
 type Params<M extends LongMethod> = ParamsOf<Operations[M]>;
 type Result<M extends LongMethod> = ResultOf<Operations[M]>;
 
+interface OperationOptions {
+  /** Lets the caller cancel too. */
+  abort?: AbortController;
+  /** Shown until the first progress update. */
+  initialMessage?: string | undefined;
+  /** Answers the operation's requests for keys. By default, the user is asked each time. */
+  askKey?: AskKey | undefined;
+}
+
 /**
  * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
  * phase, the amount and the time left.
@@ -52,12 +61,13 @@ export function runOperation<M extends LongMethod>(
   title: string,
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
-  /** Lets the caller cancel too. */
-  abort = new AbortController(),
-  /** Shown until the first progress update. */
-  initialMessage?: string,
-  askKey = keyPrompt(services, title),
+  options: OperationOptions = {},
 ): Promise<Result<M>> {
+  const {
+    abort = new AbortController(),
+    initialMessage,
+    askKey = keyPrompt(services, title),
+  } = options;
   const run = ({ report }: ProgressHandle) => {
     if (initialMessage !== undefined) report(initialMessage);
     const meter = new ProgressMeter();

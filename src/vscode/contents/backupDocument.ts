@@ -246,12 +246,12 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   }
 
   async restore(choices?: RestoreChoices): Promise<void> {
-    const { restoreFile } = await import('../restore/restoreBackup');
+    const { restoreFile } = await import('../restore/restoreFile');
     await restoreFile(this.services, this, this.file, this.decryption, choices && { choices });
   }
 
   async saveTable(path: string): Promise<void> {
-    const { chooseFileTarget } = await import('../restore/restoreBackup');
+    const { chooseFileTarget } = await import('../restore/restoreFile');
     const { saveTable } = await import('../restore/saveTable');
     const { state } = this.#page;
     const placeHolder = 'Select a cluster to start the temporary database in';

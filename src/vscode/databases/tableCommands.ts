@@ -1,5 +1,5 @@
 import { partChoices } from '../../sheets/tableActions';
-import { restoreFrom } from '../restore/restoreBackup';
+import { restoreFrom } from '../restore/restoreFrom';
 import type { Services } from '../services';
 import { choosePart, type PartArgument } from './choosePart';
 import { saveTable } from '../restore/saveTable';

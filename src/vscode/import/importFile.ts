@@ -18,7 +18,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { chooseCluster } from '../commands/choose';
-import { restoreFile } from '../restore/restoreBackup';
+import { restoreFile } from '../restore/restoreFile';
 import { notify } from '../ui/messages/notify';
 import { configuredDecryption } from '../secrets/decryption';
 

@@ -47,7 +47,7 @@ export async function planPlatformChange(
     },
     save: async (abort) => {
       onSaved(
-        await runOperation(services, entry, title, 'writeRetention', { cluster, plan }, abort),
+        await runOperation(services, entry, title, 'writeRetention', { cluster, plan }, { abort }),
       );
       // The listing says how long each backup stays.
       void services.hosted.refresh(entry);

@@ -98,14 +98,9 @@ class RecoveryPanel {
       page.update({ busy: { kind: 'running', step: step.title } });
       this.#abort = new AbortController();
       const params = { cluster, step: step.id, answers };
-      const recovery = await runOperation(
-        services,
-        this.entry,
-        title,
-        'recover',
-        params,
-        this.#abort,
-      );
+      const recovery = await runOperation(services, this.entry, title, 'recover', params, {
+        abort: this.#abort,
+      });
       const stepsRun = (page.shown.stepsRun ?? 0) + 1;
       page.update({ recovery, at: new Date().toISOString(), taken: step.title, stepsRun });
     });

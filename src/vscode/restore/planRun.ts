@@ -22,8 +22,11 @@ export interface PlanPage<Plan extends AnyPlan> {
   planRevert: (revert: Revert) => void;
 }
 
-/** If the user cancels a question of `journey`, the plan can be edited and started again. */
-export async function untilAnswered<T>(page: AnySession, journey: () => Promise<T>): Promise<T> {
+/** If the user dismisses a question of `journey`, the plan can be edited again, and `journey` starts over. */
+export async function repeatIfCancelled<T>(
+  page: AnySession,
+  journey: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
       return await journey();
@@ -70,7 +73,7 @@ export function incompleteText(plan: AnyPlan, { category }: ErrorInfo, on: OnMac
 }
 
 /** Reports the result in a notification too, because the page may be hidden or closed by then. */
-export async function notify<Plan extends AnyPlan>(
+export async function notifyOutcome<Plan extends AnyPlan>(
   { ui, log }: Services,
   { page, planRevert }: PlanPage<Plan>,
   level: 'info' | 'warn' | 'error',

@@ -14,28 +14,41 @@ interface ConfirmedPlan<Plan> {
   payloads: SecretValues;
 }
 
-/** Plans the same source and cluster again. If `known` `isOutdated`, the cluster may have changed since. */
+interface ReplanInputs<Plan> extends PlanInputs {
+  payloads: SecretValues;
+  /** The previous plan. What it has read is reused, so the next plan is quicker. */
+  known: Plan;
+  /** The cluster may have changed since `known` was made, so it has to be read again. */
+  isOutdated?: true;
+}
+
+/** Plans the same source and cluster again. */
 export type Replan<Plan = AnyPlan> = (
-  planOptions: PlanInputs & { payloads: SecretValues; known: Plan; isOutdated?: true },
+  inputs: ReplanInputs<Plan>,
   signal: AbortSignal,
 ) => Promise<Plan>;
 
-/** Long enough for a name to be typed, short enough to feel immediate. */
+/** Planning starts this long after the last change, so that typing a name makes one plan and not one for each letter. */
 const DEBOUNCE_MS = 300;
 
 /**
  * The state of a plan's page. Replans shortly after the choices change, discards outdated results, and confirms
  * only the plan that the page showed.
+ *
+ * `shown.edit` is the version of the choices. The page sends it with *Restore…*, and `confirm` refuses any other version
+ * than the current one, so nobody starts a plan that they have not seen.
  */
 export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   /** The state that is sent to the page. It contains no secret values. */
   shown: ShownPlan<Plan>;
   #secretValues: SecretValues = {};
-  #running: AbortController | undefined;
+  /** Aborts the planning that is running. */
+  #planning: AbortController | undefined;
+  /** Set while `waitForConfirmation` waits. */
   #resolveConfirmation: ((confirmed?: ConfirmedPlan<Plan>) => void) | undefined;
-  #ended = false;
-  /** A plan after which the cluster may have changed. */
-  #outdated: Plan | undefined;
+  #hasEnded = false;
+  /** The plan that was shown at the last `replan`. The cluster may have changed since, so a plan that follows it reads the cluster again. */
+  #outdatedPlan: Plan | undefined;
 
   constructor(
     first: Omit<ShownPlan<Plan>, 'edit' | 'state' | 'choices'>,
@@ -45,12 +58,12 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   }
 
   /**
-   * Applies new choices.
+   * Plans again with new choices.
    *
-   * @param edit the page's edit number
+   * @param edit the version that the page has given to these choices
    */
   choose(choices: RestoreChoices, edit: number, safetyBackup = this.shown.safetyBackup): void {
-    if (this.#isEditable) void this.#plan({ choices, safetyBackup }, edit);
+    if (this.#isEditable) void this.#planAfterDelay({ choices, safetyBackup }, edit);
   }
 
   /**
@@ -61,30 +74,37 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   setSecretValue(id: string, secretValue: string | undefined): void {
     if (!this.#isEditable) return;
     this.#secretValues = defined({ ...this.#secretValues, [id]: secretValue }) as SecretValues;
-    void this.#plan(this.shown);
+    void this.#planAfterDelay(this.shown);
   }
 
   /** Plans the same choices again, after planning failed or a restore was refused or incomplete. */
   replan(): void {
-    this.#outdated = this.shown.plan;
-    const kind = this.shown.outcome?.kind ?? 'failed';
-    if (!this.#ended && (kind === 'failed' || kind === 'cancelled')) void this.#plan(this.shown);
+    this.#outdatedPlan = this.shown.plan;
+    const { outcome } = this.shown;
+    const mayPlan =
+      outcome === undefined || outcome.kind === 'failed' || outcome.kind === 'cancelled';
+    if (mayPlan && !this.#hasEnded) void this.#planAfterDelay(this.shown);
   }
 
   /** Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan. */
   waitForConfirmation(): Promise<ConfirmedPlan<Plan> | undefined> {
-    if (this.#ended) return Promise.resolve(undefined);
+    if (this.#hasEnded) return Promise.resolve(undefined);
     return new Promise((resolve) => (this.#resolveConfirmation = resolve));
   }
 
-  /** Returns the plan to restore, or undefined if the page showed another plan or the restore is not possible. */
+  /**
+   * Handles *Restore…*: passes the plan to `waitForConfirmation`, and returns it. Returns undefined if `edit` is not the
+   * current version, or the plan has a blocker.
+   */
   confirm(edit: number): ConfirmedPlan<Plan> | undefined {
     const { plan, state } = this.shown;
     const isCurrent = this.#isEditable && state === 'planned' && edit === this.shown.edit;
     if (!isCurrent || !plan.possible) return undefined;
     const confirmed = { plan, payloads: this.#secretValues };
-    if (this.#resolveConfirmation) this.setOutcome({ kind: 'asked' });
-    this.#resolveConfirmation?.(confirmed);
+    if (this.#resolveConfirmation === undefined) return confirmed;
+    // With an outcome, the choices can't be changed while the last question is open.
+    this.setOutcome({ kind: 'asked' });
+    this.#resolveConfirmation(confirmed);
     this.#resolveConfirmation = undefined;
     return confirmed;
   }
@@ -96,25 +116,27 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
 
   /** Stops planning and discards the secret values. */
   end(): void {
-    this.#ended = true;
-    this.#running?.abort();
+    this.#hasEnded = true;
+    this.#planning?.abort();
     this.#secretValues = {};
     this.#resolveConfirmation?.();
   }
 
   /** Whether the user can change the choices. */
   get #isEditable(): boolean {
-    return !this.#ended && this.shown.outcome === undefined;
+    return !this.#hasEnded && this.shown.outcome === undefined;
   }
 
   #show(change: Partial<ShownPlan<Plan>>): void {
     this.shown = { ...this.shown, ...change };
-    if (!this.#ended) this.options.onChange();
+    if (!this.#hasEnded) this.options.onChange();
   }
 
-  async #plan({ choices, safetyBackup }: PlanInputs, pageEdit = 0): Promise<void> {
-    this.#running?.abort();
-    const { signal } = (this.#running = new AbortController());
+  /** Aborts any earlier planning, so that only the result for the newest choices is shown. Never rejects. */
+  async #planAfterDelay({ choices, safetyBackup }: PlanInputs, pageEdit = 0): Promise<void> {
+    this.#planning?.abort();
+    this.#planning = new AbortController();
+    const { signal } = this.#planning;
     const edit = Math.max(this.shown.edit + 1, pageEdit);
     this.#show({
       choices,
@@ -126,17 +148,18 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
     });
     try {
       await setTimeout(this.options.debounceMs ?? DEBOUNCE_MS, undefined, { signal });
-      const planOptions = {
+      const known = this.shown.plan;
+      const inputs: ReplanInputs<Plan> = {
         choices,
         safetyBackup,
         payloads: this.#secretValues,
-        known: this.shown.plan,
-        ...(this.shown.plan === this.#outdated && { isOutdated: true as const }),
+        known,
       };
-      const plan = await this.options.replan(planOptions, signal);
-      // The choices of an undo name each change, and a newer plan can have other changes.
-      const planned = isUndoPlan(plan) ? plan.choices : choices;
-      if (!signal.aborted) this.#show({ plan, choices: planned, state: 'planned' });
+      if (known === this.#outdatedPlan) inputs.isOutdated = true;
+      const plan = await this.options.replan(inputs, signal);
+      // The choices of an undo name each change. The new plan can have other changes, so the page gets `plan.choices`.
+      const plannedChoices = isUndoPlan(plan) ? plan.choices : choices;
+      if (!signal.aborted) this.#show({ plan, choices: plannedChoices, state: 'planned' });
     } catch (error) {
       const { message, next, code } = toErrorInfo(error);
       if (!signal.aborted) this.#show({ error: { message, next, code }, state: 'failed' });

@@ -8,7 +8,7 @@ import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { notify } from '../ui/messages/notify';
-import { restoreFrom, showRevertPlan } from './restoreBackup';
+import { restoreFrom, showRevertPlan } from './restoreFrom';
 import { showRestorePlan } from './restorePlanPanel';
 import { readSavedPlan, type SavedPlan } from './savedPlans';
 import { showUndoPlan, undoOfRevert } from './undoChanges';

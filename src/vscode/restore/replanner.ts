@@ -24,6 +24,6 @@ export function replanner(
     const abort = new AbortController();
     signal.addEventListener('abort', () => abort.abort());
     const title = `Plan the restore of ${known.cluster}`;
-    return runOperation(services, entry, title, 'planRestore', params, abort, undefined, askKey);
+    return runOperation(services, entry, title, 'planRestore', params, { abort, askKey });
   };
 }

@@ -22,7 +22,7 @@ import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import { logFailure } from './planRun';
 import type { ChosenSource } from './chosenSource';
-import { restoreFrom } from './restoreBackup';
+import { restoreFrom } from './restoreFrom';
 import { runOperation } from '../commands/runOperation';
 
 const mayBeUnfinished = filterOf(

@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import { counted, pluralOf } from '../../text/figures';
-import { restoreBackup, restoreFile } from './restoreBackup';
+import { restoreBackup } from './restoreBackup';
+import { restoreFile } from './restoreFile';
 import { editorErrors } from '../editorErrors';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';

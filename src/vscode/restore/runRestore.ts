@@ -1,4 +1,4 @@
-import { entryTitle } from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import { type ErrorInfo, messageOf, toErrorInfo } from '../../core/errors';
@@ -30,32 +30,37 @@ import {
   failureOutcome,
   incompleteText,
   logFailure,
-  notify,
+  notifyOutcome,
   type PlanPage,
-  untilAnswered,
+  repeatIfCancelled,
 } from './planRun';
 import { fixForError, isResultUnknown } from '../../core/errorFixes';
 
 /** A plan's page, and what it restores. */
 export interface ShownRestore extends PlanPage<AnyRestorePlan> {
   target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets };
-  /** Has the keys that the plan was made with. */
+  /** Remembers the keys that the user has entered for the plan, so that the restore does not ask for them again. */
   askKey?: AskKey | undefined;
 }
 
-/** Restores when the user starts and confirms the plan. Returns false if the page is closed before it is over. */
+/**
+ * Waits until the user starts and confirms the plan, and restores. If the page offers to plan again after a failure, it waits again.
+ *
+ * @returns true when the restore is over, and false if the page is closed before that
+ */
 export async function runRestore(services: Services, shown: ShownRestore): Promise<boolean> {
   const { entry, page } = shown;
   const dialog = pageDialog(services, shown);
+  const restore = (confirmed: RestoreOptions) => restoreAndReport(services, shown, confirmed);
   for (;;) {
-    const end = await untilAnswered(page, () =>
-      confirmAndRestore((confirmed) => restoreAndReport(services, shown, confirmed), dialog),
-    );
+    const end = await repeatIfCancelled(page, () => confirmAndRestore(restore, dialog));
     if (end === undefined) return false;
     try {
       if ('result' in end) return true;
-      if ((await reportFailure(services, shown, end.error)) === 'over') return true;
+      const next = await reportFailure(services, shown, end.error);
+      if (next === 'over') return true;
     } finally {
+      // A failed restore may have changed the cluster too, so the views read it again in any case.
       if (isHostedPlan(end.plan)) void services.hosted.refresh(entry);
       services.missing.forget(entry);
       void services.store.refreshHealth(entry);
@@ -63,9 +68,10 @@ export async function runRestore(services: Services, shown: ShownRestore): Promi
   }
 }
 
+/** Answers the questions of `confirmAndRestore` with the plan's page and the editor's dialogs. */
 function pageDialog(services: Services, { entry, page }: ShownRestore): RestoreDialog {
   const { ui } = services;
-  const reopen = (reason: ErrorInfo, text: string) => {
+  const returnToPlan = (reason: ErrorInfo, text: string) => {
     page.setOutcome(undefined);
     revealPlan(page);
     void ui.warn(errorMessage(reason, text));
@@ -80,110 +86,138 @@ function pageDialog(services: Services, { entry, page }: ShownRestore): RestoreD
     },
     confirm: () => confirmPlan(services, page),
     planAgain: (reason) => {
-      reopen(
+      returnToPlan(
         reason,
         `"${cluster}" has changed meanwhile, so check the new plan and confirm again.`,
       );
       page.replan();
     },
     offerSecondPlan: (reason, choices) => {
-      reopen(reason, `"${cluster}" refused the backup and is unchanged, so check the second plan.`);
+      returnToPlan(
+        reason,
+        `"${cluster}" refused the backup and is unchanged, so check the second plan.`,
+      );
+      // These choices do not come from the page, so they have no version yet: 0 lets the session take the next.
       page.choose(choices, 0);
     },
   };
 }
 
+/** Calls the operation `restore`, and starts what follows a success without waiting for it. */
 async function restoreAndReport(
   services: Services,
   shown: ShownRestore,
   confirmed: RestoreOptions,
 ): Promise<RestoreResult> {
-  const { entry, target } = shown;
+  const { entry, target, askKey } = shown;
   const { plan } = confirmed;
+  // This is read now, because the restore ends that state.
   const isRecovery = entry.observed?.awaitsRestore === true;
+  const params = {
+    ...target,
+    ...confirmed,
+    // The reply tells the operation that this window is still there to copy the safety backup. Without one, it copies by itself.
+    handOverCopying: () => Promise.resolve(),
+  };
+  const title = `Restore ${plan.cluster}`;
   const start = performance.now();
-  const params = { ...target, ...confirmed, handOverCopying: () => Promise.resolve() };
-  const running = runOperation(
-    services,
-    entry,
-    `Restore ${plan.cluster}`,
-    'restore',
-    params,
-    undefined,
-    undefined,
-    shown.askKey,
-  );
+  const running = runOperation(services, entry, title, 'restore', params, { askKey });
   const result = await services.policyStatus.whileRestoring(entry, running);
-  void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
+  const seconds = (performance.now() - start) / 1000;
+
+  void reportResult(services, shown, result, spanText(seconds));
   if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
-  if (isRecovery && !copyTargets(entry).some(({ readOnly }) => readOnly)) {
-    void runCommand(services, commands.restoreBackup, async () => {
-      await services.store.refreshBackups(entry);
-      await offerProtection(services, entry);
-    });
-  }
+  if (isRecovery) offerToFinishSetup(services, entry);
   return result;
 }
 
-/** Returns whether the page offers to plan again. */
+/** A cluster that was recovered from a location has no backup on its new machine yet. */
+function offerToFinishSetup(services: Services, entry: ClusterEntry): void {
+  // A read-only location marks a test of a recovery, whose cluster is not meant to get backups or schedules.
+  if (copyTargets(entry).some(({ readOnly }) => readOnly)) return;
+  void runCommand(services, commands.restoreBackup, async () => {
+    await services.store.refreshBackups(entry);
+    await offerProtection(services, entry);
+  });
+}
+
+/**
+ * Shows a failed or cancelled restore on its page, and in a notification.
+ *
+ * @returns `mayPlanAgain` if the page offers a new plan, for which `runRestore` then waits
+ * @throws `error`, if the caller has to go on from it: `runCommand` with its buttons, or a way out with its next step
+ */
 async function reportFailure(
   services: Services,
   shown: ShownRestore,
   error: unknown,
-): Promise<'over' | 'again'> {
+): Promise<'over' | 'mayPlanAgain'> {
   const { entry, page } = shown;
   const { plan, way } = page.shown;
-  const info = await withUnfinished(services, shown, toErrorInfo(error));
+  const info = await cleanUpAfterKill(services, shown, toErrorInfo(error));
   const { message, code, changes, safetyBackup, unfinished } = info;
   const outcome = { ...failureOutcome(info), changes, safetyBackup };
   if (unfinished !== undefined) {
     page.setOutcome({ ...outcome, next: waysAdvice(unfinished), unfinished });
+    // `endUnfinishedRestore` catches this, and shows the plan of the next step.
     if (way !== undefined && mayContinueAfter(info)) throw error;
     logFailure(services, info);
     offerWaysOut(services.ui, entry, unfinished, { more: message, code });
-    return 'again';
+    return 'mayPlanAgain';
   }
   const revert = revertFor(shown, info);
   page.setOutcome({ ...outcome, revert });
-  // The page does not offer to repeat a restore of a whole cluster.
-  const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
+  const replacesWholeCluster = !isHostedPlan(plan) && plan.changes === undefined;
   // A cluster that is sealed or has no leader accepts no other restore, so the notification offers to recover it.
-  if (isWhole && fixForError(info) === 'recover') throw error;
+  if (replacesWholeCluster && fixForError(info) === 'recover') throw error;
   if (isResultUnknown(info)) {
     void showCommandError(services, commands.restoreBackup, info);
     return 'over';
   }
-  if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
-  else if (isWhole) throw error;
+  const canRevert = typeof revert === 'object';
+  // Without a revert to offer, `runCommand` reports the error, with Try Again if that is safe.
+  if (replacesWholeCluster && !canRevert) throw error;
+
+  if (canRevert) void reportIncomplete(services, shown, info, revert);
   else if (outcome.kind === 'failed') void showCommandError(services, commands.restoreBackup, info);
+  // What is left is a cancellation. It needs a notification only because a platform may continue the restore.
   else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info, entry));
-  return isWhole ? 'over' : 'again';
+  // The page does not offer to repeat the restore of a whole cluster.
+  return replacesWholeCluster ? 'over' : 'mayPlanAgain';
 }
 
-/** A process that was killed, as after a slow cancel, has neither cleaned up nor reported what it left. */
-async function withUnfinished(
+/**
+ * A process that was killed, as after a slow cancel, has neither cleaned up nor reported what it left. So this cleans up for
+ * it, and adds the restores that are still `unfinished` to `error`.
+ */
+async function cleanUpAfterKill(
   { machines, log }: Services,
   { entry, target: { cluster }, page }: ShownRestore,
   error: ErrorInfo,
 ): Promise<ErrorInfo> {
   const mayBeKilled = error.code === 'core.cancelled' || error.code === 'core.unexpected';
-  if (!mayBeKilled || error.unfinished || page.shown.plan.changes === undefined) return error;
-  const orNothing = (cause: unknown) => {
+  const writesSingleObjects = page.shown.plan.changes !== undefined;
+  if (!mayBeKilled || !writesSingleObjects || error.unfinished !== undefined) return error;
+  const logAndGoOn = (cause: unknown) => {
     log.warn(`The restore could not be cleaned up: ${messageOf(cause)}`);
     return [];
   };
-  await machines.of(entry).call('resume', { cluster, isLocalOnly: true }).catch(orNothing);
-  const unfinished = await machines.of(entry).call('unfinished', { cluster }).catch(orNothing);
+  await machines.of(entry).call('resume', { cluster, isLocalOnly: true }).catch(logAndGoOn);
+  const unfinished = await machines.of(entry).call('unfinished', { cluster }).catch(logAndGoOn);
   if (unfinished.length === 0) return error;
   return { ...error, message: `${error.message} ${unfinishedText(unfinished)}`, unfinished };
 }
 
-/** The safety backup of a way out has half-restored files, so it is not offered. */
+/**
+ * Returns how the restore is reverted, or a sentence that says why it can't be. A step of a `way` out gets neither, because its
+ * safety backup has the half-restored files.
+ */
 function revertFor({ page, entry }: ShownRestore, result: RestoreResult | ErrorInfo) {
   const { plan, way } = page.shown;
   return way === undefined ? revertOf(plan, result, entry.definition.capabilities) : undefined;
 }
 
+/** Shows a finished restore on its page, and in a notification. */
 async function reportResult(
   services: Services,
   shown: ShownRestore,
@@ -193,9 +227,11 @@ async function reportResult(
   const { plan, backupName, choices } = shown.page.shown;
   const { changes, safetyBackup, replaced, reported, databases } = result;
   const revert = revertFor(shown, result);
-  const checked = { ...result, ...(changes && { changes: withPlannedActions(plan, changes) }) };
+  const resultWithActions = changes
+    ? { ...result, changes: withPlannedActions(plan, changes) }
+    : result;
   const message = [
-    restoreChecksText(plan, checked, shown.entry.definition.countTitles),
+    restoreChecksText(plan, resultWithActions, shown.entry.definition.countTitles),
     ...seenLines(result),
     ...unknownNotices(result).map(noticeText),
   ].join('\n');
@@ -210,17 +246,19 @@ async function reportResult(
     reported,
     databases,
   });
+  const isIrreversible = typeof revert === 'string';
   const { text, isPartial } = restoredMessage(
     plan,
     backupName,
-    typeof revert !== 'string',
+    !isIrreversible,
     changes,
     choices.only,
     shown.entry,
   );
-  await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
+  await notifyOutcome(services, shown, isPartial ? 'warn' : 'info', text, revert);
 }
 
+/** Says that the restore may have changed the cluster, with a button that reverts it. */
 async function reportIncomplete(
   services: Services,
   shown: ShownRestore,
@@ -229,11 +267,6 @@ async function reportIncomplete(
 ): Promise<void> {
   logFailure(services, error);
   const level = error.category === 'cancelled' ? 'warn' : 'error';
-  await notify(
-    services,
-    shown,
-    level,
-    incompleteText(shown.page.shown.plan, error, shown.entry),
-    revert,
-  );
+  const text = incompleteText(shown.page.shown.plan, error, shown.entry);
+  await notifyOutcome(services, shown, level, text, revert);
 }

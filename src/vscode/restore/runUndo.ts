@@ -23,9 +23,9 @@ import {
   failureOutcome,
   incompleteText,
   logFailure,
-  notify,
+  notifyOutcome,
   type PlanPage,
-  untilAnswered,
+  repeatIfCancelled,
 } from './planRun';
 
 interface ShownUndo extends PlanPage<UndoPlan> {
@@ -54,7 +54,7 @@ export async function runUndo(services: Services, shown: ShownUndo): Promise<voi
     undo(plan: UndoPlan) {
       const params = { ...target, plan, handOverCopying: () => Promise.resolve() };
       const title = `Undo changes in ${plan.cluster}`;
-      return runOperation(services, entry, title, 'undo', params, abort);
+      return runOperation(services, entry, title, 'undo', params, { abort });
     },
     copySafetyBackup: () => copySafetyBackup(services, entry),
   };
@@ -63,7 +63,7 @@ export async function runUndo(services: Services, shown: ShownUndo): Promise<voi
     confirm: () => confirmPlan(services, page),
     showResult: (plan, result) => showResult(services, shown, plan, result),
   };
-  const end = await untilAnswered(page, () => confirmAndUndo(operations, dialog));
+  const end = await repeatIfCancelled(page, () => confirmAndUndo(operations, dialog));
   if (end === undefined) return;
   if ('error' in end) showFailure(services, shown, end.plan, toErrorInfo(end.error));
   services.missing.forget(entry);
@@ -78,14 +78,14 @@ function showResult(services: Services, shown: ShownUndo, plan: UndoPlan, result
   shown.page.setOutcome({ ...outcome, changes, safetyBackup, dataBackup, revert });
   if (error) logFailure(services, error, commands.undoChanges);
   const { level, text } = undoneMessage(plan, result, shown.entry);
-  void notify(services, shown, level, text, revert);
+  void notifyOutcome(services, shown, level, text, revert);
 }
 
 function showFailure(services: Services, shown: ShownUndo, plan: UndoPlan, error: ErrorInfo) {
   const { entry, page } = shown;
   if (error.category === 'cancelled') {
     page.setOutcome({ ...failureOutcome(error), next: afterCancelText(plan) });
-    void notify(services, shown, 'warn', incompleteText(plan, error, entry), undefined);
+    void notifyOutcome(services, shown, 'warn', incompleteText(plan, error, entry), undefined);
   } else {
     page.setOutcome(failureOutcome(error));
     void showCommandError(services, commands.undoChanges, error);

@@ -64,7 +64,7 @@ async function loadCommands() {
   forgetEditor();
   try {
     return {
-      ...(await import('../../../src/vscode/restore/restoreBackup')),
+      ...(await import('../../../src/vscode/restore/restoreFrom')),
       ...(await import('../../../src/vscode/restore/resolveRestore')),
     };
   } finally {

@@ -7,7 +7,8 @@ import { compareBackup } from '../../../../src/vscode/contents/compareBackups';
 import { openObject } from '../../../../src/vscode/documents/objectDocuments';
 import { showHistory } from '../../../../src/vscode/history/showHistory';
 import { showUndoPlan, undoChanges } from '../../../../src/vscode/restore/undoChanges';
-import { restoreBackup, restoreFile } from '../../../../src/vscode/restore/restoreBackup';
+import { restoreBackup } from '../../../../src/vscode/restore/restoreBackup';
+import { restoreFile } from '../../../../src/vscode/restore/restoreFile';
 import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import {

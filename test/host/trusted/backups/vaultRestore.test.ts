@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { THIS_MACHINE } from '../../../../src/runtime/cluster/clusterEntry';
-import { restoreFile } from '../../../../src/vscode/restore/restoreBackup';
+import { restoreFile } from '../../../../src/vscode/restore/restoreFile';
 import { showRecovery } from '../../../../src/vscode/recovery/recoveryPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';

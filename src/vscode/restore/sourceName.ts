@@ -1,0 +1,35 @@
+import { basename } from 'node:path';
+import { originOf } from '../../core/backups/hostedPolicy';
+import type { HostedBackup } from '../../core/model/model';
+import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
+import { hostedLabel } from '../../sheets/hosted';
+import { timeText } from '../../text/localTime';
+import type { ChosenSource } from './chosenSource';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { backupName } from '../tree/backupItem';
+
+/** Returns the short name under which a plan's page and its dialogs show the backup. */
+export function sourceName(
+  { store }: Services,
+  entry: ClusterEntry,
+  plan: AnyRestorePlan,
+  { ref, name }: ChosenSource,
+): string {
+  if (isHostedPlan(plan)) return hostedName(plan.backup);
+  const listed = ref.kind === 'backup' ? store.findBackup(entry, ref.id) : undefined;
+  if (listed === undefined) return basename(name);
+  const { backup } = listed;
+  return backup.safety ? safetyBackupName(backup.created) : backupName(backup);
+}
+
+function hostedName(backup: HostedBackup): string {
+  const { created } = backup;
+  const isSafetyBackup = originOf(backup) === 'safety';
+  return created && isSafetyBackup ? safetyBackupName(created) : hostedLabel(backup);
+}
+
+/** All safety backups have the same label, so only their time tells them apart. */
+function safetyBackupName(created: string | number): string {
+  return `the safety backup of ${timeText(created)}`;
+}
