@@ -43,11 +43,11 @@ import { createCopyOperations } from './calls/copyOperations';
 import { inspectOperations } from './calls/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
 import {
-  formatToRestore,
   loadEncryptor,
   type SourceRef,
   withClusterDependencies,
 } from './cluster/createClusterDependencies';
+import { formatToRestore } from './cluster/sourceFormat';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
 import { planWithDifferences } from './calls/planWithDifferences';

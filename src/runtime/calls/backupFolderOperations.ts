@@ -12,12 +12,9 @@ import { isPlainName, isReservedName, MANIFEST_SUFFIX } from '../../backupFolder
 import { rm, open, rename } from '../../host/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
 import { loadSystem } from '../../systems/catalog';
-import {
-  type BackupRef,
-  formatOfSource,
-  loadEncryptor,
-  openFileSource,
-} from '../cluster/createClusterDependencies';
+import { type BackupRef, loadEncryptor } from '../cluster/createClusterDependencies';
+import { openFileSource } from '../storage/fileSource';
+import { formatOfSource } from '../cluster/sourceFormat';
 import { convertVendorFile } from '../reading/vendorFiles';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';

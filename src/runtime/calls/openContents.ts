@@ -8,7 +8,8 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import { formatOfSource, type SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { openDataOrCopy } from '../indexing/openDataOf';
 import type { OperationsOptions } from '../messages/workerMessages';

@@ -31,11 +31,8 @@ import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { RetentionStop } from '../../core/retention/guards';
 import { formatIntervalText } from '../../core/time/interval';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import {
-  loadEncryptor,
-  formatOfSource,
-  withClusterDependencies,
-} from '../cluster/createClusterDependencies';
+import { loadEncryptor, withClusterDependencies } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';

@@ -3,11 +3,8 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { verifyBackup } from '../../core/operations/verify/verifyBackup';
 import { type VerifyResult, verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import {
-  formatOfSource,
-  loadEncryptor,
-  type SourceRef,
-} from '../cluster/createClusterDependencies';
+import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';
 import { type BackupFiles, type BackupSource, findBackupFiles } from '../reading/backupFiles';
 import { recordCopyResult, recordInSourceFolder } from '../reading/copyResults';

@@ -13,10 +13,10 @@ import { renamesIn } from '../../core/model/nodeRenames';
 import { counted } from '../../text/figures';
 import {
   type BackupRef,
-  formatOfSource,
   loadEncryptor,
   type SourceRef,
 } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import { userFolders } from '../../host/environment/userFolders';
 import { openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { readSource } from '../reading/readSource';

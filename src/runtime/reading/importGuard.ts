@@ -5,7 +5,8 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { resticErrors } from '../../restic/errors';
-import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 
 /**
  * @param backups the cluster's folder that a file is imported into

@@ -2,7 +2,8 @@ import { coreErrors, fromErrorInfo, hasCode } from '../../core/errors';
 import { openHead, type StoredSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 
 /**
  * Returns an incremental backup as the plain bytes of a backup in one file, or undefined for any other backup. Its

@@ -8,7 +8,8 @@ import type {
   RunContext,
   SnapshotReport,
 } from '../../core/ports';
-import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import type { OperationsOptions } from '../messages/workerMessages';
 
 /** The cluster's configuration, which may name a host for rehearsals. */

@@ -26,11 +26,11 @@ import type {
   SystemDefinition,
 } from '../../core/ports';
 import {
-  formatOfSource,
   loadEncryptor,
   type SourceRef,
   withClusterDependencies,
 } from '../cluster/createClusterDependencies';
+import { formatOfSource } from '../cluster/sourceFormat';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { readToEnd } from '../reading/readToEnd';

@@ -6,7 +6,7 @@ import { findNewClusters } from '../../../src/runtime/setup/findNewClusters';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { isUsableFile } from '../../../src/core/backups/backup';
 import { planRestore } from '../../../src/core/operations/restore/planRestore';
-import { openFileSource } from '../../../src/runtime/cluster/createClusterDependencies';
+import { openFileSource } from '../../../src/runtime/storage/fileSource';
 import { backupSheet } from '../../../src/sheets/backup';
 import { isBinaryBackup, possibleFormats } from '../../../src/systems/formats';
 import { systemById, systems } from '../../../src/systems/registry';
