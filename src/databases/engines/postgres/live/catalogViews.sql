@@ -5,7 +5,13 @@ WITH RECURSIVE relations AS NOT MATERIALIZED (
     pg_get_userbyid(relowner) AS owner,
     -- Its rows are those of its partitions, but not those of the tables that inherit from it.
     CASE WHEN relkind = 'p' THEN '' ELSE 'ONLY ' END || c.oid::regclass AS source,
-    ARRAY(SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)) AS tree,
+    -- pg_partition_tree() is volatile. With it, each use of relations would compute all columns for the whole catalog.
+    ARRAY(WITH RECURSIVE members (id) AS (
+        SELECT c.oid
+        UNION ALL
+        SELECT inhrelid FROM members JOIN pg_inherits i ON inhparent = id
+        WHERE c.relkind = 'p' AND to_jsonb(i) ->> 'inhdetachpending' IS DISTINCT FROM 'true')
+      TABLE members) AS tree,
     (SELECT coalesce(jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) ORDER BY attnum), '[]')
       FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS columns,
     (SELECT array_agg(attname::text ORDER BY place)

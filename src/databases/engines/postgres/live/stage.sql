@@ -34,7 +34,9 @@ SELECT q.*, r.*, written, updatable,
   CASE WHEN key IS NULL AND "isRelated" THEN format('ROW(%s)::text = ROW(%s)::text', pg_temp.list(written, 's.'), pg_temp.list(written, 't.'))
     ELSE format('(%s) = (%s)', pg_temp.list(key, 's.'), pg_temp.list(key, 't.')) END AS same_key,
   format('ROW(%s)::text <> ROW(%s)::text', pg_temp.list(written, 's.'), pg_temp.list(written, 't.')) AS differs
-FROM pg_temp.requested q JOIN pg_temp.relations r ON r.oid = to_regclass(target),
+FROM pg_temp.requested q,
+  -- OFFSET makes the server look up each target. For a join, it would first describe every relation of the database.
+  LATERAL (SELECT * FROM pg_temp.relations WHERE oid = to_regclass(target) OFFSET 0) r,
   LATERAL (SELECT array_agg(attname::text) AS written, array_agg(attname::text) FILTER (WHERE attidentity <> 'a') AS updatable
     FROM pg_attribute WHERE attrelid = r.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') a;
 CREATE TEMP VIEW loads AS SELECT * FROM pg_temp.all_loads WHERE NOT "isCovered";
