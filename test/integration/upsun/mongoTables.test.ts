@@ -4,7 +4,7 @@ import { ExportedShop } from './tablesSuite';
 const CUSTOMERS = 'db.collection("customers")';
 const MONGOSH = `#!/bin/sh
 home=/opt/mongodb/opt/mongosh
-exec $home/node --no-warnings $home/node_modules/mongosh/bin/mongosh.js "$@"`;
+exec $home/node --no-warnings $home/mongosh.cjs "$@"`;
 
 describe('A collection of an Upsun export', () => {
   const at = new ExportedShop('mongodb', ({ main }) =>

@@ -17,7 +17,10 @@ export interface Layer {
   conda?: { specs: readonly [string, ...string[]]; prefix: string };
   /** Programs to add: the name of a file in `scripts`, by its path in the image. */
   scripts?: Readonly<Record<string, string>>;
-  /** Runs in the layer's root folder. The packages are in `$from`. It can call the functions of `FUNCTIONS`. */
+  /**
+   * Runs in the layer's root folder. The packages are in `$from`. It can call `$node`, `$esbuild` and the functions of
+   * `FUNCTIONS`.
+   */
   build: string;
 }
 
@@ -83,7 +86,8 @@ export function ensureLayer(layer: Layer): Promise<string> {
     for (const [path, name] of Object.entries(layer.scripts ?? {})) {
       await cp(scriptFile(name), join(root, path));
     }
-    const env = { ...plainEnvironment(), from, node: process.execPath };
+    const esbuild = join(repositoryRoot, 'node_modules', '.bin', 'esbuild');
+    const env = { ...plainEnvironment(), from, node: process.execPath, esbuild };
     await run('sh', ['-euc', FUNCTIONS + layer.build], { cwd: root, env });
     const file = join(draft, 'layer.tar');
     await run('tar', ['-C', root, '--numeric-owner', '-cf', file, '.']);

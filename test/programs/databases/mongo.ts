@@ -10,16 +10,38 @@ for name in mongodump mongorestore mongoexport; do cp "$from"/bin/$name usr/bin;
 `,
 };
 
-/** conda-forge has no shell, so this is MongoDB's own package of npm, with the Node.js that runs the tests. */
+/** The shell imports these only for features that no test uses, and npm does not install them. */
+const NOT_INSTALLED = [
+  '@babel/preset-typescript',
+  'bindings',
+  'cpu-features',
+  'electron',
+  'ipv6-normalize',
+  'source-map',
+];
+
+/**
+ * conda-forge has no shell, so this is MongoDB's own package of npm, with the Node.js that runs the tests. The shell and
+ * its driver are bundled, as in the original: their 10,000 files would be slow to unpack, and to load at each start.
+ */
 const SHELL: Layer = {
+  scripts: { 'opt/mongosh/mongosh.cjs': 'mongosh.cjs' },
   build: `
-mkdir -p opt/mongosh usr/bin
-cp "$node" opt/mongosh/node
-npm install --prefix opt/mongosh --ignore-scripts --omit=optional --no-audit --no-fund mongosh@2.12.0
-find opt/mongosh -type f \\( -name '*.map' -o -name '*.ts' -o -name '*.md' \\) -delete
+mkdir -p usr/bin
 echo '#!/bin/sh
-exec /opt/mongosh/node --no-warnings /opt/mongosh/node_modules/mongosh/bin/mongosh.js "$@"' > usr/bin/mongosh
+exec /opt/mongosh/node --no-warnings /opt/mongosh/mongosh.cjs "$@"' > usr/bin/mongosh
 chmod +x usr/bin/mongosh
+cd opt/mongosh
+cp "$node" node
+npm install --prefix "$from" --ignore-scripts --omit=optional --no-audit --no-fund mongosh@2.12.0
+bundle() {
+  "$esbuild" "$from/node_modules/$1" --outfile="$2" --bundle --platform=node --supported:dynamic-import=false \\
+    --log-level=error ${NOT_INSTALLED.map((name) => `--external:${name}`).join(' ')}
+}
+bundle @mongosh/cli-repl/lib/run.js bundle.js
+bundle mongodb node_modules/mongodb/index.js
+# Without a network, the shell can't report this start to its makers.
+HOME="$from" unshare --net ./node --no-warnings mongosh.cjs --nodb --quiet --eval 'print(1)'
 `,
 };
 
