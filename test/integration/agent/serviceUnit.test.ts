@@ -296,7 +296,8 @@ describe('The service definition that "agent unit" prints', function () {
     });
     const { code, out, err } = await here.run(['agent', 'unit', 'kubernetes']);
     assert.equal(code, 0, err);
-    assert.doesNotMatch(out, /the program restic/);
+    const missing = out.split('\n').filter((line) => line.startsWith('#   prod: '));
+    assert.deepEqual(missing, []);
   });
 
   it('is the same for a configuration that Windows PowerShell saved in UTF-16', async () => {

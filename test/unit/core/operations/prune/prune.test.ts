@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
+import { coreErrors } from '../../../../../src/core/errors';
 import type { Manifest } from '../../../../../src/core/model/model';
 import {
   itemsToDelete,
@@ -173,7 +174,8 @@ describe('a prune', () => {
     const cut = prune(deps(POLICY, { remove: removing }), contextAt(NOW, stop.signal));
     const told = /^Cancelled.* 2 of 4 .*were deleted.* others were kept/;
     const error = await assertFails(cut, 'core.cancelled', told);
-    assert.doesNotMatch(error.next, /Nothing was kept/);
+    // The usual next step says that the work was discarded, but the deleted backups stay deleted.
+    assert.notEqual(error.next, coreErrors.cancelled({ message: error.message }).next);
     assert.equal((await there()).length, 4);
     await (await backupFolder.lock('prod', 'test')).release();
   });
