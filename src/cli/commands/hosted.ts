@@ -21,6 +21,7 @@ import {
 } from '../lookup/hostedBackups';
 import { hostedProblems, hostedSheet, hostedTable } from '../../sheets/hosted';
 import { readSecretVariable } from '../secrets';
+import { backupDocument } from '../lookup/backupOutput';
 import { listStoredBackups } from '../lookup/allBackups';
 import { askPassphrase, type DecryptionOptions } from '../lookup/source';
 import { printNewBackup } from './backup/printNewBackup';
@@ -229,12 +230,8 @@ async function downloadHostedBackup(
   const found = await find();
   const { config, hosted } = found;
   const backup = await download(cli, found, givenPassphrase, label);
-  printNewBackup(
-    cli,
-    `Downloaded "${hosted.name}" to the backup folder`,
-    backup,
-    config.backupFolder,
-  );
+  printNewBackup(cli, `Downloaded "${hosted.name}" to the backup folder`, backup);
+  cli.out.document({ backup: backupDocument({ backup, backupFolder: config.backupFolder }) });
   if (givenPassphrase !== undefined && hosted.encrypted) {
     cli.out.note(
       'Keep the passphrase of this backup: it differs from the one in the configuration.',

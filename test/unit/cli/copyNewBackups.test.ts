@@ -80,7 +80,14 @@ describe('copies of a new backup', () => {
       world(refused, ['prod', 'test']),
     );
     assert.equal(code, 0, err);
-    assert.equal((JSON.parse(out) as { results: object[] }).results.length, 2);
+    const { results } = JSON.parse(out) as { results: { cluster: string; backup?: object }[] };
+    assert.deepEqual(
+      results.map((result) => [result.cluster, 'backup' in result]),
+      [
+        ['prod', true],
+        ['test', true],
+      ],
+    );
     const names = calls
       .map(({ name }) => name)
       .filter((name) => /^(backup|copyBackups)$/.test(name));

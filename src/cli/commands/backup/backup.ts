@@ -1,7 +1,6 @@
 import { type Command, Option } from 'commander';
 import { needsBackupPlan, canChooseServer } from '../../../core/backups/backupQuestions';
 import { defined } from '../../../core/util/defined';
-import { shellWord } from '../../../text/escape';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model/model';
 import { assertValidLabel } from '../../../core/operations/backup/backupRequest';
@@ -28,7 +27,8 @@ import { gpgNotes } from '../../passphraseAdvice';
 import { requireSystem, resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
 import { copyAndPruneAfter, notePruneAfterBackup } from '../../pruneAfterBackup';
-import { programCall } from '../../terminal/programCall';
+import { backupDocument } from '../../lookup/backupOutput';
+import { actionCommand } from '../../terminal/programCall';
 
 interface Options {
   label?: string;
@@ -131,15 +131,13 @@ async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
   for (const problem of problems) cli.out.error(toErrorInfo(invalidConfigError(file, problem)));
   for (const { name } of clusters) {
     if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
-    const documents: object[] = [];
-    // Collects the JSON documents, because only one is printed, at the end.
-    const out = Object.create(cli.out, {
-      document: { value: (document: object) => documents.push(document) },
-    }) as Cli['out'];
+    // --json prints one document for all clusters, at the end.
+    const result = { cluster: name };
+    const addToResult = (document: object) => Object.assign(result, document);
     try {
-      const backup = await backUpCluster({ ...cli, out }, name, options);
+      const backup = await backUpCluster(cli, name, options, addToResult);
       if (backup !== undefined) newBackups.push(backup);
-      results.push({ cluster: name, ...documents[0] });
+      results.push(result);
     } catch (error) {
       if (isCancelled()) throw await cancelledAfterBackupsError(cli, newBackups);
       const { detail: _, ...errorInfo } = toErrorInfo(error);
@@ -157,11 +155,15 @@ async function backUpAllClusters(cli: Cli, options: Options): Promise<void> {
   });
 }
 
-/** @returns undefined for a dry run */
+/**
+ * @param onDocument gets the result for --json: the backup, or the plan of a dry run
+ * @returns undefined for a dry run
+ */
 export async function backUpCluster(
   cli: Cli,
   name: string,
   options: Options,
+  onDocument: (document: object) => void = (document) => cli.out.document(document),
 ): Promise<NewBackup | undefined> {
   const { label, on, answer, newBackupFolder, newCluster, newPassphrase, dryRun, yes } = options;
   const { context } = cli;
@@ -187,7 +189,7 @@ export async function backUpCluster(
   if (!isTyped && !newPassphrase) await warnAboutWeakPassphrase(cli, cluster);
   for (const note of await gpgNotes(cli, config)) cli.out.note(note);
   const operations = await cli.operations();
-  const dialog = backupDialog(cli, name, dryRun);
+  const dialog = backupDialog(cli, name, dryRun, onDocument);
   const planner: BackupPlanner = {
     capabilities,
     plan: (method, choices) => operations[method]({ cluster, ...choices }, context),
@@ -222,7 +224,7 @@ export async function backUpCluster(
     const { download, covers } = capabilities.hosted ?? {};
     const downloads = download !== undefined;
     const title = backedUpTitle(`"${name}"`);
-    cli.out.document({ hosted });
+    onDocument({ hosted });
     if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
     else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
     const notCopied = noCopiesReason(system, mode);
@@ -231,9 +233,10 @@ export async function backUpCluster(
     }
     return { config, id: hosted.id, isHosted: true };
   }
-  printNewBackup(cli, backedUpTitle(`"${name}"`, capabilities), backup, config.backupFolder);
+  printNewBackup(cli, backedUpTitle(`"${name}"`, capabilities), backup);
+  onDocument({ backup: backupDocument({ backup, backupFolder: config.backupFolder }) });
   if (exportsUnencrypted(system, config)) {
-    const command = `${programCall()} manage passphrase ${shellWord(name)} --turn-on --encrypt-again`;
+    const command = actionCommand('encrypt', name, '--encrypt-again');
     cli.out.note(`To encrypt this export and later ones, run "${command}".`);
   }
   const containerWarning = await containerBackupFolderWarning(cli.terminal, config);

@@ -16,6 +16,7 @@ export function backupDialog(
   cli: Cli,
   name: string,
   dryRun: boolean | undefined,
+  onDocument: (document: object) => void,
 ): BackupPlanDialog<undefined> & ChangeDialog {
   const { out } = cli;
   return {
@@ -27,7 +28,7 @@ export function backupDialog(
     answer: (open) => askPlanQuestion(cli, open),
     show({ plan }) {
       if (dryRun) {
-        out.document({ plan });
+        onDocument({ plan });
         out.sheet(backupPlanSheet(name, plan));
       } else if (plan.items.length > 0) {
         out.clearProgress();

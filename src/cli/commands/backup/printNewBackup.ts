@@ -5,7 +5,6 @@ import { applicableEntries } from '../../../core/model/sheet';
 import { newBackupSheet } from '../../../sheets/result';
 import type { Cli } from '../../cli';
 import { EXIT } from '../../cliErrors';
-import { backupDocument } from '../../lookup/backupOutput';
 
 /** The backup has all that its configuration asks for, so these do not change the exit code. */
 const ADVISORY: readonly string[] = ['liveDatabase', 'dumpOnly', 'rewritten', 'changedWhileRead'];
@@ -14,12 +13,7 @@ const ADVISORY: readonly string[] = ['liveDatabase', 'dumpOnly', 'rewritten', 'c
  * Prints the facts and the path of a backup that was added to the backup folder. If it has a warning, such as missing
  * objects or folders, prints that even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
  */
-export function printNewBackup(
-  cli: Cli,
-  title: string,
-  backup: BackupFile,
-  backupFolder: string,
-): void {
+export function printNewBackup(cli: Cli, title: string, backup: BackupFile): void {
   const { out } = cli;
   const sheet = newBackupSheet(title, backup);
   const advisories = inventoryReasons(backup.manifest, '').filter(({ code }) =>
@@ -32,7 +26,6 @@ export function printNewBackup(
       next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
     );
   }
-  out.document({ backup: backupDocument({ backup, backupFolder }) });
   if (out.options.quiet) out.text(`${backup.manifest.id}\n`);
   else out.result(sheet);
 }
