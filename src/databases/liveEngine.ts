@@ -1,4 +1,4 @@
-import type { RowChanges } from '../core/model/plan';
+import type { RowChanges } from '../core/model/changeTypes';
 import type { TableFormat } from '../core/model/tableFormats';
 import type { DumpContents, StoredDatabase } from './record';
 import type { DumpStream, ServerConnection } from './serverConnection';

@@ -1,4 +1,4 @@
-import type { PlannedChange, UndoVersion } from '../core/model/plan';
+import type { UndoChange, UndoVersion } from '../core/model/changeTypes';
 import { applicableEntries, type Fact } from '../core/model/sheet';
 import { pageText } from '../text/escape';
 import { bytesText } from '../text/figures';
@@ -15,13 +15,13 @@ const MAX_PREVIEW_LINES = 6;
 const MAX_PREVIEW_LENGTH = 300;
 
 /** The versions of a conflict for a terminal. */
-export function versionGroups({ conflict }: PlannedChange) {
+export function versionGroups({ conflict }: UndoChange) {
   if (conflict === undefined) return [];
   return VERSIONS.map(([side, title]) => ({ title, lines: versionLines(conflict[side]) }));
 }
 
 /** A page shows only their beginnings, because it can open a comparison. */
-export function versionFacts({ conflict }: PlannedChange): Fact[] {
+export function versionFacts({ conflict }: UndoChange): Fact[] {
   return VERSIONS.map(([side, title]) => versionFact(title, conflict?.[side]));
 }
 

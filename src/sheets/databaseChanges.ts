@@ -1,3 +1,4 @@
+import { isLiveLoad } from '../core/model/changeGuards';
 import type { AnyPlan, PlannedChange } from '../core/model/plan';
 import type { DatabaseChange, TableChange } from '../core/ports';
 import { type Fact, type Notice, type Section, applicableEntries } from '../core/model/sheet';
@@ -202,7 +203,6 @@ function lostRowsText({ before, after, isEmptied }: TableChange, noun: string): 
 export function tableLoadTexts({ changes = [] }: AnyPlan): string[] {
   return changes
     .filter(isActiveChange)
-    .flatMap(({ id, shortName = id.replace(/.*\//, ''), rows, reason }) =>
-      rows && reason ? `${shortName}: ${reason}` : [],
-    );
+    .filter(isLiveLoad)
+    .flatMap(({ shortName, reason }) => (reason ? `${shortName}: ${reason}` : []));
 }

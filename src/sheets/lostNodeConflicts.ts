@@ -1,4 +1,5 @@
 import type { RestoreChoices } from '../core/model/model';
+import { hasOtherOwner, hasTargetNode, isUndoChange } from '../core/model/changeGuards';
 import type { PlannedChange } from '../core/model/plan';
 import { listText } from '../text/figures';
 
@@ -14,12 +15,17 @@ interface LostNodeConflicts {
 
 const nodeOf = (id: string) => /^[^/]+\/([^/]+)\//.exec(id)?.[1] ?? '';
 
+const isOnRenamedNode = (change: PlannedChange) => 'isSameNode' in change && change.isSameNode;
+
 /** Returns the replacements by the names of the lost nodes. A share can be written through any node. */
 function replacementsIn(changes: readonly PlannedChange[]): Map<string, string> {
-  const pairs = changes.flatMap(({ id, kind, name, target, targetNode, owner, isSameNode }) => {
+  const pairs = changes.flatMap((change) => {
+    if (hasOtherOwner(change) || isOnRenamedNode(change)) return [];
+    const { id, kind, name, target } = change;
+    const targetNode = hasTargetNode(change) ? change.targetNode : undefined;
     const [lost, replacement] =
       kind === 'node' ? [name, target ?? targetNode] : [nodeOf(id), targetNode];
-    return replacement && owner === undefined && !isSameNode ? [[lost, replacement] as const] : [];
+    return replacement ? [[lost, replacement] as const] : [];
   });
   return new Map(pairs);
 }
@@ -32,10 +38,10 @@ export function lostNodeConflicts(
   changes: readonly PlannedChange[] = [],
   { conflicts = {} }: RestoreChoices = {},
 ): LostNodeConflicts | undefined {
-  const nodes = changes.filter(({ kind, change }) => kind === 'node' && change === undefined);
-  const moved = changes.filter(({ targetNode, isSameNode }) => targetNode && !isSameNode);
-  const stays = ({ target, action, isSameNode }: PlannedChange) =>
-    isSameNode === true || (!target && action !== 'cannot');
+  const nodes = changes.filter((change) => change.kind === 'node' && !isUndoChange(change));
+  const moved = changes.filter((change) => hasTargetNode(change) && !isOnRenamedNode(change));
+  const stays = (node: PlannedChange) =>
+    isOnRenamedNode(node) || (!node.target && node.action !== 'cannot');
   // A backup of selected objects has no nodes.
   if (nodes.length === 0 ? moved.length === 0 : !nodes.some(stays)) return undefined;
   const replacements = replacementsIn(changes);
@@ -46,11 +52,12 @@ export function lostNodeConflicts(
   const replacesNode = nodes.some(({ name, chosen }) => chosen && replacements.has(name));
   if (lost.length === 0 && !replacesNode && !moved.some(({ chosen }) => chosen)) return undefined;
   const saved = new Set(changes.map(({ id }) => id));
-  const open = lost.flatMap(({ id, action, owner }) => {
+  const open = lost.flatMap((change) => {
+    const { id, action } = change;
     const node = replacements.get(nodeOf(id)) ?? '';
     const path = id.split('/').with(1, node).join('/');
     // What the replacement already had at the time of the backup is its own data.
-    const isLost = owner === undefined && (path === id || !saved.has(path));
+    const isLost = !hasOtherOwner(change) && (path === id || !saved.has(path));
     return action === 'conflict' && !conflicts[id] && isLost ? { id, node, path } : [];
   });
   return {

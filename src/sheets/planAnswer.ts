@@ -1,6 +1,14 @@
 // What a plan does to the cluster, in the few lines that the terminal and the page show first.
 import type { Replaced } from '../core/operations/restore/replaced';
 import {
+  hasTargetNode,
+  isLiveLoad,
+  isOnShare,
+  isUndoChange,
+  renamesGroup,
+  stoppedNames,
+} from '../core/model/changeGuards';
+import {
   type AnyPlan,
   isHostedPlan,
   isUndoPlan,
@@ -57,9 +65,10 @@ export function effectsOf({ differences = {} }: Partial<Replaced>) {
 }
 
 /** Returns the ID with the node or server that gets the object. */
-export function writtenId({ id, targetNode, targetId }: PlannedChange): string {
-  if (targetId !== undefined) return targetId;
-  return targetNode === undefined ? id : id.split('/').with(1, targetNode).join('/');
+export function writtenId(change: PlannedChange): string {
+  if (isLiveLoad(change)) return change.targetId ?? change.id;
+  if (hasTargetNode(change)) return change.id.split('/').with(1, change.targetNode).join('/');
+  return change.id;
 }
 
 export function overwrittenName(change: PlannedChange): string {
@@ -69,14 +78,9 @@ export function overwrittenName(change: PlannedChange): string {
 }
 
 /** The files of a share change for all its nodes, so none is named. A volume itself is created on one node. */
-export function shareName({
-  owner,
-  kind,
-  name,
-  action,
-  destructive,
-}: PlannedChange): string | undefined {
-  if (owner !== 'share') return undefined;
+export function shareName(change: PlannedChange): string | undefined {
+  if (!isOnShare(change)) return undefined;
+  const { kind, name, action, destructive } = change;
   if (kind === 'folder') return `shared folder /${name}`;
   return action === 'create' && !destructive ? undefined : `shared volume ${name}`;
 }
@@ -106,16 +110,18 @@ export function answerFacts(
   const names = namesWith(pathText);
   const active = (plan.changes ?? []).filter(isActiveChange);
   const stops = new Set([
-    ...active.flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]),
+    ...active.flatMap(stoppedNames),
     ...plan.items.flatMap(({ stops = [] }) => stops),
     ...active.flatMap(({ action, kind, id }) =>
       action === 'delete' && WORKLOAD_KINDS.includes(kind) ? id : [],
     ),
   ]);
-  const restarts = new Set(active.flatMap((change) => change.restarts ?? []));
-  const renamed = (plan.changes ?? []).flatMap(({ renamesGroup, chosen, name, target }) =>
-    renamesGroup && chosen && target !== undefined ? `${name} as ${target}` : [],
-  );
+  const restarts = new Set(active.filter(isUndoChange).flatMap((change) => change.restarts ?? []));
+  const renamed = (plan.changes ?? [])
+    .filter(renamesGroup)
+    .flatMap(({ chosen, name, target }) =>
+      chosen && target !== undefined ? `${name} as ${target}` : [],
+    );
   return [
     ['Restores', names(renamed)],
     ...(isUndoPlan(plan) || plan.changes
@@ -169,12 +175,12 @@ function objectFacts(
     action !== 'delete' && destructive === true;
   const deleted = [
     ...idsOf(({ action }) => action === 'delete'),
-    ...active.flatMap(({ deletes = [] }) => deletes),
+    ...active.filter(isUndoChange).flatMap(({ deletes = [] }) => deletes),
   ];
   const harmless = (action: PlannedChange['action']) => {
     const all = active.filter((one) => one.action === action && !replaces(one));
     // A table has the kind of its dump, and a file that of its volume or folder. So they are named, and not counted.
-    const hasTables = all.some(({ rows }) => rows);
+    const hasTables = all.some(isLiveLoad);
     const mayBeFiles = all.every(({ kind }) => kind === 'volume' || kind === 'folder');
     const isCounted = all.length > MAX_NAMES && !hasTables && !mayBeFiles;
     return names(isCounted ? [kindsText(all)] : all.map(overwrittenName));

@@ -1,4 +1,5 @@
-// A plan for a terminal, which can't fold anything.
+// Describes a plan for a terminal. A terminal can't fold details away, so a plan has a short and a complete form.
+import { askedValueOf, isLiveLoad, isUndoChange } from '../core/model/changeGuards';
 import { isDumpId } from '../core/model/dumpId';
 import type { RestoreChoices } from '../core/model/model';
 import {
@@ -36,49 +37,57 @@ import {
 } from './restoreChanges';
 import { undoFacts, undoSections } from './undo';
 
-/** The user has not named the objects of an undo, so a small one lists them. */
+/**
+ * The user has not named the objects of an undo. So with up to this many changes, even the short form lists them all.
+ */
 const MAX_LISTED_UNDOS = 10;
 
-/** The summary says all about replacing these. */
+/** The summary already says that data of these kinds is replaced, so such a change needs no notice of its own. */
 const PLACE_KINDS = ['volume', 'folder', 'mount'];
 
-/** Returns the command line for a plan that a line offers instead. */
-type OtherPlan = (instead: RestoreChoices) => string[];
+/** Returns the arguments of the command that makes the plan that an entry of `PlanLine.instead` offers. */
+type CommandForChoices = (instead: RestoreChoices) => string[];
 
 /**
- * @param types the IDs of all cluster types. Some share their released codes, and a code that starts with the name of
- * another type would confuse. So only a blocker and the complete form show it.
+ * @param clusterTypes the IDs of all cluster types, with which the short form recognizes the code of another type
+ * @param commandFor without it, the other plans that a line offers get no command
  */
 export function planForms(
   plan: AnyPlan,
-  types: readonly string[] = [],
-  otherPlan?: OtherPlan,
+  clusterTypes: readonly string[] = [],
+  commandFor?: CommandForChoices,
 ): SheetForms {
   const isSmallUndo =
     isUndoPlan(plan) && plan.changes.filter(({ chosen }) => chosen).length <= MAX_LISTED_UNDOS;
   return {
-    complete: () => completePlan(plan, otherPlan),
-    short: () =>
-      isSmallUndo || manualLine(plan.items)
-        ? { ...completePlan(plan), facts: sourceFacts(plan) }
-        : shortPlan(plan, types, otherPlan),
+    complete: () => completePlan(plan, commandFor),
+    short: () => {
+      // A user who restores by hand needs every step.
+      const isManual = manualLine(plan.items) !== undefined;
+      if (isSmallUndo || isManual) return { ...completePlan(plan), facts: sourceFacts(plan) };
+      return shortPlan(plan, clusterTypes, commandFor);
+    },
   };
 }
 
 const titleOf = (plan: AnyPlan) => `${wordsOf(plan).title} plan: ${plan.cluster}`;
 
-function lineNotice(plan: AnyPlan, line: PlanLine, otherPlan: OtherPlan | undefined): Notice {
+function lineNotice(
+  plan: AnyPlan,
+  line: PlanLine,
+  commandFor: CommandForChoices | undefined,
+): Notice {
   const notice = restoreNotice(plan, line, plan.choices ?? {});
-  if (line.instead === undefined || otherPlan === undefined) return notice;
+  if (line.instead === undefined || commandFor === undefined) return notice;
   const actions = line.instead.map(({ action, choices }) => ({
     id: 'instead',
     title: action,
-    args: otherPlan(choices),
+    args: commandFor(choices),
   }));
   return { ...notice, actions };
 }
 
-function completePlan(plan: AnyPlan, otherPlan?: OtherPlan): Partial<Sheet> {
+function completePlan(plan: AnyPlan, commandFor?: CommandForChoices): Partial<Sheet> {
   const { changes = [], choices = {}, items } = plan;
   return {
     title: titleOf(plan),
@@ -87,7 +96,7 @@ function completePlan(plan: AnyPlan, otherPlan?: OtherPlan): Partial<Sheet> {
     facts: restoreFacts(plan),
     notices: [
       plan.possible && safetyBackupNotice(plan),
-      ...planNotices(items, (line) => lineNotice(plan, line, otherPlan)),
+      ...planNotices(items, (line) => lineNotice(plan, line, commandFor)),
     ],
     sections: isUndoPlan(plan)
       ? undoSections(plan)
@@ -99,68 +108,91 @@ function completePlan(plan: AnyPlan, otherPlan?: OtherPlan): Partial<Sheet> {
   };
 }
 
-/** The summary, and then what needs attention. The most urgent comes last, where a terminal shows it. */
-function shortPlan(plan: AnyPlan, types: readonly string[], otherPlan?: OtherPlan): Partial<Sheet> {
+/** A summary, and then the notices that need attention. The most urgent come last, because a terminal shows the end. */
+function shortPlan(
+  plan: AnyPlan,
+  clusterTypes: readonly string[],
+  commandFor?: CommandForChoices,
+): Partial<Sheet> {
   const { changes = [], choices = {}, items, possible } = plan;
   const verdict = verdictSentences(plan);
-  const facts = answerFacts(plan, String, 'newer data is lost');
   const safety = safetyBackupNotice(plan);
-  const isSaved = safety.tone !== 'warning';
   const noticesOf = (severity: PlanLine['severity']) =>
     items.flatMap((line) =>
-      line.severity === severity ? shortNotices(plan, line, types, otherPlan) : [],
+      line.severity === severity ? shortNotices(plan, line, clusterTypes, commandFor) : [],
     );
   const blockers = noticesOf('blocker');
-  const kept = changes.filter((change) => changeStatusOf(change) === 'leave').length;
-  const rest = kept > 0 ? `${counted(kept, 'object stays', 'objects stay')} unchanged; ` : '';
-  const undecided = databasesOf(plan, chosenWith(plan, 'conflict')).filter(
+  const conflicts = chosenWith(plan, 'conflict');
+  const differingDatabases = databasesOf(plan, conflicts).filter(
     ({ state }) => state === 'changed',
   );
-  // Their ways follow as commands, and replacing is only one of them.
-  const asksAboutTables = chosenWith(plan, 'conflict').some(({ rows }) => rows);
+  // For a table in conflict, the command line offers to add missing rows, to make a copy, or to replace the table.
+  // `verdict` would suggest only replacing, which loses data, so it is left out then.
+  const hasTableConflict = conflicts.some(isLiveLoad);
+  const needsVerdict = !possible && blockers.length === 0 && !hasTableConflict;
+  const loadTexts = possible ? tableLoadTexts(plan) : [];
   return {
     startsWithVerdict: true,
     verdict: {
       tone: verdict.tone,
       title: titleOf(plan),
-      facts: [
-        ...sourceFacts(plan),
-        ...facts,
-        tableFacts(databasesOf(plan, changes.filter(isActiveChange))).restored,
-        ...(isUndoPlan(plan) || facts.length === 0 ? [] : countFacts(plan)),
-        [
-          'Keeps',
-          possible && plan.safetyBackup && isSaved && 'the present state, in a safety backup',
-        ],
-        ['Details', `${rest}add --verbose to see all`],
-      ],
+      facts: summaryFacts(plan, safety),
     },
     notices: [
-      ...(possible ? tableLoadTexts(plan) : []).map((title): Notice => ({ tone: 'info', title })),
+      ...loadTexts.map((title): Notice => ({ tone: 'info', title })),
       ...noticesOf('info'),
-      ...(databasesSection(undecided, false)?.notices ?? []),
+      ...(databasesSection(differingDatabases, false)?.notices ?? []),
       ...noticesOf('warning'),
-      possible && !isSaved && safety,
-      ...dangerNotices(changes, choices),
+      possible && safety.tone === 'warning' && safety,
+      ...changeNotices(changes, choices),
       ...blockers,
-      !possible && blockers.length === 0 && !asksAboutTables && verdict,
+      needsVerdict && verdict,
     ],
   };
 }
 
-/** Other output names a backup by its ID, so only the complete form has the name of its file. */
+/** @param safety from `safetyBackupNotice`, which is a warning if no safety backup can be made */
+function summaryFacts(plan: AnyPlan, safety: Notice): Fact[] {
+  const { changes = [] } = plan;
+  const effects = answerFacts(plan, String, 'newer data is lost');
+  const writtenDatabases = databasesOf(plan, changes.filter(isActiveChange));
+  // `effects` is empty if the user can't resolve a blocker, or if a platform restores. Counts are left out then too.
+  const counts = isUndoPlan(plan) || effects.length === 0 ? [] : countFacts(plan);
+  const makesSafetyBackup = plan.possible && plan.safetyBackup && safety.tone !== 'warning';
+  return [
+    ...sourceFacts(plan),
+    ...effects,
+    tableFacts(writtenDatabases).restored,
+    ...counts,
+    ['Keeps', makesSafetyBackup && 'the present state, in a safety backup'],
+    ['Details', detailsText(changes)],
+  ];
+}
+
+function detailsText(changes: readonly Change[]): string {
+  const hint = 'add --verbose to see all';
+  const unchanged = changes.filter((change) => changeStatusOf(change) === 'leave');
+  if (unchanged.length === 0) return hint;
+  return `${counted(unchanged.length, 'object stays', 'objects stay')} unchanged; ${hint}`;
+}
+
+/** Names the backup by its ID, as other commands do. Only the complete form has the name of its file. */
 function sourceFacts(plan: AnyPlan): Fact[] {
   if (isUndoPlan(plan)) {
-    const named = (side: UndoSide) => ({ ...side, name: side.backupId ?? side.name });
-    return undoFacts({ ...plan, from: named(plan.from), to: named(plan.to) });
+    const namedById = (side: UndoSide) => ({ ...side, name: side.backupId ?? side.name });
+    return undoFacts({ ...plan, from: namedById(plan.from), to: namedById(plan.to) });
   }
-  const [name, time] = isHostedPlan(plan)
-    ? [`${plan.source}, on the platform`, plan.backup.created]
-    : [plan.backupId ?? plan.source, plan.contentTime];
+  const name = isHostedPlan(plan)
+    ? `${plan.source}, on the platform`
+    : (plan.backupId ?? plan.source);
+  const time = isHostedPlan(plan) ? plan.backup.created : plan.contentTime;
   return [time ? ['Backup', time, { as: 'time', detail: name }] : ['Backup', name]];
 }
 
-/** Without a comparison of the objects, only the counts show that much would be lost. */
+/**
+ * For a restore of a whole cluster. If its objects were not compared with the live cluster, only the counts can show a
+ * loss. So the kinds of which fewer objects remain are named.
+ */
 function countFacts(plan: AnyRestorePlan): Fact[] {
   if (isHostedPlan(plan) || plan.changes) return [];
   if (plan.differences && !plan.comparedWith) return comparisonFacts(plan);
@@ -170,55 +202,88 @@ function countFacts(plan: AnyRestorePlan): Fact[] {
   return [...comparisonFacts(plan), ['Leaves fewer', fewer.join(', ')]];
 }
 
+/** Returns what the short form shows of a line: all of it, only its title, or nothing. */
 function shortNotices(
   plan: AnyPlan,
   line: PlanLine,
-  types: readonly string[],
-  otherPlan?: OtherPlan,
+  clusterTypes: readonly string[],
+  commandFor?: CommandForChoices,
 ): Notice[] {
-  const { severity, code, title, commands, checkCommands, asks, afterwards, destructive } = line;
-  const [type = ''] = code.split('.');
-  if (severity === 'info' && line.instead)
-    return otherPlan ? [{ ...lineNotice(plan, line, otherPlan), code: undefined }] : [];
-  // The summary names what stops.
-  if (severity === 'warning' && line.stops && line.detail === undefined) return [];
-  if (severity === 'info' && !(commands ?? checkCommands ?? asks ?? afterwards ?? destructive)) {
-    const isLeftOut = line.stops !== undefined || isRoutine(line);
-    return isLeftOut ? [] : [{ tone: 'info', badge: 'Note', title }];
+  const { severity, title } = line;
+  if (severity === 'info' && line.instead) {
+    // Such a line only offers another plan, which is of no use without its command.
+    if (commandFor === undefined) return [];
+    return [{ ...lineNotice(plan, line, commandFor), code: undefined }];
   }
-  const isMisleading = severity !== 'blocker' && type !== plan.system && types.includes(type);
-  const notice = lineNotice(plan, line, otherPlan);
-  return [isMisleading ? { ...notice, code: undefined } : notice];
+  // The summary already names the programs in `line.stops`, so a line that says no more is left out.
+  const namesStops = line.stops !== undefined;
+  if (severity === 'warning' && namesStops && line.detail === undefined) return [];
+  if (severity === 'info' && !needsDetails(line)) {
+    if (namesStops || isRoutine(line)) return [];
+    return [{ tone: 'info', badge: 'Note', title }];
+  }
+  const notice = lineNotice(plan, line, commandFor);
+  // Some cluster types share their codes, so a plan for Compose can have a code such as `swarm.rest`. That would
+  // confuse, so such a code is shown only for a blocker.
+  const [codePrefix = ''] = line.code.split('.');
+  const namesOtherType = codePrefix !== plan.system && clusterTypes.includes(codePrefix);
+  if (namesOtherType && severity !== 'blocker') return [{ ...notice, code: undefined }];
+  return [notice];
 }
 
-function isDanger(change: Change): boolean {
-  const { code, asks, destructive, conflict, kind, reason } = change;
+/** Whether the title of a line is not enough, because the user has something to do or loses data. */
+function needsDetails({
+  commands,
+  checkCommands,
+  asks,
+  afterwards,
+  destructive,
+}: PlanLine): boolean {
+  const hasCommands = commands !== undefined || checkCommands !== undefined;
+  return hasCommands || asks !== undefined || afterwards !== undefined || destructive === true;
+}
+
+/** Whether the user must know more about a change than the summary says. */
+function needsNotice(change: Change): boolean {
   const status = changeStatusOf(change);
   if (status === 'notChosen' || status === 'leave') return false;
-  if (!['create', 'update', 'delete'].includes(status) || (code ?? asks ?? conflict)) return true;
-  if (change.rows) return false;
-  return destructive === true && reason !== undefined && !PLACE_KINDS.includes(kind);
+  const isWritten = status === 'create' || status === 'update' || status === 'delete';
+  if (!isWritten) return true;
+  // A change that is written has a `code` only in a special case, such as a risk that the user has accepted.
+  if (change.code !== undefined) return true;
+  if (askedValueOf(change) !== undefined) return true;
+  const overwritesLaterChange = isUndoChange(change) && change.conflict !== undefined;
+  if (overwritesLaterChange) return true;
+  // `tableLoadTexts` already says which rows come and go.
+  if (isLiveLoad(change)) return false;
+  if (PLACE_KINDS.includes(change.kind)) return false;
+  return change.destructive === true && change.reason !== undefined;
 }
 
-function dangerNotices(changes: readonly Change[], choices: RestoreChoices): Notice[] {
-  // Each secret has an option of its own.
-  const causeOf = (change: Change) =>
-    [changeStatusOf(change), change.code, change.asks && change.id].join();
-  const dangers = changes.filter(isDanger);
-  // The summary names the dump, but not how far its load reaches.
-  const loads = dangers.filter(
-    ({ id, action, code }) => isDumpId(id) && action === 'update' && !code,
-  );
-  const notes = loads.map(({ reason = '' }): Notice => ({
-    tone: 'info',
-    badge: 'Dump',
-    title: reason,
-  }));
-  const others = dangers.filter((change) => !loads.includes(change));
-  const notices = mergedNotices(others, causeOf, (change) => ({
-    ...changeNotice(change, choices),
-    // The differences are needed only for a decision.
-    ...(change.action !== 'conflict' && { groups: [] }),
-  }));
-  return [...notes, ...notices];
+/** Whether a change loads a dump over existing data, and has no special case in `code`. */
+function isPlainDumpLoad({ id, action, code }: Change): boolean {
+  return isDumpId(id) && action === 'update' && code === undefined;
+}
+
+/** Many changes with the same cause share one notice. */
+function causeOf(change: Change): string {
+  // A change that asks for a value shows its own `--secret` option. So its ID is part of its cause, and it shares no
+  // notice.
+  const askingId = askedValueOf(change) === undefined ? '' : change.id;
+  return [changeStatusOf(change), change.code, askingId].join();
+}
+
+function changeNotices(changes: readonly Change[], choices: RestoreChoices): Notice[] {
+  const shown = changes.filter(needsNotice);
+  // The summary names only the dump. The `reason` says what its load replaces.
+  const dumpNotices = shown
+    .filter(isPlainDumpLoad)
+    .map(({ reason = '' }): Notice => ({ tone: 'info', badge: 'Dump', title: reason }));
+  const others = shown.filter((change) => !isPlainDumpLoad(change));
+  const otherNotices = mergedNotices(others, causeOf, (change) => {
+    const notice = changeNotice(change, choices);
+    // `groups` lists the differences, which the user needs only to decide a conflict.
+    return change.action === 'conflict' ? notice : { ...notice, groups: [] };
+  });
+  return [...dumpNotices, ...otherNotices];
 }

@@ -1,6 +1,7 @@
 // The result of a restore or an undo for a terminal.
 import type { ChangeResult } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
+import { hasPath } from '../core/model/changeGuards';
 import type { AnyPlan } from '../core/model/plan';
 import { applicableEntries, type Notice, type Sheet, type SheetForms } from '../core/model/sheet';
 import { counted, truncatedListText } from '../text/figures';
@@ -29,7 +30,7 @@ export function resultForms(
 ): SheetForms {
   const { changes, checks = [], replaced, reported, databases } = result;
   const paths = new Map(
-    plan.changes?.map((change) => [change.id, change.path ?? writtenId(change)]),
+    plan.changes?.map((change) => [change.id, hasPath(change) ? change.path : writtenId(change)]),
   );
   const results = withPlannedActions(plan, changes ?? []).map((change) => ({
     ...change,

@@ -1,5 +1,13 @@
 import type { ChangeResult, RestoreChoices } from '../core/model/model';
 import {
+  askedValueOf,
+  hasPath,
+  isRenamable,
+  isUndoChange,
+  renamesGroup,
+} from '../core/model/changeGuards';
+import type { DockerObjectChange, ObjectChange, UndoChange } from '../core/model/changeTypes';
+import {
   type AnyPlan,
   type PlannedChange,
   CONTENT_DIFFERENCE,
@@ -41,10 +49,11 @@ const UNDO_STATUSES = {
   cannot: { badge: 'Not undone', tone: 'warning', icon: 'circle-slash' },
 } as const;
 
-const isOfUndo = ({ change }: Partial<Change>) => change !== undefined;
+/** A planned change, a result, or both. Only a change of an undo has `change`. */
+type ChangeOrResult = Partial<ObjectChange & ChangeResult & Pick<UndoChange, 'change'>>;
 
-export function statusLabel(status: ChangeStatus, change: Partial<Change> = {}) {
-  return (isOfUndo(change) ? UNDO_STATUSES : CHANGE_STATUSES)[status];
+export function statusLabel(status: ChangeStatus, { change }: ChangeOrResult = {}) {
+  return (change === undefined ? CHANGE_STATUSES : UNDO_STATUSES)[status];
 }
 
 /** An object of a plan, with its result once the restore is over. */
@@ -59,7 +68,7 @@ export function changeStatusOf({
   problem,
   isUnknown,
   change,
-}: Partial<Change>): ChangeStatus {
+}: ChangeOrResult): ChangeStatus {
   if (isUnknown) return 'unknown';
   if (problem !== undefined) return 'notWorking';
   if (warning !== undefined) return 'check';
@@ -70,7 +79,7 @@ export function changeStatusOf({
 }
 
 /** Returns the statuses that occur, with their counts: `['create', '12 create']`. */
-export function statusCounts(changes: readonly Partial<Change>[]): [ChangeStatus, string][] {
+export function statusCounts(changes: readonly ChangeOrResult[]): [ChangeStatus, string][] {
   return (Object.keys(CHANGE_STATUSES) as ChangeStatus[]).flatMap((status) => {
     const { length } = changes.filter((change) => changeStatusOf(change) === status);
     return length === 0
@@ -80,7 +89,7 @@ export function statusCounts(changes: readonly Partial<Change>[]): [ChangeStatus
 }
 
 /** `12 create, 3 keep, 4 not chosen`, or `9 done, 1 failed`. */
-export function statusCountsText(changes: readonly Partial<Change>[]): string {
+export function statusCountsText(changes: readonly ChangeOrResult[]): string {
   const counts = statusCounts(changes).map(([, text]) => text);
   return counts.join(', ') || 'nothing chosen';
 }
@@ -90,7 +99,7 @@ export function withResults(changes: Change[], results: ChangeResult[] | undefin
   const byId = new Map(results.map((result) => [result.id, result]));
   return changes.map((one) => ({
     ...one,
-    ...(one.chosen && !isActiveChange(one) && !isOfUndo(one) && { result: 'left' }),
+    ...(one.chosen && !isActiveChange(one) && !isUndoChange(one) && { result: 'left' }),
     ...byId.get(one.id),
   }));
 }
@@ -101,7 +110,10 @@ export function withPlannedActions(
   results: readonly ChangeResult[],
 ): ChangeResult[] {
   const planned = new Map(
-    changes.map(({ id, action, chosen, code, change }) => [id, { action, chosen, code, change }]),
+    changes.map((change) => {
+      const { id, action, chosen, code } = change;
+      return [id, { action, chosen, code, ...(isUndoChange(change) && { change: change.change }) }];
+    }),
   );
   return results.map((result) => ({ ...planned.get(result.id), ...result }));
 }
@@ -153,7 +165,7 @@ export function groupChanges(
 
 /** Returns what the cluster type calls the groups of these objects, or undefined if none is in a group. */
 export function groupKindOf(all: readonly Change[]): string | undefined {
-  const noun = all.find(({ groupNoun }) => groupNoun !== undefined)?.groupNoun;
+  const [noun] = all.flatMap((change) => ('groupNoun' in change ? change.groupNoun : []));
   return noun ?? all.find(({ groupKind }) => groupKind !== undefined)?.groupKind;
 }
 
@@ -168,7 +180,7 @@ export function changeReasonText({
   reason,
   action,
   differences,
-}: Partial<Change>): string | undefined {
+}: ChangeOrResult): string | undefined {
   if (warning !== undefined) return applicableEntries([warning, message]).join(' ');
   const differs = `${differences?.join() === CONTENT_DIFFERENCE ? 'Its content' : 'The existing object'} differs from the backup.`;
   return message ?? reason ?? (action === 'conflict' ? differs : undefined);
@@ -185,30 +197,37 @@ const MAX_DIFFERENCES = 10;
 /** More objects with the same status and cause share one notice. */
 const MAX_ALIKE = 3;
 
-function secretFlag(id: string, { given, stored }: NonNullable<Change['asks']>): string {
+function secretFlag(
+  id: string,
+  { given, stored }: NonNullable<DockerObjectChange['asks']>,
+): string {
   if (stored === true) return 'from the backup';
   return given ? 'given' : `--secret ${id.slice(id.indexOf('/') + 1)}=FILE`;
 }
 
 /** Folders and files can be moved, but not renamed. Their names are paths without the first slash. */
 export function targetText(change: Change, target: string): string {
-  const { kind, renamable } = change;
   const isPath =
-    !isOfUndo(change) && renamable !== true && ['folder', 'config', 'secret'].includes(kind);
+    !isUndoChange(change) &&
+    !isRenamable(change) &&
+    ['folder', 'config', 'secret'].includes(change.kind);
   return isPath ? `/${target}` : target;
 }
 
 /** The name of an object, with its new one. A folder or file of a machine gets the first slash of its path. */
 export function changeTitle(change: Change): string {
-  const { id, kind, name, path, target, result } = change;
-  const isOnMachine = path === undefined && id !== `${kind}/${name}` && id.endsWith(`/${name}`);
+  const { id, kind, name, target, result } = change;
+  const isOnMachine = !hasPath(change) && id !== `${kind}/${name}` && id.endsWith(`/${name}`);
   const title = isOnMachine ? targetText(change, name) : name;
   return target && result !== 'conflict' ? `${title} as ${targetText(change, target)}` : title;
 }
 
 /** What patches change in an object, and the other objects that are written or deleted with it. */
-export function sideEffectGroups({ patched = [], affects = [], deletes = [], result }: Change) {
+export function sideEffectGroups(change: Change) {
+  const { result } = change;
   if (result !== undefined && result !== 'done') return [];
+  const patched = 'patched' in change ? change.patched : [];
+  const { affects = [], deletes = [] } = isUndoChange(change) ? change : {};
   return [
     { title: 'Patched', lines: patched },
     { title: result ? 'Also changed' : 'Also changes', lines: affects },
@@ -217,20 +236,22 @@ export function sideEffectGroups({ patched = [], affects = [], deletes = [], res
 }
 
 export function changeNotice(change: Change, choices: RestoreChoices): Notice {
-  const { id, chosen, target, bytes, code, acceptable, asks } = change;
+  const { id, chosen, target, bytes, code, acceptable } = change;
+  const asks = askedValueOf(change);
+  const conflict = isUndoChange(change) ? change.conflict : undefined;
   const differences = listedDifferences(change);
   if (!chosen) return { ...CHANGE_STATUSES.notChosen, title: id };
   const facts = applicableEntries([
     target && `as ${targetText(change, target)}`,
     // A conflict writes nothing, and the size lacks what a database's dump or copy adds.
     bytes !== undefined && change.action !== 'conflict' && bytesText(bytes),
-    change.destructive && (change.conflict ? 'overwrites a later change' : 'DESTRUCTIVE'),
+    change.destructive && (conflict ? 'overwrites a later change' : 'DESTRUCTIVE'),
   ]);
   const lines = differences.slice(0, MAX_DIFFERENCES).map((line) => `differs: ${line}`);
   const more = differences.length - lines.length;
   return {
     ...statusLabel(changeStatusOf(change), change),
-    ...(change.conflict && { tone: 'warning' }),
+    ...(conflict && { tone: 'warning' }),
     title: facts.length === 0 ? id : `${id} (${facts.join(', ')})`,
     text: changeReasonText(change),
     code,
@@ -238,10 +259,10 @@ export function changeNotice(change: Change, choices: RestoreChoices): Notice {
       { lines },
       more > 0 && { lines: [`and ${counted(more, 'more difference')}`] },
       ...sideEffectGroups(change),
-      ...versionGroups(change),
+      ...(isUndoChange(change) ? versionGroups(change) : []),
     ],
     actions: [
-      change.conflict &&
+      conflict &&
         change.action === 'conflict' && {
           id: 'overwrite',
           title: 'Overwrite',
@@ -328,7 +349,7 @@ export function conflictPolicyChoice({ conflictPolicies }: AnyPlan, choices: Res
 /** Whether the user can choose what happens to the existing object. */
 export function canChooseConflictPolicy(change: PlannedChange, choices: RestoreChoices): boolean {
   // The conflicts of an undo are decided next to their three versions.
-  if (isOfUndo(change)) return false;
+  if (isUndoChange(change)) return false;
   if (change.code === SAME_DATABASE) return true;
   if (choices.conflicts?.[change.id] !== undefined || changeStatusOf(change) === 'conflict')
     return true;
@@ -342,12 +363,10 @@ export function canChooseConflictPolicy(change: PlannedChange, choices: RestoreC
 
 export function canChooseNewName(change: PlannedChange, choices: RestoreChoices): boolean {
   if (choices.rename?.[change.id] !== undefined) return true;
-  if (change.renamesGroup === true) return change.chosen;
+  if (renamesGroup(change)) return change.chosen;
   if (!change.chosen || change.action === 'leave') return false;
   const policy = choices.conflicts?.[change.id] ?? choices.conflict;
-  return (
-    change.renamable === true || (policy === 'rename' && canChooseConflictPolicy(change, choices))
-  );
+  return isRenamable(change) || (policy === 'rename' && canChooseConflictPolicy(change, choices));
 }
 
 /**

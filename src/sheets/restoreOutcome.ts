@@ -1,6 +1,7 @@
 // What the editor and the terminal say after a restore, and about reverting it.
 import type { ChangeResult, ItemSelector } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
+import { hasPath } from '../core/model/changeGuards';
 import type { AnyPlan, PlanLine } from '../core/model/plan';
 import { chosenWith, countActions, isActiveChange } from '../core/model/restoreChoices';
 import { rowNounOf } from '../core/model/tableNouns';
@@ -72,7 +73,9 @@ export function problemNotice(
   results: readonly ChangeResult[] = [],
   pathText: (text: string) => string = String,
 ) {
-  const paths = new Map(changes?.map(({ id, path }) => [id, path]));
+  const paths = new Map(
+    changes?.map((change) => [change.id, hasPath(change) ? change.path : change.id]),
+  );
   const lines = results.flatMap(({ id, problem }) =>
     problem === undefined ? [] : pathText(`${paths.get(id) ?? id}: ${problem}`),
   );

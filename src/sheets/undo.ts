@@ -1,6 +1,7 @@
 import type { ChangeResult } from '../core/model/model';
 import { changeResultsOf, type UndoResult } from '../core/operations/undo/undoResult';
-import type { ChangeAction, UndoPlan, UndoSide } from '../core/model/plan';
+import type { ChangeAction } from '../core/model/changeTypes';
+import type { UndoPlan, UndoSide } from '../core/model/plan';
 import { chosenWith, countActions } from '../core/model/restoreChoices';
 import { applicableEntries, type Fact, type Notice, type Section } from '../core/model/sheet';
 import { THIS_MACHINE, withServer } from '../runtime/cluster/clusterEntry';

@@ -1,7 +1,8 @@
 import type { Advice } from '../../core/advice';
 import { coreErrors } from '../../core/errors';
 import { NO_SAFETY_BACKUP_CODE } from '../../core/model/planLines';
-import { type AnyPlan, type ChangeAction, isUndoPlan } from '../../core/model/plan';
+import type { ChangeAction } from '../../core/model/changeTypes';
+import { type AnyPlan, isUndoPlan } from '../../core/model/plan';
 import { chosenWith } from '../../core/model/restoreChoices';
 import { restoreConfirmation } from '../../sheets/restore';
 import { counted, truncatedListText } from '../../text/figures';

@@ -1,6 +1,7 @@
 // Options name objects by the paths that `ls` prints. A final slash is optional, and `KIND:NAME` means `KIND/NAME`.
 import { InvalidArgumentError } from 'commander';
 import { type ItemSelector, parseSelector, type RestoreChoices } from '../../core/model/model';
+import { hasPath, hasTargetNode, isOnShare } from '../../core/model/changeGuards';
 import type { PlannedChange } from '../../core/model/plan';
 import { selectorMatches, selectorPath } from '../../core/model/restoreChoices';
 import { defined } from '../../core/util/defined';
@@ -66,7 +67,7 @@ export function selectsAny(selector: ItemSelector, changes: readonly PlannedChan
 /** Whether a cluster type resolves this path itself. */
 export function isResolvedByType(text: string, changes: readonly PlannedChange[]): boolean {
   const selector = parseSelector(text);
-  const withPaths = changes.filter(({ path }) => path !== undefined);
+  const withPaths = changes.filter(hasPath);
   return selector !== undefined && selectsAny(selector, withPaths);
 }
 
@@ -88,8 +89,8 @@ export function withSharesLeftOut(
 ): RestoreChoices {
   const { except = [] } = choices;
   const named = new Set(except.map(idOfPath));
-  const shares = changes.flatMap(({ id, shareId }) =>
-    named.has(id) && shareId && !named.has(shareId) ? shareId : [],
+  const shares = changes.flatMap((change) =>
+    named.has(change.id) && 'shareId' in change && !named.has(change.shareId) ? change.shareId : [],
   );
   return shares.length === 0 ? choices : { ...choices, except: [...except, ...shares] };
 }
@@ -105,7 +106,7 @@ export function withIds(
     const found = changesAt(text, changes);
     if (found.length > 0) return found.map(({ id }) => id);
     // The plan shows the data of a lost node under the name of its replacement.
-    return [changes.find((one) => one.targetNode && writtenId(one) === text)?.id ?? text];
+    return [changes.find((one) => hasTargetNode(one) && writtenId(one) === text)?.id ?? text];
   };
   const except = choices.except?.flatMap((text) =>
     isResolvedByType(text, changes) ? text : idsAt(text),
@@ -114,7 +115,7 @@ export function withIds(
   const isNotMeant = (text: string, id: string) =>
     idOfPath(text) === id.split('/', 2).join('/') &&
     changes.some(
-      (change) => change.id === id && (change.owner === 'share' || change.code === 'nameTaken'),
+      (change) => change.id === id && (isOnShare(change) || change.code === 'nameTaken'),
     );
   // The path that selects fewer objects decides.
   const conflicts =

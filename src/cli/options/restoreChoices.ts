@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { defined } from '../../core/util/defined';
 import type { ItemSelector, RestoreChoices } from '../../core/model/model';
 import { isDamageCode } from '../../core/operations/verifySource';
+import { askedValueOf } from '../../core/model/changeGuards';
 import type { AnyRestorePlan, PlanLine } from '../../core/model/plan';
 import type { AnswerFlag } from '../../core/ports';
 import { secretName } from '../../core/model/restoreChoices';
@@ -135,7 +136,8 @@ export function assertChoicesMatchPlan(
   if (isUnreadable(changes, items)) return;
   const unknown = secretIds.find((id) => !changes.some((change) => change.id === id));
   if (unknown !== undefined) throw unknownItemError(unknown);
-  const unasked = secretIds.find((id) => !changes.some((c) => c.id === id && c.asks !== undefined));
+  const asking = changes.filter((change) => askedValueOf(change) !== undefined);
+  const unasked = secretIds.find((id) => !asking.some((change) => change.id === id));
   if (unasked !== undefined) {
     throw cliErrors.usage({
       message: `${unasked} does not need a value.`,

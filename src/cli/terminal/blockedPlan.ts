@@ -2,6 +2,7 @@
 import { adviceOf } from '../../core/advice';
 import { hasCode, rewordError } from '../../core/errors';
 import type { ConflictPolicy, RestoreChoices } from '../../core/model/model';
+import { askedValueOf } from '../../core/model/changeGuards';
 import type { PlanLine, PlannedChange, PlanQuestion } from '../../core/model/plan';
 import { secretName } from '../../core/model/restoreChoices';
 import { lostNodeConflicts } from '../../sheets/lostNodeConflicts';
@@ -84,8 +85,10 @@ function acceptingCommands(
   const problems = proposals.length > 0 ? [] : acceptableChanges(plan, decided);
   const codes = new Set(problems.map(({ code }) => code));
   const questions = new Map<string, PlanQuestion>();
-  const secrets = (plan.changes ?? []).flatMap(({ id, chosen, action, asks }) =>
-    chosen && action === 'cannot' && asks?.given === false ? id : [],
+  const secrets = (plan.changes ?? []).flatMap((change) =>
+    change.chosen && change.action === 'cannot' && askedValueOf(change)?.given === false
+      ? change.id
+      : [],
   );
   for (const line of plan.items.filter(({ severity }) => severity === 'blocker')) {
     const open = (line.questions ?? []).filter(({ answer }) => !decided.answers?.[answer]);

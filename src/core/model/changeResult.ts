@@ -1,3 +1,5 @@
+import type { RevertedBy } from './changeTypes';
+
 /** The result of a chosen change. */
 export interface ChangeResult {
   id: string;
@@ -9,7 +11,7 @@ export interface ChangeResult {
   /** With `failed`: the request was sent, so the cluster may have carried it out. */
   isUnknown?: true;
   /** Replaces these fields of the planned change, because the object was changed after the plan was made. */
-  unplanned?: { action: 'create' | 'update'; revertedBy?: 'undo' | 'restore' | 'nothing' };
+  unplanned?: { action: 'create' | 'update'; revertedBy?: RevertedBy };
   /** With `failed`: this restore has made the data visible, so a new plan can show it and replace it. */
   needsNewPlan?: true;
   /** What was done, or why not. */

@@ -1,13 +1,6 @@
 /** Every cluster type gives a dump an ID below `dump/`. */
 export const isDumpId = (id: string): boolean => id.startsWith('dump/');
 
-/** Whether a change loads one database into a stopped server. A whole dump can't be renamed. */
-export const isSingleDatabase = (change: {
-  id: string;
-  renamable?: boolean;
-  rows?: object;
-}): boolean => isDumpId(change.id) && change.renamable === true && change.rows === undefined;
-
 /** Whether an ID names one database of a server: `database/shop-db-1/postgres/payroll`. */
 export const isDatabaseId = (id: string): boolean => id.startsWith('database/');
 

@@ -1,15 +1,15 @@
 import type { ChangeResult, ConflictPolicy, ItemSelector, RestoreChoices } from './model';
-import type { AnyPlan, ChangeAction, PlannedChange, PlanLine } from './plan';
+import type { ChangeAction, KubernetesObjectChange, ObjectChange } from './changeTypes';
+import type { AnyPlan, PlannedChange, PlanLine } from './plan';
 
 /*
  * Pure functions for the choices of a restore of single objects. The page, the editor, the command line and the
  * adapters all use them, so that they change and read choices in the same way.
  */
 
-export type Selectable = Pick<
-  PlannedChange,
-  'id' | 'kind' | 'name' | 'group' | 'groupKind' | 'path' | 'partOf'
->;
+/** The members of a change that selectors match. */
+export type Selectable = Pick<ObjectChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'> &
+  Partial<Pick<KubernetesObjectChange, 'path' | 'partOf'>>;
 
 /** The selector that names exactly this change: `service:web`, `volume:node1/data`. */
 export function selectorOf({ id, kind: ownKind, name, path }: Selectable) {

@@ -1,5 +1,6 @@
 import { truncatedListText } from '../../text/figures';
 import type { Advice } from '../advice';
+import { isLiveLoad } from '../model/changeGuards';
 import { type AnyPlan, isUndoPlan, type PlanLine } from '../model/plan';
 import { manualLine } from '../model/planLines';
 import { isActiveChange } from '../model/restoreChoices';
@@ -93,7 +94,7 @@ export function notPossibleError(plan: AnyPlan, reason: string, next?: string | 
     ? `The changes can't be undone in "${plan.cluster}"`
     : `Cluster "${plan.cluster}" can't be restored from ${plan.source}`;
   // An obstacle for a table says nothing about the cluster's backup.
-  const isOfTables = plan.changes?.some(({ rows }) => rows);
+  const isOfTables = plan.changes?.some(isLiveLoad);
   const outcome = isOfTables ? `Nothing was restored in "${plan.cluster}"` : refusal;
   return coreErrors.notRestorable({ message: `${outcome}: ${reason}.`, ...defined({ next }) });
 }

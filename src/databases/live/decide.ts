@@ -1,7 +1,8 @@
 /* Turns the user's choices into loads, and what a server says about those into the changes and lines of a plan. */
+import type { LiveLoadChange, RowChanges } from '../../core/model/changeTypes';
 import { TABLES_FORMAT } from '../../core/model/dumpId';
 import type { ConflictPolicy, RestoreChoices } from '../../core/model/model';
-import type { PlanLine, PlannedChange, RowChanges } from '../../core/model/plan';
+import type { PlanLine } from '../../core/model/plan';
 import { blocker, warning } from '../../core/model/planLines';
 import { conflictPolicyOf } from '../../core/model/restoreChoices';
 import { hasSchemas } from '../../core/model/tablePaths';
@@ -37,7 +38,7 @@ export interface RequestedPart extends SelectedPart {
 export interface Decided {
   requested: RequestedPart;
   finding: Finding;
-  change: PlannedChange;
+  change: LiveLoadChange;
   /** The name that is offered for a copy, if the server was asked for an unused one. */
   unusedName?: string | undefined;
 }
@@ -80,7 +81,7 @@ export function rowsText(
   return counted(rows, `${kind} ${rowNounOf(part.dump, part)}`.trim());
 }
 
-export function changeOf(requested: RequestedPart, finding: Finding): PlannedChange {
+export function changeOf(requested: RequestedPart, finding: Finding): LiveLoadChange {
   return {
     ...requested.change,
     ...defined({ target: requested.newName }),
@@ -91,7 +92,7 @@ export function changeOf(requested: RequestedPart, finding: Finding): PlannedCha
   };
 }
 
-type Decision = Pick<PlannedChange, 'action' | 'reason' | 'code' | 'destructive'>;
+type Decision = Pick<LiveLoadChange, 'action' | 'reason' | 'code' | 'destructive'>;
 
 function decide(
   requested: RequestedPart,

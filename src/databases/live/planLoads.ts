@@ -1,7 +1,8 @@
 import { coreErrors, hasCode, isClusterBackupError, rewordError } from '../../core/errors';
+import type { LiveLoadChange, ObjectChange } from '../../core/model/changeTypes';
 import { TABLES_FORMAT } from '../../core/model/dumpId';
 import type { RestoreChoices } from '../../core/model/model';
-import type { PlanLine, PlannedChange } from '../../core/model/plan';
+import type { PlanLine } from '../../core/model/plan';
 import { warning } from '../../core/model/planLines';
 import { isActiveChange } from '../../core/model/restoreChoices';
 import type { ItemisedRequest, RunContext } from '../../core/ports';
@@ -38,13 +39,16 @@ export interface Batch extends LoadRequest {
 }
 
 export interface PlannedLoads {
-  changes: PlannedChange[];
+  changes: (LiveLoadChange | ObjectChange)[];
   items: PlanLine[];
   batches: Batch[];
 }
 
 type EmptyBatch = Omit<Batch, 'loads' | 'ids'>;
-type Draft = PlannedLoads & { decided: (Decided & { batch: EmptyBatch })[] };
+interface Draft extends PlannedLoads {
+  changes: LiveLoadChange[];
+  decided: (Decided & { batch: EmptyBatch })[];
+}
 
 interface Planning extends Pick<ItemisedRequest, 'content' | 'choices'> {
   parts: readonly SelectedPart[];
@@ -100,7 +104,7 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
   }
   assertWrittenOnce(plan.batches);
   const changes = all.map(
-    ({ change }): PlannedChange =>
+    ({ change }): LiveLoadChange | ObjectChange =>
       plan.changes.find(({ id }) => id === change.id) ?? {
         ...change,
         action: change.chosen ? 'cannot' : 'update',

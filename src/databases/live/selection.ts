@@ -1,6 +1,6 @@
 import { coreErrors } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model/model';
-import type { PlannedChange } from '../../core/model/plan';
+import type { ObjectChange } from '../../core/model/changeTypes';
 import { selectorOfId, selectorPath } from '../../core/model/restoreChoices';
 import { databasePath, databasesOf, findPart, type DumpShape } from '../../core/model/tablePaths';
 import type { SnapshotReport } from '../../core/ports';
@@ -8,7 +8,7 @@ import type { SnapshotReport } from '../../core/ports';
 /** A table or a database that the user has selected. */
 export interface SelectedPart extends DumpShape {
   /** Its ID is the path as it was given, so that the other choices can name it in the same way. */
-  change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'chosen' | 'group' | 'groupKind'>;
+  change: Pick<ObjectChange, 'id' | 'kind' | 'name' | 'chosen' | 'group' | 'groupKind'>;
   dump: string;
   database: string;
   table?: string | undefined;

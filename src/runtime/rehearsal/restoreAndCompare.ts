@@ -5,6 +5,7 @@ import { readLiveContents } from '../../core/operations/liveContents';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import { restore } from '../../core/operations/restore/restore';
 import type { StoredSource } from '../../core/operations/storedSource';
+import { askedValueOf } from '../../core/model/changeGuards';
 import type { PlannedChange } from '../../core/model/plan';
 import type {
   ClusterDependencies,
@@ -102,8 +103,9 @@ async function planAcceptingAll(
   let plan = await planRestore(stored, deps, first, context);
   for (let rounds = 0; (plan.changes !== undefined || !plan.possible) && rounds < 3; rounds++) {
     const { changes = [], items } = plan;
-    for (const { id, asks } of changes) {
-      if (asks?.given === false || asks?.stored === true) payloads[id] = PLACEHOLDER_SECRET;
+    for (const change of changes) {
+      const asks = askedValueOf(change);
+      if (asks?.given === false || asks?.stored === true) payloads[change.id] = PLACEHOLDER_SECRET;
     }
     for (const { acceptable, code } of [...changes, ...items]) {
       if (acceptable === true && code !== undefined && !bounds.includes(code)) accept.add(code);

@@ -4,6 +4,7 @@ import type { SourceRef } from '../../runtime/cluster/createClusterDependencies'
 import { type Backup, isStored } from '../../core/backups/backup';
 import { totalDifferences } from '../../core/contents/compare';
 import { type ItemSelector, parseSelector } from '../../core/model/model';
+import { stopsOf } from '../../core/model/changeGuards';
 import {
   type AnyRestorePlan,
   isHostedPlan,
@@ -141,17 +142,17 @@ function itemisedRestore(changes: readonly PlannedChange[], paging: Paging) {
   return {
     restores: 'single objects',
     counts: countActions(changes),
-    objects: pageOf(
-      relevant,
-      paging,
-      ({ id, action, code, destructive, stops, stopsContainers }) => ({
+    objects: pageOf(relevant, paging, (change) => {
+      const { id, action, code, destructive } = change;
+      const { stops, stopsContainers } = stopsOf(change);
+      return {
         action,
         path: shownPath(id),
         code,
         deletesData: destructive,
         stopsServices: stops,
         stopsContainers,
-      }),
-    ),
+      };
+    }),
   };
 }

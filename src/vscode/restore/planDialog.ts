@@ -1,5 +1,6 @@
 // The last question before a restore or an undo. The details are on the plan's page.
 import type { ItemSelector } from '../../core/model/model';
+import { isLiveLoad } from '../../core/model/changeGuards';
 import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
 import {
   countActions,
@@ -38,7 +39,7 @@ export function restoreDialog(
   const databases = 'databases' in plan ? plan.databases : [];
   const destructive = destructiveChanges(plan.changes ?? []);
   const overwritten = destructive
-    .filter((change) => !change.rows && (isUndoPlan(plan) || !isPlacementOnly(change)))
+    .filter((change) => !isLiveLoad(change) && (isUndoPlan(plan) || !isPlacementOnly(change)))
     .map((change) => {
       const name = shareName(change) ?? change.id;
       const database = databases.find(({ place }) => place === change.id);

@@ -4,6 +4,7 @@ import { applicableEntries } from '../../core/model/sheet';
 import type { PlanRequest, ShownPlan, Way } from '../../runtime/messages/planMessages';
 import type { ItemSelector } from '../../core/model/model';
 import type { Revert } from '../../core/operations/restore/revert';
+import { askedValueOf } from '../../core/model/changeGuards';
 import { type AnyPlan, isHostedPlan, isUndoPlan } from '../../core/model/plan';
 import { planPageTitle } from '../../sheets/planWords';
 import { exceptionText } from '../../sheets/restoreOutcome';
@@ -214,10 +215,10 @@ export function handlePlanRequest(key: string, request: PlanRequest): void {
   } else if (type === 'give') {
     const { id, from } = request;
     const { changes, items } = session.shown.plan;
-    const requester =
-      changes?.find((one) => one.id === id) ?? items.find(({ asks }) => asks?.id === id);
-    if (requester?.asks === undefined || page.askSecretValue === undefined) return;
-    const asking = page.askSecretValue({ id, title: requester.asks.title }, from);
+    const change = changes?.find((planned) => planned.id === id);
+    const asks = change ? askedValueOf(change) : items.find((line) => line.asks?.id === id)?.asks;
+    if (asks === undefined || page.askSecretValue === undefined) return;
+    const asking = page.askSecretValue({ id, title: asks.title }, from);
     void unlessDismissed(asking).then((secretValue) => {
       if (secretValue !== undefined) session.setSecretValue(id, secretValue);
     });

@@ -1,7 +1,7 @@
 // What is needed to show a plan's page again after a reload. It has names and choices, but no values or secrets.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type * as vscode from 'vscode';
-import type { AnyPlan } from '../../core/model/plan';
+import type { AnyPlan, PlannedChange } from '../../core/model/plan';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
 import type { ChosenSource } from './chosenSource';
 
@@ -84,11 +84,18 @@ async function keyOf({ secrets }: PlanStorage): Promise<Buffer> {
   return key;
 }
 
+function withoutObjectValues(change: PlannedChange): PlannedChange {
+  const copy = { ...change };
+  if ('conflict' in copy) delete copy.conflict;
+  if ('patched' in copy) delete copy.patched;
+  return copy;
+}
+
 /** Leaves out the objects that stay unchanged, the versions of conflicts, and the caches. */
 function withoutValues(plan: AnyPlan): AnyPlan {
   const changes = plan.changes
     ?.filter(({ chosen, action }) => chosen && action !== 'leave')
-    .map(({ conflict: _, patched: __, ...change }) => change);
+    .map(withoutObjectValues);
   const caches = { listings: undefined, cachedReads: undefined, countedRows: undefined };
   return { ...plan, ...caches, changes } as AnyPlan;
 }

@@ -1,4 +1,11 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import {
+  askedValueOf,
+  hasPath,
+  isLiveLoad,
+  isOnShare,
+  renamesGroup,
+} from '../../core/model/changeGuards';
 import { SAME_DATABASE } from '../../core/model/plan';
 import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/model/restoreChoices';
 import * as objects from '../../sheets/restoreChanges';
@@ -34,7 +41,7 @@ const MIN_ROWS_FOR_FILTER = 9;
 
 const isUnchanged = (change: Change) =>
   change.code !== SAME_DATABASE &&
-  change.rows === undefined &&
+  !isLiveLoad(change) &&
   ['leave', 'left', 'notChosen'].includes(objects.changeStatusOf(change));
 
 /** The objects of a backup that change, and the others on request. */
@@ -49,7 +56,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
   // A row that was listed stays, so that it does not vanish when its checkbox is cleared.
   const listed = useRef(new Set<string>()).current;
   for (const change of changes) if (!isUnchanged(change)) listed.add(change.id);
-  const [renamable, ...moreRenamable] = changes.filter(({ renamesGroup }) => renamesGroup);
+  const [renamable, ...moreRenamable] = changes.filter(renamesGroup);
   if (renamable && moreRenamable.length === 0) listed.add(renamable.id);
   const others = changes.filter(({ id }) => !listed.has(id));
   const isFiltered =
@@ -223,10 +230,11 @@ function partText({ dump, database, isTable, tableNoun }: LoadedPart): string {
 }
 
 function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNode: boolean }) {
-  const { id, kind, name, bytes, asks, result } = change;
+  const { id, kind, name, bytes, result } = change;
+  const asks = askedValueOf(change);
   const part = loadedPart(state.shown.plan, id);
   const title = objects.changeTitle(part ? { ...change, name: part.name } : change);
-  const isLoaded = part !== undefined && change.rows !== undefined;
+  const isLoaded = part !== undefined && isLiveLoad(change);
   // A table that only gets the rows that went with another table's can't be replaced or copied.
   const hasWays = isLoaded && change.renamable !== false;
   const differences = objects.listedDifferences(change);
@@ -238,11 +246,11 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
   const { icon, tone, badge } = objects.statusLabel(status, change);
   // Volumes of two nodes can have the same name.
   const node =
-    change.path === undefined && id.endsWith(`/${name}`)
+    !hasPath(change) && id.endsWith(`/${name}`)
       ? selectorOf(change).name.slice(0, -name.length - 1)
       : '';
   const origin = node && ` ${hasOtherNode ? 'from' : 'on'} ${node}`;
-  const hasShareFiles = change.owner === 'share' && change.shareId === undefined;
+  const hasShareFiles = isOnShare(change) && change.shareId === undefined;
   const detail =
     (by === 'kind' && change.group
       ? objects.groupTitle(objects.groupKindOf([change]), change.group)
@@ -273,7 +281,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
               <ObjectName
                 state={state}
                 path={id}
-                isMoved={(change.path ?? id) !== id}
+                isMoved={hasPath(change) && change.path !== id}
                 name={title}
               />
             )}

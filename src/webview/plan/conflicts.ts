@@ -1,4 +1,5 @@
-import type { PlannedChange } from '../../core/model/plan';
+import { isUndoChange } from '../../core/model/changeGuards';
+import type { UndoChange } from '../../core/model/changeTypes';
 import type { Notice, Section } from '../../core/model/sheet';
 import { versionFacts } from '../../sheets/conflictVersions';
 import { CHANGE_STATUSES } from '../../sheets/restoreChanges';
@@ -11,9 +12,11 @@ const MAX_CONFLICTS = 200;
 /** The conflicts of an undo, each with its three versions. */
 export function conflictsSection({ shown, choices, isEditable }: PlanState): Section | undefined {
   const { changes = [] } = shown.plan;
-  const conflicts = changes.filter(({ chosen, conflict }) => chosen && conflict);
+  const conflicts = changes
+    .filter(isUndoChange)
+    .filter(({ chosen, conflict }) => chosen && conflict);
   if (conflicts.length === 0) return undefined;
-  const notice = (change: PlannedChange): Notice => ({
+  const notice = (change: UndoChange): Notice => ({
     ...CHANGE_STATUSES.conflict,
     title: pageText(change.id),
     text: change.reason,

@@ -1,4 +1,5 @@
 import type { PlanOutcome, ShownPlan } from '../../runtime/messages/planMessages';
+import { isLiveLoad } from '../../core/model/changeGuards';
 import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
 import { countActions, destructiveLines } from '../../core/model/restoreChoices';
 import {
@@ -268,7 +269,7 @@ function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: Plan
   const hasConflict = (plan.changes ?? []).some((change) =>
     canChooseConflictPolicy(change, { ...choices, conflict: policy.value }),
   );
-  const hasOwnChoice = plan.changes?.length === 1 && plan.changes[0]?.rows !== undefined;
+  const hasOwnChoice = plan.changes?.length === 1 && plan.changes.every(isLiveLoad);
   return {
     id: 'choices',
     title: 'Choices',

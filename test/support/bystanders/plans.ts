@@ -1,9 +1,10 @@
-import type { PlannedChange, RestorePlan } from '../../../src/core/model/plan';
+import type { LiveLoadChange, Stops, UndoChange } from '../../../src/core/model/changeTypes';
+import type { RestorePlan } from '../../../src/core/model/plan';
 import type { Shown } from './watch';
 
 /** The members that the JSON of a restore and of an undo have in common. */
 export type PrintedPlan = Pick<RestorePlan, 'items' | 'safetyBackup' | 'differingPaths'> & {
-  changes?: Partial<PlannedChange>[];
+  changes?: Partial<UndoChange & Stops & Pick<LiveLoadChange, 'targetId'>>[];
 };
 
 /** Recorders list a running program under this path. So a plan that stops a program permits no change of its definition. */

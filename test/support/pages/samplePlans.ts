@@ -67,6 +67,7 @@ export function tablePlan(
   const orders = change(ORDERS, {
     action: 'update',
     destructive: true,
+    shortName: 'orders',
     renamable: true,
     rows,
     ...fields,

@@ -1,6 +1,6 @@
 import type { RestoreChoices } from '../../../src/core/model/model';
-import type { PlannedChange } from '../../../src/core/model/plan';
 import type {
+  DefinitionChange,
   PlanInput,
   RestoreSource,
   RestoreTarget,
@@ -145,7 +145,7 @@ export function planOf(
   target: RestoreTarget,
   choices: RestoreChoices = {},
   more: Partial<PlanInput> = {},
-): Record<string, PlannedChange> {
+): Record<string, DefinitionChange> {
   const facts = { images: new Map(), contents: new Map() };
   const changes = planObjects({ source, target, facts, choices, payloads: {}, ...more });
   return Object.fromEntries(changes.map((change) => [change.id, change]));

@@ -37,12 +37,14 @@ describe('A large plan in a terminal', () => {
   });
 
   it('names what an undo stops and restarts', () => {
+    const added = { change: 'added', action: 'delete' } as const;
+    const changed = { change: 'changed', action: 'update' } as const;
     const undone = [
-      change('service/new', { action: 'delete' }),
-      change('config/new', { action: 'delete' }),
-      change('config/site', { action: 'update', restarts: ['service/web'] }),
-      change('service/web', { action: 'update', restarts: ['service/web'] }),
-      change('service/db', { action: 'update', restarts: ['service/db'], chosen: false }),
+      change('service/new', added),
+      change('config/new', added),
+      change('config/site', { ...changed, restarts: ['service/web'] }),
+      change('service/web', { ...changed, restarts: ['service/web'] }),
+      change('service/db', { ...changed, restarts: ['service/db'], chosen: false }),
     ];
     const text = printed(planForms(itemisedPlan(undone)).short());
     assert.match(text, /Stops +service\/new\n +Restarts +service\/web\n/);

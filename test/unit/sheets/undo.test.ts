@@ -5,7 +5,8 @@ import {
   revertOfUndo,
   type UndoResult,
 } from '../../../src/core/operations/undo/undoResult';
-import type { UndoChange, UndoPlan } from '../../../src/core/model/plan';
+import type { UndoChange } from '../../../src/core/model/changeTypes';
+import type { UndoPlan } from '../../../src/core/model/plan';
 import { applicableEntries, factsWithValues } from '../../../src/core/model/sheet';
 import { restoreConfirmation } from '../../../src/sheets/restore';
 import { undoneMessage } from '../../../src/sheets/undo';

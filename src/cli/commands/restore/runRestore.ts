@@ -7,6 +7,7 @@ import { toErrorInfo, type ErrorInfo } from '../../../core/errors';
 import { assertNotManual, notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import type { RestoreChoices } from '../../../core/model/model';
+import { isLiveLoad } from '../../../core/model/changeGuards';
 import { type AnyRestorePlan, isHostedPlan } from '../../../core/model/plan';
 import { manualLine } from '../../../core/model/planLines';
 import type { DecryptionSecrets } from '../../../core/ports';
@@ -284,7 +285,7 @@ export function assertRestorePossible(plan: AnyRestorePlan): void {
   if (plan.possible) return;
   const [first, ...more] = plan.items.filter((i) => i.severity === 'blocker');
   const conflicts = chosenWith(plan, 'conflict');
-  if (first === undefined && conflicts.some(({ rows }) => rows)) {
+  if (first === undefined && conflicts.some(isLiveLoad)) {
     const names = truncatedListText(conflicts.map(writtenId));
     throw notPossibleError(
       plan,

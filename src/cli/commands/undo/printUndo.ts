@@ -1,4 +1,5 @@
-import type { UndoChange, UndoPlan } from '../../../core/model/plan';
+import type { UndoChange } from '../../../core/model/changeTypes';
+import type { UndoPlan } from '../../../core/model/plan';
 import { assertNotBlocked } from '../../../core/operations/planGuards';
 import { changeResultsOf, type UndoResult } from '../../../core/operations/undo/undoResult';
 import { resultForms } from '../../../sheets/printedResult';

@@ -1,5 +1,5 @@
 import { truncatedListText } from '../../../text/figures';
-import { isSingleDatabase } from '../../model/dumpId';
+import { isSingleDatabase } from '../../model/changeGuards';
 import { isAlarm } from '../../model/lossCauses';
 import type { Manifest } from '../../model/model';
 import type { PlanLine, PlannedChange, RestorePlan } from '../../model/plan';

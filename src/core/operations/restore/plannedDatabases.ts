@@ -1,5 +1,5 @@
 import { compareDatabases } from '../../contents/databaseChanges';
-import { isSingleDatabase } from '../../model/dumpId';
+import { isLiveLoad, isSingleDatabase } from '../../model/changeGuards';
 import type { RestoreChoices } from '../../model/model';
 import {
   CONTENT_DIFFERENCE,
@@ -34,7 +34,9 @@ function serversIn(
 ): TablesByServer {
   // A change with `rows` has the server's own answer already.
   const ids = new Set(
-    changes.flatMap(({ id, chosen, target, rows }) => (chosen && !target && !rows ? id : [])),
+    changes.flatMap((change) =>
+      change.chosen && !change.target && !isLiveLoad(change) ? change.id : [],
+    ),
   );
   return Object.fromEntries(
     Object.entries(all).flatMap(([id, server]): [string, ServerTables][] => {

@@ -1,4 +1,4 @@
-import { isSingleDatabase } from '../../model/dumpId';
+import { hasPath, isLiveLoad, isSingleDatabase, revertedByOf } from '../../model/changeGuards';
 import type { ErrorInfo } from '../../errors';
 import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model/model';
 import { type AnyRestorePlan, isHostedPlan, type PlannedChange } from '../../model/plan';
@@ -47,9 +47,9 @@ export function revertOf(
   const created = written.filter(({ action }) => action === 'create');
   const updated = written.filter(
     (change) =>
-      change.action === 'update' && change.revertedBy !== 'nothing' && !isFolderTime(change),
+      change.action === 'update' && revertedByOf(change) !== 'nothing' && !isFolderTime(change),
   );
-  if (updated.some(({ rows }) => rows !== undefined)) {
+  if (updated.some(isLiveLoad)) {
     const stays = created.map(({ id, target }) => target ?? id);
     return { by: 'restore', safetyBackup, stays, choices: ALL_SAVED_TABLES };
   }
@@ -62,12 +62,15 @@ export function revertOf(
   }
   // Such a safety backup has only the written files, and knows which of them did not exist.
   if (plan.safetyScope?.files !== undefined) {
-    const stays = created.filter(({ revertedBy }) => revertedBy !== 'restore').map(writtenId);
+    const stays = created.filter((change) => revertedByOf(change) !== 'restore').map(writtenId);
     return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace' } };
   }
-  const canUndo = ({ kind, revertedBy }: PlannedChange) =>
-    undo !== undefined &&
-    (revertedBy ? revertedBy === 'undo' : (undo.changeKinds ?? undo.kinds).includes(kind));
+  const canUndo = (change: PlannedChange) => {
+    if (undo === undefined) return false;
+    const revertedBy = revertedByOf(change);
+    if (revertedBy !== undefined) return revertedBy === 'undo';
+    return (undo.changeKinds ?? undo.kinds).includes(change.kind);
+  };
   const { only: parts, writes } = plan.safetyScope ?? {};
   const scope = writes ? undefined : parts?.map(({ kind, name }) => `${kind}/${name}/`);
   // A safety backup of some objects does not show that the others were missing.
@@ -94,11 +97,12 @@ function revertChoices(updated: readonly PlannedChange[]): RestoreChoices {
   return { ...replacingOnly(updated.map(savedId)), only };
 }
 
-const savedId = (change: PlannedChange) => change.savedAs ?? writtenId(change);
+const savedId = (change: PlannedChange) =>
+  'savedAs' in change ? change.savedAs : writtenId(change);
 
 /** Returns the paths in the safety backup, if all these changes replace databases that can go back alone. */
 export function savedDatabasesOf(changes: readonly PlannedChange[]): string[] | undefined {
-  const paths = changes.flatMap(({ savedAs }) => savedAs ?? []);
+  const paths = changes.flatMap((change) => ('savedAs' in change ? change.savedAs : []));
   return paths.length === changes.length ? paths : undefined;
 }
 
@@ -110,7 +114,7 @@ export function overwrittenObjects(
   const placeKinds = new Set(places.flatMap(({ id, paths }) => (paths ? id.split('/', 1) : [])));
   const written = new Set(places.map(({ change }) => change));
   return writtenChanges(changes)
-    .filter(({ action, revertedBy }) => action === 'update' && revertedBy !== 'nothing')
+    .filter((change) => change.action === 'update' && revertedByOf(change) !== 'nothing')
     .filter(({ id, kind }) => !written.has(id) && !placeKinds.has(kind))
     .map((change) => selectorOf({ ...change, id: writtenId(change) }));
 }
@@ -137,7 +141,8 @@ function writtenChanges(changes: readonly PlannedChange[], results?: readonly Ch
     .filter((change) => isActiveChange(change) && (byId?.has(change.id) ?? true));
 }
 
-function writtenId({ id, name, target, path }: PlannedChange): string {
-  if (path !== undefined) return path;
+function writtenId(change: PlannedChange): string {
+  if (hasPath(change)) return change.path;
+  const { id, name, target } = change;
   return target !== undefined && id.endsWith(name) ? id.slice(0, -name.length) + target : id;
 }

@@ -1,4 +1,5 @@
 import type { ChangeResult } from '../../model/model';
+import { revertedByOf, stopsOf } from '../../model/changeGuards';
 import type { PlannedChange, RestorePlan } from '../../model/plan';
 import { isActiveChange, staysMissing } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
@@ -61,7 +62,8 @@ function chosenById(changes: readonly PlannedChange[]): Map<string, PlannedChang
 }
 
 function signatureOf(change: PlannedChange): string {
-  const { action, target, version, destructive = false, stops, stopsContainers } = change;
+  const { action, target, version, destructive = false } = change;
+  const { stops, stopsContainers } = stopsOf(change);
   return JSON.stringify([action, target, version, destructive, stops, stopsContainers]);
 }
 
@@ -97,7 +99,8 @@ export function withUnplanned(
   return results.map((result) => {
     const change = byId.get(result.id);
     if (change === undefined) return result;
-    const { action, revertedBy } = change;
+    const { action } = change;
+    const revertedBy = revertedByOf(change);
     const warning = [unplannedText(change, result), result.warning].filter(Boolean).join(' ');
     const isWritten = action === 'create' || action === 'update';
     return {

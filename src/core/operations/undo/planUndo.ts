@@ -4,7 +4,8 @@ import { counted } from '../../../text/figures';
 import { isCovered } from '../../contents/compare';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model/model';
-import type { PlanLine, UndoChange, UndoChoices, UndoPlan, UndoSide } from '../../model/plan';
+import type { UndoChange } from '../../model/changeTypes';
+import type { PlanLine, UndoChoices, UndoPlan, UndoSide } from '../../model/plan';
 import { applicableLines, blocker, info, warning } from '../../model/planLines';
 import { takenAtOf } from '../../backups/policyBackup';
 import type {

@@ -1,5 +1,6 @@
 import type { RestoreChoices } from '../../model/model';
-import type { UndoChange, UndoChoices, UndoPlan } from '../../model/plan';
+import type { UndoChange } from '../../model/changeTypes';
+import type { UndoChoices, UndoPlan } from '../../model/plan';
 import { defined } from '../../util/defined';
 
 /** Returns the paths that select an object: its folders from the top, and then its own. */

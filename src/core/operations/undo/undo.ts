@@ -1,6 +1,7 @@
 import { counted, countText, truncatedListText } from '../../../text/figures';
 import { coreErrors, type ErrorInfo, toErrorInfo } from '../../errors';
-import type { UndoChange, UndoChoices, UndoPlan } from '../../model/plan';
+import type { UndoChange } from '../../model/changeTypes';
+import type { UndoChoices, UndoPlan } from '../../model/plan';
 import type {
   PreparedUndo,
   RunContext,

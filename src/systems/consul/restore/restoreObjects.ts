@@ -4,7 +4,8 @@ import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { throwIfCancelled } from '../../../core/errors';
 import type { ChangeResult, RestoreChoices } from '../../../core/model/model';
-import type { PlanLine, PlannedChange } from '../../../core/model/plan';
+import type { ObjectChange } from '../../../core/model/changeTypes';
+import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, info, warning } from '../../../core/model/planLines';
 import { isActiveChange, REPLACE_BY_DEFAULT } from '../../../core/model/restoreChoices';
 import type {
@@ -62,7 +63,7 @@ export class ObjectRestore {
   ): Promise<ItemisedPlan> {
     context.progress({ phase: 'Reading the selected objects from the backup' });
     const objects = await readSelected(await open(), choices);
-    const changes: PlannedChange[] = [];
+    const changes: ObjectChange[] = [];
     this.#plannedStates.clear();
     for (const [id, object] of objects) {
       throwIfCancelled(context.signal);
@@ -121,7 +122,7 @@ export class ObjectRestore {
     object: BackupObject,
     choices: RestoreChoices,
     signal: AbortSignal,
-  ): Promise<PlannedChange> {
+  ): Promise<ObjectChange> {
     const { kind } = changeAt(id, choices);
     if (!('value' in object) && !['config', 'intention'].includes(kind) && !isPolicy(id)) {
       const reason =

@@ -1,4 +1,5 @@
 /* Redis and Valkey may have their keys only in memory, where no safety backup reaches them. */
+import { stoppedNames } from '../../../core/model/changeGuards';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { warning } from '../../../core/model/planLines';
 import { isActiveChange } from '../../../core/model/restoreChoices';
@@ -38,9 +39,7 @@ export function lostKeysLines(
   changes: readonly PlannedChange[],
   live: readonly Definition[],
 ): PlanLine[] {
-  const stopped = changes
-    .filter(isActiveChange)
-    .flatMap(({ stops = [], stopsContainers = [] }) => [...stops, ...stopsContainers]);
+  const stopped = changes.filter(isActiveChange).flatMap(stoppedNames);
   const caches = live
     .filter((user) => stopped.includes(user.name) && savesNothing(user))
     .filter(({ value }) => valueAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas') !== 0);

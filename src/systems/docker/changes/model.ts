@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto';
 import type { Refusal } from '../archive/refusals';
 import { defined } from '../../../core/util/defined';
 import type { RestoreChoices } from '../../../core/model/model';
-import type { PlannedChange } from '../../../core/model/plan';
+import type {
+  DockerObjectChange,
+  DockerPlaceChange,
+  ObjectChange,
+} from '../../../core/model/changeTypes';
 import { conflictPolicyOf } from '../../../core/model/restoreChoices';
 import type { RestoreRecord } from '../../../core/model/restoreRecord';
 import type { AnswerName } from '../../../core/model/planCodes';
@@ -159,9 +163,15 @@ export interface PlanInput {
   payloads: Readonly<Record<string, string>>;
 }
 
-/** What a decision adds to a change. */
-export type Decision = Pick<PlannedChange, 'action'> &
-  Partial<Omit<PlannedChange, 'id' | 'kind' | 'name'>>;
+/** The change to one `Definition` of a backup. */
+export type DefinitionChange = DockerObjectChange | DockerPlaceChange;
+
+/** What a decision adds to a change of any kind. */
+export type Decision = Pick<ObjectChange, 'action'> &
+  Partial<Omit<ObjectChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'>>;
+
+/** What a decision adds to the change of an object that is no volume, folder or file in those. */
+export type ObjectDecision = Decision & Pick<DockerObjectChange, 'asks' | 'stops' | 'targetNode'>;
 
 /** A plan under construction. Objects are decided in creation order, so dependencies come first. */
 export interface Planning extends PlanInput {
@@ -172,7 +182,7 @@ export interface Planning extends PlanInput {
   /** Returns the name that an object of the backup will have on the target, or undefined if it will not exist. */
   targetNameOf(kind: DefinitionKind, name: string, node?: string): string | undefined;
   /** Returns the change to an object of the backup, if that is decided. */
-  changeOf(id: string): PlannedChange | undefined;
+  changeOf(id: string): DefinitionChange | undefined;
   /** Returns the existing object with this name on the target. */
   findLive(kind: DefinitionKind, name: string, node?: string): Definition | undefined;
   /** Whether a name exists on the target, or is assigned to another object of this restore. */
@@ -282,13 +292,13 @@ export interface KindRules {
   /** The object of the same name on the target. */
   findLive: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];
-  create(name: string, isRenamed: boolean): Decision;
+  create(name: string, isRenamed: boolean): ObjectDecision;
   /** Whether the user's other choices mean that it is replaced, unless they set a policy. */
   isReplacedByDefault?(live: Definition): boolean;
   /** Returns a decision if the existing object can't be replaced. */
   refusal(live: Definition): Decision | undefined;
   /** Returns the fields to add to the creation decision when the object is replaced. */
-  replacing(created: Decision): Partial<Decision>;
+  replacing(created: Decision): Partial<ObjectDecision>;
 }
 
 /** Creates a missing object, keeps an identical one, and follows the user's choice for a different one. */
@@ -296,7 +306,7 @@ export function decideByRules(
   definition: Definition,
   planning: Planning,
   rules: KindRules,
-): Decision {
+): ObjectDecision {
   const { id, name } = definition;
   const { findLive } = rules;
   const rename = () =>

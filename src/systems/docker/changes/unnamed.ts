@@ -1,10 +1,9 @@
 import { listAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { placeOf } from '../../../core/protection/movedServices';
-import type { PlannedChange } from '../../../core/model/plan';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { isUnnamedVolume, type MountedBy } from '../inventory/unnamedVolumes';
-import { BLOCKER_CODES, type RestoreSource } from './model';
+import { BLOCKER_CODES, type DefinitionChange, type RestoreSource } from './model';
 import { containerVolumes } from '../objects/containers/references';
 
 /** The answer that restores unnamed volumes under their old names, even though no service mounts them. */
@@ -91,11 +90,11 @@ export const UNKNOWN_SERVICE_NOTE =
 
 /** Adds to an unnamed volume's change how its service will use it. Call it when all changes are decided. */
 export function withUnnamedNote(
-  change: PlannedChange,
+  change: DefinitionChange,
   definition: Definition,
   source: RestoreSource,
-  changes: readonly PlannedChange[],
-): PlannedChange {
+  changes: readonly DefinitionChange[],
+): DefinitionChange {
   const { id, action, chosen } = change;
   if (change.kind !== 'volume' || !chosen) return change;
   const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;

@@ -1,4 +1,5 @@
 import { hasCode, rewordError } from '../../../core/errors';
+import { stoppedNames } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
@@ -49,11 +50,11 @@ export async function prepareData(
 const isPlace = ({ kind }: PlannedChange) => kind === 'volume' || kind === 'folder';
 
 function onlyAdds(change: PlannedChange): boolean {
-  const { action, destructive, stops, stopsContainers } = change;
+  const { action, destructive } = change;
   return (
     (action === 'create' || isPlace(change)) &&
     destructive !== true &&
-    (stops ?? stopsContainers) === undefined
+    stoppedNames(change).length === 0
   );
 }
 

@@ -5,6 +5,7 @@ import {
   rewordError,
   throwIfCancelled,
 } from '../../../core/errors';
+import { isOnShare, stopsOf } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ChangeResult } from '../../../core/model/model';
 import type { RunContext, ItemisedAdapter } from '../../../core/ports';
@@ -182,7 +183,7 @@ class RestoreRun extends RunState {
       if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
       await this.applyChange(change, async () => {
         await new TargetVolume(this, change, this.containers).create();
-        if (change.owner === 'share') return 'Created. The files on its share were not changed.';
+        if (isOnShare(change)) return 'Created. The files on its share were not changed.';
         return isInMemoryVolume(this.definition(change.id))
           ? 'Created. It is in memory, so it is empty.'
           : 'Created without content: the backup has none.';
@@ -237,13 +238,14 @@ class RestoreRun extends RunState {
   /** Services that were updated have started with their update. */
   private async releaseServices(): Promise<void> {
     const { replacement } = this.request;
-    const names = [...new Set([...this.active.flatMap(({ stops = [] }) => stops), ...this.moved])];
+    const stopped = this.active.flatMap((change) => stopsOf(change).stops ?? []);
+    const names = [...new Set([...stopped, ...this.moved])];
     const problems = await replacement.release(names.map((name) => definitionId('service', name)));
-    for (const { id: change, kind, stops = [] } of this.active) {
-      for (const name of kind === 'volume' ? stops : []) {
+    for (const volume of this.active.filter(({ kind }) => kind === 'volume')) {
+      for (const name of stopsOf(volume).stops ?? []) {
         const id = definitionId('service', name);
         if (problems.has(id) || replacement.waitsFor({ id, places: [] }).length > 0) continue;
-        this.released.push({ change, name });
+        this.released.push({ change: volume.id, name });
       }
     }
   }

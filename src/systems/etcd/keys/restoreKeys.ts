@@ -1,6 +1,7 @@
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../core/errors';
 import type { RestoreChoices } from '../../../core/model/model';
+import type { ObjectChange } from '../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../core/model/plan';
 import { blocker, warning } from '../../../core/model/planLines';
 import type { EncryptedTempFile, ItemisedAdapter } from '../../../core/ports';
@@ -84,7 +85,7 @@ async function planKey(
   { value, lease }: KeyValue,
   choices: RestoreChoices,
   signal: AbortSignal,
-): Promise<PlannedChange> {
+): Promise<ObjectChange> {
   const live = await writer.read(path, signal);
   const same = live?.value.equals(value) === true;
   const differences = live?.lease === lease ? ['value'] : ['value', 'lease'];

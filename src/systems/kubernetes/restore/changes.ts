@@ -1,5 +1,6 @@
 import type { ChangeResult, ItemSelector } from '../../../core/model/model';
-import type { ChangeAction, PlannedChange } from '../../../core/model/plan';
+import type { ChangeAction, KubernetesObjectChange } from '../../../core/model/changeTypes';
+import type { PlannedChange } from '../../../core/model/plan';
 import { type Selectable, selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import { type ObjectRef, pathOf } from '../objects/paths';
@@ -22,8 +23,10 @@ function namespaceOf({ resource, name, namespace }: ObjectRef): string | undefin
   return resource === 'namespaces' ? name : namespace;
 }
 
+export type ObjectNames = Selectable & Pick<KubernetesObjectChange, 'path'>;
+
 /** How a plan names an object that is not renamed yet. */
-export function namesOf({ id, ref, resource }: SourceObject, partOf?: string): Selectable {
+export function namesOf({ id, ref, resource }: SourceObject, partOf?: string): ObjectNames {
   const group = namespaceOf(ref);
   return {
     id,
@@ -46,10 +49,10 @@ export function overwrites({ action }: Step): boolean {
  */
 export function changesOf(
   steps: readonly Step[],
-  names: ReadonlyMap<string, Selectable>,
+  names: ReadonlyMap<string, ObjectNames>,
   only: readonly ItemSelector[],
   canUndo: (ref: ObjectRef) => boolean,
-): PlannedChange[] {
+): KubernetesObjectChange[] {
   const named = (step: Step) => names.get(step.id) ?? namesOf(step);
   const unused = new Set(only.map(selectorPath));
   for (const step of steps.filter(({ action }) => action !== 'omit')) {
@@ -63,7 +66,7 @@ export function changesOf(
     .map((step) => changeOf(step, named(step), canUndo(step.ref)));
 }
 
-function changeOf(step: Step, names: Selectable, canUndo: boolean): PlannedChange {
+function changeOf(step: Step, names: ObjectNames, canUndo: boolean): KubernetesObjectChange {
   const { id, ref, action, live, wanted, code, acceptable, isHarmless = false } = step;
   const differs = overwrites(step) || action === 'conflict' || action === 'cannot';
   const path = pathOf(ref);

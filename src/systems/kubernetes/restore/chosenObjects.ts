@@ -4,7 +4,7 @@ import { type Selectable, selectingPaths, selectorPath } from '../../../core/mod
 import { listAt, textAt } from '../../shared/jsonValues';
 import { isReleaseRecord, releaseOf } from '../objects/helm';
 import { type ObjectRef, pathOf } from '../objects/paths';
-import { namesOf } from './changes';
+import { namesOf, type ObjectNames } from './changes';
 import { uidOf } from '../cluster/cluster';
 import { CLAIMS, CRDS, VOLUMES, isCustom } from '../objects/known';
 import { isClaimOf, volumeOfClaim } from './resources/volumes';
@@ -25,8 +25,8 @@ export interface ChosenObjects {
   processors: Set<string>;
   objects: SourceObject[];
   /** How a plan names them, by ID. */
-  names: Map<string, Selectable>;
-  excepted: Selectable[];
+  names: Map<string, ObjectNames>;
+  excepted: ObjectNames[];
   /** Helm's records, chosen or not, without their data. */
   records: SourceObject[];
   /** Of all ConfigMaps and Secrets, chosen or not, by their paths. */
@@ -56,7 +56,7 @@ export async function readChosen<Facts>(
   const neededPaths = new Set(needed.map(selectorPath));
   const releases = [...wanted, ...unwanted].filter((path) => path.startsWith('release/'));
   const candidates = new Map<string, SourceObject>();
-  const names = new Map<string, Selectable>();
+  const names = new Map<string, ObjectNames>();
   const isIn = (paths: Set<string>, one?: Selectable) =>
     one !== undefined && selectingPaths(one).some((path) => paths.has(path));
   const isChosen = (one?: Selectable) =>

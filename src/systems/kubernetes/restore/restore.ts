@@ -3,6 +3,7 @@ import { advise } from '../../../core/advice';
 import { resumeCommand } from '../../../core/backups/halfRestored';
 import { isCancellation, rewordError } from '../../../core/errors';
 import type { ItemSelector } from '../../../core/model/model';
+import type { KubernetesObjectChange } from '../../../core/model/changeTypes';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { applicableLines, blocker, warning } from '../../../core/model/planLines';
 import type { ItemisedAdapter, LoadFormats } from '../../../core/ports';
@@ -138,7 +139,11 @@ export function objectRestore(
         ),
         ...[...fills, ...reloads].flatMap((one) => one.changes),
         ...loads.map(({ change }) => change),
-        ...excepted.map((one): PlannedChange => ({ ...one, action: 'leave', chosen: false })),
+        ...excepted.map((one): KubernetesObjectChange => ({
+          ...one,
+          action: 'leave',
+          chosen: false,
+        })),
       ];
       const pathsOf = (some: Step[]) => some.map(({ ref }) => pathOf(ref));
       return {

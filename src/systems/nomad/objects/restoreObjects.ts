@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { ChangeResult, RestoreChoices } from '../../../core/model/model';
-import type { PlannedChange } from '../../../core/model/plan';
+import type { ObjectChange } from '../../../core/model/changeTypes';
 import { info } from '../../../core/model/planLines';
 import type { ItemisedAdapter, ItemisedPlan, ObjectVisitor, RunContext } from '../../../core/ports';
 import { isActiveChange, REPLACE_BY_DEFAULT } from '../../../core/model/restoreChoices';
@@ -29,7 +29,7 @@ export async function planObjects(
   const { kinds, objects } = await readSelected(await open(), choices);
   const access = { client, signal: context.signal };
   const checks = new ObjectChecks(access, (path) => objects.get(path), choices.accept);
-  const changes = new Map<string, PlannedChange>();
+  const changes = new Map<string, ObjectChange>();
   const writes: PlannedWrite[] = [];
   for (const [path, kind] of kinds) {
     context.progress({
@@ -83,12 +83,12 @@ export async function restoreObjects(
 ): Promise<ChangeResult[]> {
   const { objects } = await readSelected(stream, choices);
   const writer = new ObjectWriter({ client, signal: context.signal });
-  const write = (object: NomadObject, { id, version }: PlannedChange) =>
+  const write = (object: NomadObject, { id, version }: ObjectChange) =>
     writer.write(id, object, Number(version ?? 0));
   return writeChanges(changes, objects, write, context);
 }
 
-function changeOf(path: string, checked: CheckedObject, choices: RestoreChoices): PlannedChange {
+function changeOf(path: string, checked: CheckedObject, choices: RestoreChoices): ObjectChange {
   const { same, cannot, obstacle, missingNamespace, reason = '' } = checked;
   if (same) return { ...changeAt(path, choices), action: 'leave' };
   if (missingNamespace !== undefined && !changeAt(missingNamespace, choices).chosen)
@@ -108,7 +108,7 @@ function otherChange(
   kind: string,
   selected: ReadonlyMap<string, string>,
   choices: RestoreChoices,
-): PlannedChange {
+): ObjectChange {
   const job = path.replace(/^source\//, 'job/');
   if (kind === 'source' && !selected.has(job))
     return impossibleChange(path, `A source is restored with its job. Select ${job}.`, choices);

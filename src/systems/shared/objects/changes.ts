@@ -1,5 +1,6 @@
 // The restore of single objects from a snapshot, for cluster types that write with check-and-set.
 import type { ChangeResult, RestoreChoices } from '../../../core/model/model';
+import type { ObjectChange } from '../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
 import {
@@ -31,7 +32,7 @@ export function impossibleChange(
   id: string,
   reason: string,
   choices: RestoreChoices,
-): PlannedChange {
+): ObjectChange {
   return { ...changeAt(id, choices), action: 'cannot', code: 'notAlone', reason };
 }
 
@@ -39,7 +40,7 @@ export function plannedChange(
   id: string,
   { index, same, differences, reason }: ComparedObject,
   choices: RestoreChoices,
-): PlannedChange {
+): ObjectChange {
   const change = { ...changeAt(id, choices), ...defined({ reason }) };
   if (same) return { ...change, action: 'leave' };
   if (index === 0) return { ...change, action: 'create' };

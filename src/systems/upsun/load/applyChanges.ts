@@ -73,7 +73,7 @@ export async function applyExportChanges(
         .filter((id) => id !== content.id)
         .map((id) => id.slice(content.id.length + 1));
       const linkedContents = changes.flatMap((change) =>
-        ids.includes(change.id) ? (change.linkedContents ?? []) : [],
+        ids.includes(change.id) && 'linkedContents' in change ? change.linkedContents : [],
       );
       const spared = sparedMounts(content, changes, { head, survey, choices });
       const write = await replacement?.begin(markId(target.id, environment), IN_USE);

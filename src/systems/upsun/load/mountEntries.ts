@@ -1,12 +1,12 @@
 import { pathName } from '../../../core/contents/pathName';
-import type { PlannedChange } from '../../../core/model/plan';
+import type { UpsunDataChange } from '../../../core/model/changeTypes';
 import { EntryChecker } from '../../../archives/tar/entryChecker';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import type { EntryNames } from '../../../archives/tar/renamedEntry';
 import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { isWithin } from '../../../core/util/posixPaths';
 
-export type LinkedContents = NonNullable<PlannedChange['linkedContents']>;
+export type LinkedContents = NonNullable<UpsunDataChange['linkedContents']>;
 
 const pathOf = (raw: string) => pathName(Buffer.from(raw.replace(/^\.\//, ''), 'latin1'));
 

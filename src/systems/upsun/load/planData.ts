@@ -1,5 +1,6 @@
 import type { RestoreChoices } from '../../../core/model/model';
-import type { PlanLine, PlannedChange } from '../../../core/model/plan';
+import type { ObjectChange, UpsunDataChange } from '../../../core/model/changeTypes';
+import type { PlanLine } from '../../../core/model/plan';
 import { blocker, warning } from '../../../core/model/planLines';
 import type { Place, RunContext } from '../../../core/ports';
 import {
@@ -25,7 +26,7 @@ import { candidatesFor, intoAnswer, targetOf } from './targets';
 const HARD_LINK = 'hardLink';
 
 export interface ContentPlan {
-  changes: PlannedChange[];
+  changes: UpsunDataChange[];
   items: PlanLine[];
   place?: Place;
 }
@@ -39,7 +40,7 @@ export function selectedChange(id: string, choices: RestoreChoices) {
 export function replacing(
   id: string,
   choices: RestoreChoices,
-): Pick<PlannedChange, 'action' | 'destructive'> {
+): Pick<ObjectChange, 'action' | 'destructive'> {
   return conflictPolicyOf(choices, id, REPLACE_BY_DEFAULT) === 'replace'
     ? { action: 'update', destructive: true }
     : { action: 'conflict' };
@@ -75,7 +76,7 @@ export async function planContent(
     : undefined;
   items.unshift(...(found?.items ?? []));
   const reason = `${target.type === 'mount' ? 'Files' : 'Tables'} that the export lacks are deleted`;
-  const planned: PlannedChange[] =
+  const planned: UpsunDataChange[] =
     target.type === 'mount' && paths.length > 0
       ? await planPaths(content, target, paths, planning, context)
       : [
@@ -86,7 +87,7 @@ export async function planContent(
             ...defined({ code: found?.code, bytes: planning.content.amounts?.[id]?.bytes }),
           },
         ];
-  const writtenId = (change: PlannedChange) => target.id + change.id.slice(id.length);
+  const writtenId = (change: UpsunDataChange) => target.id + change.id.slice(id.length);
   const changes = planned.map((change) =>
     target.id === id ? change : { ...change, target: changeAt(writtenId(change), {}).name },
   );
@@ -133,13 +134,13 @@ async function planPaths(
   paths: readonly string[],
   { open, listings, survey, choices }: Planning,
   { signal }: RunContext,
-): Promise<PlannedChange[]> {
+): Promise<UpsunDataChange[]> {
   const found = await findChosenPaths(content, paths, listings, open);
   const script = mountScript(target, 'existing', paths);
   const exists = (
     await survey.shell.text({ host: target.host, script, purpose: `read ${target.id}` }, signal)
   ).split('\n');
-  return paths.map((path, at): PlannedChange => {
+  return paths.map((path, at): UpsunDataChange => {
     const linkedContents = found.get(path) ?? [];
     const change = {
       ...selectedChange(`${content.id}/${path}`, choices),

@@ -1,3 +1,4 @@
+import type { ObjectChange } from '../../../core/model/changeTypes';
 import type { PlannedChange, PlanLine } from '../../../core/model/plan';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import { applicableLines, info, warning } from '../../../core/model/planLines';
@@ -20,7 +21,7 @@ function currentOf({ level, name }: Variable, { variables }: Survey): Variable |
 export function planVariable(
   variable: Variable,
   { head, survey, choices }: Planning,
-): PlannedChange {
+): ObjectChange {
   const id = variableId(variable);
   const change = selectedChange(id, choices);
   const current = currentOf(variable, survey);

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { RestoreChoices } from '../../../core/model/model';
-import type { PlannedChange } from '../../../core/model/plan';
+import type { ObjectChange } from '../../../core/model/changeTypes';
 import { conflictPolicyOf, isChosen } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import { stringifyExact } from '../../shared/exactJson';
@@ -29,7 +29,7 @@ export function impossibleChange(
   choices: RestoreChoices,
   code: string,
   reason: string,
-): PlannedChange {
+): ObjectChange {
   return { ...changeOf(name, choices), action: 'cannot', code, reason };
 }
 
@@ -47,7 +47,7 @@ export async function planSecret(
   choices: RestoreChoices,
   keys: readonly string[],
   signal: AbortSignal,
-): Promise<PlannedChange> {
+): Promise<ObjectChange> {
   const { selector: name, mount, live, saved } = step;
   const version = createHmac('sha256', [...keys].sort().join())
     .update(stringifyExact([name, live]))

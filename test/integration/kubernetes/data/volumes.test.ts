@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { stopsOf } from '../../../../src/core/model/changeGuards';
 import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { linesOf, printedBlock } from '../../../support/printedCommands';
@@ -210,7 +211,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
   it('is replaced while its workload is stopped, after a safety backup', async () => {
     await untilReady(cluster, 'files', 'deploy/web');
     const plan = await planRestore(site, backup, { ...only(VOLUME), ...REPLACE }, true);
-    assert.deepEqual(changeOf(plan, VOLUME).stops, ['Deployment files/web']);
+    assert.deepEqual(stopsOf(changeOf(plan, VOLUME)).stops, ['Deployment files/web']);
     const { safetyBackup = '' } = await carryOut(site, backup, plan);
     assert.equal(await filesIn(disk), saved);
     assert.deepEqual(actionsOf(await planRestore(site, backup)), { [VOLUME]: 'conflict' });

@@ -107,7 +107,9 @@ describe('Docker Swarm: restoring single files and folders', function () {
   it('restores a hard link as a link if its target is unchanged', async () => {
     await sh('rm other/zweite');
     const plan = await site.plan(backup, engine, only(['other/zweite']));
-    const { reason, linkTo } = changeOf(plan, `${VOLUME}/other/zweite`);
+    const change = changeOf(plan, `${VOLUME}/other/zweite`);
+    assert.ok('linkTo' in change);
+    const { reason, linkTo } = change;
     assert.equal(linkTo, `${VOLUME}/other/first`);
     assert.equal(reason, `It becomes another name of the existing file ${linkTo}.`);
     await site.runPlan(backup, engine, plan, only(['other/zweite']));

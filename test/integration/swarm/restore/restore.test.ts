@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import { stopsOf } from '../../../../src/core/model/changeGuards';
 import type { CachedReads } from '../../../../src/core/model/plan';
 import {
   differingPaths,
@@ -234,8 +235,8 @@ describe('Docker Swarm: a restore @repeatable', function () {
         const only = [{ kind: 'volume', name: 'lonely' }];
         const choices = { only, conflict: 'replace' as const };
         const plan = await site.plan(backup, target, { choices });
-        const { code, stopsContainers } = changeOf(plan, 'volume/alpha/lonely');
-        assert.deepEqual([code, stopsContainers?.length], [undefined, 1]);
+        const change = changeOf(plan, 'volume/alpha/lonely');
+        assert.deepEqual([change.code, stopsOf(change).stopsContainers?.length], [undefined, 1]);
         assert.equal(await target.docker('exec', holder, 'cat', '/v/file'), 'more\n');
         const accepted = { choices: { ...choices, accept: ['volumeInUse'] } };
         await site.restore(backup, target, accepted);

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { stopsOf } from '../../../../src/core/model/changeGuards';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
@@ -120,7 +121,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     const choices = { conflict: 'replace' as const };
     const plan = await site.plan(ref, engine, { choices });
     const change = changeOf(plan, 'volume/alpha/data');
-    assert.deepEqual([change.action, change.stops], ['update', ['db']]);
+    assert.deepEqual([change.action, stopsOf(change).stops], ['update', ['db']]);
     assert.equal(plan.possible, true);
     const { changes = [] } = await site.runPlan(ref, engine, plan, { choices });
     const result = changes.find(({ id }) => id === change.id);

@@ -23,7 +23,9 @@ describe('the dialog before a restore', () => {
   it('names the rows that a table loses, also after many tables that lose none', () => {
     const plan = tablePlan({ reason: 'Replacing it deletes 7 newer rows.' });
     const created = { rows: { saved: 2, now: 0 }, reason: 'It gets 2 rows.' };
-    plan.changes?.unshift(...['a', 'b', 'c'].map((name) => change(`dump/${name}`, created)));
+    plan.changes?.unshift(
+      ...['a', 'b', 'c'].map((name) => change(`dump/${name}`, { ...created, shortName: name })),
+    );
     assert.match(
       restoreDialog(plan, 'nightly').detail ?? '',
       /\norders: Replacing it deletes 7 newer rows\.\n/,

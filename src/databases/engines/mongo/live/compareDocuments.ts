@@ -1,6 +1,6 @@
 /* The types follow bsonspec.org. */
 import { createHash } from 'node:crypto';
-import type { RowChanges } from '../../../../core/model/plan';
+import type { RowChanges } from '../../../../core/model/changeTypes';
 import { ArchiveScan, type Collection } from './extract';
 
 /** Their fingerprints take 48 MB. A larger collection is only counted. */

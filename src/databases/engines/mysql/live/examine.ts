@@ -1,4 +1,4 @@
-import type { RowChanges } from '../../../../core/model/plan';
+import type { RowChanges } from '../../../../core/model/changeTypes';
 import { counted } from '../../../../text/figures';
 import type { Finding, LiveEngine } from '../../../liveEngine';
 import type { ScriptOutput } from '../../../scripts';

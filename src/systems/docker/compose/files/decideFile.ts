@@ -11,7 +11,7 @@ import {
   BLOCKER_CODES,
   decideMissingNode,
   decideOverwrite,
-  type Decision,
+  type ObjectDecision,
   type ObjectBlocker,
   type PlanInput,
   type Planning,
@@ -49,7 +49,7 @@ export function contentToWrite(
 }
 
 /** Decides how to restore a project's file. It is written only if it is missing or chosen to be replaced. */
-export function decideMountedFile(definition: Definition, planning: Planning): Decision {
+export function decideMountedFile(definition: Definition, planning: Planning): ObjectDecision {
   const path = machinePathOf(definition);
   const node = planning.nodeFor(definition.node ?? '');
   if (node?.reached !== true) return decideMissingNode(definition, node);
@@ -89,7 +89,7 @@ function decideMissingFile(
   planning: Planning,
   node: string,
   reason: string,
-): Decision {
+): ObjectDecision {
   if (textAt(definition.value, 'Spec', 'Data') !== undefined) return { action: 'create', reason };
   const path = machinePathOf(definition);
   const given = contentToWrite(definition, planning) !== undefined;

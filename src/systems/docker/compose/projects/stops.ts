@@ -1,4 +1,6 @@
 /** The pass over a plan's changes that decides which containers and services are stopped for them. */
+import { stopsOf } from '../../../../core/model/changeGuards';
+import type { DockerObjectChange, Stops } from '../../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
@@ -11,6 +13,7 @@ import {
   BLOCKER_CODES,
   cannotRestore,
   type Decision,
+  type DefinitionChange,
   type Planning,
 } from '../../changes/model';
 import { staysRunning } from '../../changes/keysInMemory';
@@ -27,14 +30,17 @@ import { isInReplacedProject, isSurplus, liveContainers, savedContainers } from 
 import { attachedTo, canStop, usersOf } from './users';
 
 /** A chosen change to an object of one machine. */
-export interface LocalChange {
-  change: PlannedChange;
+export interface LocalChange<Change = PlannedChange> {
+  change: Change;
   definition: Definition;
   /** The machine on the target. */
   node: string | undefined;
 }
 
-export function localChanges(changes: readonly PlannedChange[], planning: Planning): LocalChange[] {
+export function localChanges<Change extends PlannedChange>(
+  changes: readonly Change[],
+  planning: Planning,
+): LocalChange<Change>[] {
   const definitions = new Map(planning.source.definitions.map((one) => [one.id, one]));
   return changes.filter(isActiveChange).flatMap((change) => {
     const definition = definitions.get(change.id);
@@ -84,7 +90,10 @@ export function obstacleOf({ change, definition, node }: LocalChange, planning: 
 }
 
 /** Adds to each change what is stopped for it, and adds the changes that stop a project's surplus containers. */
-export function withStops(changes: readonly PlannedChange[], planning: Planning): PlannedChange[] {
+export function withStops(
+  changes: readonly DefinitionChange[],
+  planning: Planning,
+): DefinitionChange[] {
   const stopping = new Map(
     localChanges(changes, planning).map((local) => [local.change, withOwnStops(local, planning)]),
   );
@@ -102,10 +111,8 @@ export function stoppedPrograms(
   return new Set(ids);
 }
 
-export function stoppedIds(
-  { stops = [], stopsContainers = [] }: PlannedChange,
-  node: string | undefined,
-): string[] {
+export function stoppedIds(change: PlannedChange, node: string | undefined): string[] {
+  const { stops = [], stopsContainers = [] } = stopsOf(change);
   return [
     ...stops.map((name) => definitionId('service', name)),
     // A container of another node is named `NODE/NAME`.
@@ -115,7 +122,10 @@ export function stoppedIds(
   ];
 }
 
-function withOwnStops(local: LocalChange, planning: Planning): PlannedChange {
+function withOwnStops<Change extends PlannedChange>(
+  local: LocalChange<Change>,
+  planning: Planning,
+): Change & Stops {
   const { change, definition, node } = local;
   const { containers, services } = usersOf(change, definition, planning);
   const running = containers.filter(({ value }) => isContainerRunning(value));
@@ -169,16 +179,16 @@ function affectedByContainer({ change, definition, node }: LocalChange, planning
   ];
 }
 
-function surplusChanges(planning: Planning): PlannedChange[] {
+function surplusChanges(planning: Planning): DockerObjectChange[] {
   const isRestorable = ({ id }: Definition) => planning.changeOf(id)?.action !== 'cannot';
   return planning.target.definitions
     .filter((one) => one.kind === 'container' && isSurplus(one, planning) && canStop(one, planning))
     .filter(({ node, stack }) =>
       savedContainers(planning, node).every((one) => one.stack !== stack || isRestorable(one)),
     )
-    .map(({ id, kind, name, value, stack = '' }) => ({
+    .map(({ id, name, value, stack = '' }) => ({
       id,
-      kind,
+      kind: 'container',
       name,
       group: stack,
       groupKind: 'stack',

@@ -1,4 +1,5 @@
 import { isCancellation, messageOf } from '../../../../core/errors';
+import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { User } from '../../../../core/model/restoreRecord';
 import { defined } from '../../../../core/util/defined';
@@ -152,7 +153,7 @@ export class ContainerRun {
     const cause = active.find(
       (done) =>
         results.isDone(done.id) &&
-        done.stopsContainers?.some((stopped) => id.endsWith(`/${stopped}`)),
+        stopsOf(done).stopsContainers?.some((stopped) => id.endsWith(`/${stopped}`)),
     );
     if (cause !== undefined)
       results.failed(cause.id, `It was restored, but ${name} did not start again: ${reason}`);

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { coreErrors, hasCode } from '../../../../core/errors';
+import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { PlaceAccess } from '../../../../core/ports';
 import { objectAt } from '../../../shared/jsonValues';
@@ -130,7 +131,7 @@ export class TargetVolume {
     if (change.action === 'create') throw this.changedError();
     await this.release();
     await this.containers.removeUsersOf(change);
-    if (change.stops !== undefined)
+    if (stopsOf(change).stops !== undefined)
       await waitUntilUnused(on, name, { seconds: run.swarm.connection.timeouts.drain, signal });
     await removeHelpersAt(on.engine, name, signal);
     await removeEngineObject(on.engine, 'volume', name);

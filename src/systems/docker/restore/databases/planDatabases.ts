@@ -1,5 +1,6 @@
 import type { RestoreChoices } from '../../../../core/model/model';
-import type { PlannedChange } from '../../../../core/model/plan';
+import { stoppedNames, stopsOf } from '../../../../core/model/changeGuards';
+import type { DockerDumpChange } from '../../../../core/model/changeTypes';
 import { applicableLines, warning } from '../../../../core/model/planLines';
 import type {
   ItemisedPlan,
@@ -30,6 +31,8 @@ import {
   type Planning,
   type RestoreSource,
   type TargetFacts,
+  type Decision,
+  type DefinitionChange,
 } from '../../changes/model';
 import { lostKeysLines } from '../../changes/keysInMemory';
 import { ownPortsOf, readTarget, type LiveTarget } from '../../changes/target';
@@ -103,7 +106,7 @@ export async function planDatabases(
   const changes = plans.flatMap((one) => one.changes);
   const places = plans.flatMap((one) => one.places);
   const active = plans.filter((one) => one.places.length > 0);
-  const stopped = changes.flatMap((one) => [...(one.stops ?? []), ...(one.stopsContainers ?? [])]);
+  const stopped = changes.flatMap(stoppedNames);
   const alone = active.flatMap(({ dump, own, changes: [one] }) => (one?.id === dump.id ? own : []));
   const only = [...new Set(places.map(({ id }) => id))].map(selectorOfId);
   return {
@@ -148,7 +151,7 @@ export function planningFor(
 }
 
 /** Returns the names of a change's database in the dump and on the target. Undefined for the whole server. */
-export function singleDatabaseOf({ id, target }: PlannedChange, dump: DatabaseDump) {
+export function singleDatabaseOf({ id, target }: DockerDumpChange, dump: DatabaseDump) {
   const database = id.slice(dump.id.length + 1);
   return id === dump.id ? undefined : { database, target: target ?? database };
 }
@@ -159,10 +162,10 @@ function planDump(
   ids: string[],
   planning: Planning,
   live: LiveTarget,
-): Omit<PlannedData, 'records'> & { changes: PlannedChange[] } {
+): Omit<PlannedData, 'records'> & { changes: DockerDumpChange[] } {
   const { source, choices } = planning;
   const { bytes, refused } = source.dumps.get(dump.id) ?? {};
-  const planned = ids.map((id): PlannedChange => ({
+  const planned = ids.map((id): DockerDumpChange => ({
     ...selectable(id),
     chosen: choices.except?.includes(id) !== true,
     action: 'update',
@@ -171,7 +174,7 @@ function planDump(
       ? defined({ bytes })
       : { renamable: true, ...defined({ target: choices.rename?.[id] }) }),
   }));
-  const block = (decision: Partial<PlannedChange>) => ({
+  const block = (decision: Decision) => ({
     changes: planned.map((one) => ({ ...one, destructive: false, ...decision })),
     places: [],
     users: [],
@@ -212,7 +215,7 @@ function planDump(
     { only: [] },
     planning.facts.ownPorts,
   );
-  const whole: PlannedChange = {
+  const whole: DefinitionChange = {
     id: place.id,
     kind: place.kind,
     name: place.name,
@@ -223,7 +226,7 @@ function planDump(
   const obstacle = obstacleOf({ change: whole, definition: place, node: found.node }, own);
   if (obstacle !== undefined) return block(cannotRestore(BLOCKER_CODES.inUse, obstacle));
   const [stopping = whole] = withStops([whole], own);
-  const stops = defined({ stops: stopping.stops, stopsContainers: stopping.stopsContainers });
+  const stops = stopsOf(stopping);
   const changes = planned.map((change) => {
     const reason = loadReason(dump.database, place.id, singleDatabaseOf(change, dump)?.target);
     const idle =

@@ -3,6 +3,7 @@ import { PassThrough } from 'node:stream';
 import { defined } from '../../../../core/util/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../../core/model/model';
+import type { DockerDumpChange } from '../../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import type {
@@ -79,7 +80,7 @@ export async function planDumps(
     .filter((dump) => isChosen({ only: choices.only }, selectorOf(dump)))
     .map((dump) => withLoadCommand(dump, choices));
   const changes = await Promise.all(
-    selectedDumps.map(async (dump): Promise<PlannedChange> => {
+    selectedDumps.map(async (dump): Promise<DockerDumpChange> => {
       const { bytes, refused } = source.dumps.get(dump.id) ?? {};
       const common = {
         ...selectorOf(dump),
@@ -228,7 +229,7 @@ function findLoadProblem(
   dump: Dump,
   refused: Refusal | undefined,
   task: LiveTask | undefined,
-): Pick<PlannedChange, 'code' | 'reason'> | undefined {
+): Pick<DockerDumpChange, 'code' | 'reason'> | undefined {
   if (refused !== undefined) {
     return {
       code: BLOCKER_CODES.noContent,

@@ -1,4 +1,5 @@
 import type { Place, PlannedData } from '../../../../core/ports';
+import { hasOtherOwner, stoppedNames, stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { type User, blockedPlaces } from '../../../../core/model/restoreRecord';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -86,7 +87,7 @@ export function writesPlace(
 ): boolean {
   // A new file that nothing running mounts replaces nothing, and is written in one request.
   if (isMountedFile(definition))
-    return change.action === 'update' || (change.stops ?? change.stopsContainers) !== undefined;
+    return change.action === 'update' || stoppedNames(change).length > 0;
   const keepsFolder = savedFolderOf(definition, source) !== undefined && change.bytes === undefined;
   return source.contents.has(change.id) && !keepsFolder;
 }
@@ -95,7 +96,7 @@ function placeOf(local: LocalChange, planning: Planning): Place {
   const { change, definition } = local;
   const isFolder = savedFolderOf(definition, planning.source) !== undefined;
   const mayBeShared = isFolder
-    ? change.owner === 'share' || change.owner === 'unknown'
+    ? hasOtherOwner(change) && (change.owner === 'share' || change.owner === 'unknown')
     : externalStorageOf(definition) !== undefined;
   return {
     id: placeIdOf(definition, change.target, planning),
@@ -132,10 +133,11 @@ export function usersToHold(
 ): User[] {
   const { definitions, records = [], unnamedVolumes } = live.target;
   const stoppedFor = new Map<string, string[]>();
-  for (const { kind, action, name, target = name, stops } of changes.filter(isActiveChange)) {
+  for (const change of changes.filter(isActiveChange)) {
+    const { kind, action, name, target = name } = change;
     if (kind !== 'service' || action !== 'update') continue;
     // Its update deletes its unnamed volumes, so the safety backup needs their last writes.
-    if (stops !== undefined || unnamedVolumes?.has(target))
+    if (stopsOf(change).stops !== undefined || unnamedVolumes?.has(target))
       stoppedFor.set(definitionId('service', target), []);
   }
   for (const local of localChanges(changes, planning)) {

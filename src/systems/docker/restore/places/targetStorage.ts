@@ -1,3 +1,4 @@
+import { isOnShare } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { RunContext } from '../../../../core/ports';
 import { definitionId } from '../../archive/layout';
@@ -36,9 +37,9 @@ export function withPlannedShares(
   source: RestoreSource,
   changes: readonly PlannedChange[],
 ): RestoreSource {
-  const storageOf = ({ id, owner }: PlannedChange): [string, Storage] => [
-    id,
-    owner === 'share' ? { kind: 'share', key: id } : UNKNOWN_STORAGE,
+  const storageOf = (change: PlannedChange): [string, Storage] => [
+    change.id,
+    isOnShare(change) ? { kind: 'share', key: change.id } : UNKNOWN_STORAGE,
   ];
   return { ...source, storage: new Map(changes.map(storageOf)) };
 }

@@ -1,5 +1,5 @@
 import { isActiveChange, isChosen } from '../../../../core/model/restoreChoices';
-import type { PlannedChange } from '../../../../core/model/plan';
+import { isOnShare } from '../../../../core/model/changeGuards';
 import {
   DEFINITION_KINDS,
   definitionId,
@@ -21,6 +21,8 @@ import {
   cannotRestore,
   BLOCKER_CODES,
   type Decision,
+  type DefinitionChange,
+  type ObjectDecision,
   type PlanInput,
   type Planning,
   type TargetNode,
@@ -38,7 +40,7 @@ import { defined } from '../../../../core/util/defined';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
-  (definition: Definition, planning: Planning) => Decision
+  (definition: Definition, planning: Planning) => Decision | ObjectDecision
 > = {
   swarm: decideSwarm,
   node: decideNode,
@@ -59,7 +61,7 @@ function hasFixedName(definition: Definition): boolean {
 }
 
 /** Decides how to restore each object of a backup, in creation order. It makes no requests. */
-export function planObjects(input: PlanInput): PlannedChange[] {
+export function planObjects(input: PlanInput): DefinitionChange[] {
   const together = new Map<string, Decision>();
   let planner = new Planner(input).decideAll();
   // Each further place can stop further programs.
@@ -80,7 +82,7 @@ export function planObjects(input: PlanInput): PlannedChange[] {
 }
 
 /** Compares each object with the target, without what restoring one means for the others. */
-export function compareObjects(input: PlanInput): PlannedChange[] {
+export function compareObjects(input: PlanInput): DefinitionChange[] {
   return new Planner(input).decideAll().changes;
 }
 
@@ -90,13 +92,13 @@ export function emptyPlanning(input: PlanInput): Planning {
 }
 
 class Planner implements Planning {
-  readonly changes: PlannedChange[] = [];
+  readonly changes: DefinitionChange[] = [];
   readonly source: PlanInput['source'];
   readonly target: PlanInput['target'];
   readonly facts: PlanInput['facts'];
   readonly choices: PlanInput['choices'];
   readonly payloads: PlanInput['payloads'];
-  private readonly decided = new Map<string, PlannedChange>();
+  private readonly decided = new Map<string, DefinitionChange>();
   private readonly byId: ReadonlyMap<string, Definition>;
   private readonly labels = new Map<string, Readonly<Record<string, string>>>();
 
@@ -123,7 +125,7 @@ class Planner implements Planning {
   }
 
   /** Returns the changes with what they mean for each other, and for what runs. */
-  finish(): PlannedChange[] {
+  finish(): DefinitionChange[] {
     const all = withStops(this.changes, this);
     const definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
     return all.map((change) => {
@@ -132,7 +134,7 @@ class Planner implements Planning {
     });
   }
 
-  changeOf(id: string): PlannedChange | undefined {
+  changeOf(id: string): DefinitionChange | undefined {
     return this.decided.get(id);
   }
 
@@ -173,14 +175,14 @@ class Planner implements Planning {
   }
 
   /** Prevents two objects of the backup from becoming the same one: a volume with one name on one node, or one node. */
-  private resolveDuplicate(definition: Definition, change: PlannedChange): PlannedChange {
+  private resolveDuplicate(definition: Definition, change: DefinitionChange): DefinitionChange {
     const { kind, node } = definition;
     if (!isActiveChange(change) || (kind !== 'volume' && kind !== 'node')) return change;
     const targetNode = kind === 'volume' ? this.nodeFor(node ?? '')?.name : undefined;
     const duplicate = this.changes.find(
       (one) =>
         one.kind === kind &&
-        (isActiveChange(one) || (one.chosen && one.action === 'leave' && one.owner !== 'share')) &&
+        (isActiveChange(one) || (one.chosen && one.action === 'leave' && !isOnShare(one))) &&
         (one.target ?? one.name) === (change.target ?? change.name) &&
         (kind === 'node' || this.nodeFor(this.nodeOfVolume(one.id))?.name === targetNode),
     );

@@ -1,5 +1,5 @@
 import type { ConflictPolicy, RestoreChoices } from '../../../../core/model/model';
-import type { PlannedChange } from '../../../../core/model/plan';
+import type { DockerFileChange } from '../../../../core/model/changeTypes';
 import {
   conflictPolicyOf,
   isFolderTime,
@@ -44,12 +44,12 @@ export function decideFiles(
   saved: SavedFiles,
   live: LiveFiles,
   choices: RestoreChoices,
-): PlannedChange[] {
+): DockerFileChange[] {
   return new FilePlan(volume, saved, live, choices).changes;
 }
 
 class FilePlan {
-  readonly changes: PlannedChange[] = [];
+  readonly changes: DockerFileChange[] = [];
   /** The paths that will not be folders after the restore, with their types. */
   private readonly nonFolders = new Map<string, string>();
   /** By the path that hard links point to in the backup. */
@@ -181,7 +181,10 @@ class FilePlan {
   /**
    * Decides on a hard link whose first name is not restored: it is linked to the existing file, or gets the content.
    */
-  private decideOrphanLink(path: string, exists: boolean): Partial<Decision> {
+  private decideOrphanLink(
+    path: string,
+    exists: boolean,
+  ): Pick<DockerFileChange, 'linkTo' | 'contentOf' | 'reason'> {
     const first = fileId(this.volume, path, false);
     if (exists) {
       return { linkTo: first, reason: `It becomes another name of the existing file ${first}.` };

@@ -1,7 +1,8 @@
 import type { Place, PlaceAccess } from '../../../../core/ports';
-import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
+import { stopsOf } from '../../../../core/model/changeGuards';
+import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { PlanLine } from '../../../../core/model/plan';
 import type { RestoreChoices } from '../../../../core/model/model';
-import { defined } from '../../../../core/util/defined';
 import {
   destructiveChanges,
   isActiveChange,
@@ -13,7 +14,13 @@ import { pathsDownTo } from '../../../../core/operations/replace/marks';
 import { MANY_FILES } from '../../../../core/operations/replace/finishChoices';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { warning } from '../../../../core/model/planLines';
-import { BLOCKER_CODES, type Planning, acceptsBlocker, decideOverwrite } from '../../changes/model';
+import {
+  BLOCKER_CODES,
+  type DefinitionChange,
+  type Planning,
+  acceptsBlocker,
+  decideOverwrite,
+} from '../../changes/model';
 import type { Definition } from '../../archive/layout';
 import type { FileSelection } from './savedFiles';
 import type { VolumeFiles } from './liveFiles';
@@ -23,25 +30,25 @@ import { placeIdOf } from '../../changes/placeIds';
 
 /** The plan for the chosen files of one volume or folder. */
 export interface PlannedFiles {
-  changes: PlannedChange[];
+  changes: DockerFileChange[];
   /** Absent if nothing is written. */
   place?: Place;
   /** A change of the whole volume or folder, which names what is stopped. */
-  stopping?: PlannedChange;
+  stopping?: DefinitionChange;
 }
 
-export function replacesFiles(changes: readonly PlannedChange[]): boolean {
+export function replacesFiles(changes: readonly DockerFileChange[]): boolean {
   return destructiveChanges(changes).length > 0;
 }
 
 /** Bringing back missing files overwrites nothing, so programs keep running for that. */
-export function stopsUsers(changes: readonly PlannedChange[], choices: RestoreChoices): boolean {
+export function stopsUsers(changes: readonly DockerFileChange[], choices: RestoreChoices): boolean {
   return replacesFiles(changes) && !acceptsBlocker(choices, BLOCKER_CODES.volumeInUse);
 }
 
 /** @param definition the volume or folder in the backup */
 export function planFilesPlace(
-  decided: readonly PlannedChange[],
+  decided: readonly DockerFileChange[],
   definition: Definition,
   selection: FileSelection,
   planning: Planning,
@@ -72,7 +79,7 @@ export function planFilesPlace(
   if (!stopsUsers(active, planning.choices)) return { changes, place };
 
   const { kind, name } = definition;
-  const whole: PlannedChange = {
+  const whole: DefinitionChange = {
     id: definition.id,
     kind,
     name,
@@ -84,7 +91,7 @@ export function planFilesPlace(
   if (blocked !== undefined)
     return { changes: changes.map((one) => (isActiveChange(one) ? { ...one, ...blocked } : one)) };
   const [stopping = whole] = withStops([whole], planning);
-  const stops = defined({ stops: stopping.stops, stopsContainers: stopping.stopsContainers });
+  const stops = stopsOf(stopping);
   const [first] = destructiveChanges(active);
   return {
     changes: changes.map((one) => (one === first ? { ...one, ...stops } : one)),
@@ -93,17 +100,21 @@ export function planFilesPlace(
   };
 }
 
-const isFile = ({ id }: PlannedChange) => !id.endsWith('/');
+const isFile = ({ id }: DockerFileChange) => !id.endsWith('/');
 
 /** The safety backup has the present name of the node, and the file that a folder replaces. */
-function withSavedId(change: PlannedChange, definition: Definition, place: string): PlannedChange {
+function withSavedId(
+  change: DockerFileChange,
+  definition: Definition,
+  place: string,
+): DockerFileChange {
   const path = change.id.slice(definition.id.length);
   const savedAs = place + (change.destructive ? path.replace(/\/$/, '') : path);
   return change.action === 'update' && savedAs !== change.id ? { ...change, savedAs } : change;
 }
 
 /** Only a restore of the whole place deletes a new file that is half written. A database's log may be new. */
-function canGoBackAlone(change: PlannedChange): boolean {
+function canGoBackAlone(change: DockerFileChange): boolean {
   if (!isFile(change)) return isFolderTime(change);
   const { action, code, differences } = change;
   return action === 'update' && code !== BLOCKER_CODES.otherKind && !differences?.includes('log');
@@ -114,12 +125,12 @@ function canGoBackAlone(change: PlannedChange): boolean {
  * folder stands for its files if all of them are written, and there are many files or a mark names that folder.
  */
 function writtenPaths(
-  changes: readonly PlannedChange[],
+  changes: readonly DockerFileChange[],
   definition: Definition,
   selection: FileSelection,
   marked: ReadonlySet<string>,
 ): string[] {
-  const pathOf = ({ id }: PlannedChange) => id.slice(definition.id.length);
+  const pathOf = ({ id }: DockerFileChange) => id.slice(definition.id.length);
   const files = changes.filter(isFile);
   const written = files.filter(isActiveChange).map(pathOf);
   const kept = files.filter((file) => !isActiveChange(file)).map(pathOf);
@@ -154,7 +165,7 @@ export function stoppedForFilesLines(planned: readonly PlannedFiles[]): PlanLine
 export async function lookAtNewFiles(
   files: VolumeFiles,
   volume: string,
-  changes: readonly PlannedChange[],
+  changes: readonly DockerFileChange[],
 ): ReturnType<PlaceAccess['look']> {
   const created = changes.filter(({ action }) => action === 'create');
   const paths = new Set(

@@ -1,4 +1,4 @@
-import type { PlannedChange } from '../../../../core/model/plan';
+import type { DockerFileChange } from '../../../../core/model/changeTypes';
 import type { RestoreChoices } from '../../../../core/model/model';
 import { conflictPolicyOf, isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
@@ -30,9 +30,9 @@ export function newerLogs(saved: SavedFiles, live: LiveFiles): string[] {
 
 /** Restores a database and its logs completely or not at all. */
 export function withRelatedFiles(
-  changes: readonly PlannedChange[],
+  changes: readonly DockerFileChange[],
   { id, saved, live, choices, target }: Compared,
-): PlannedChange[] {
+): DockerFileChange[] {
   const byId = new Map(changes.map((change) => [change.id, change]));
   const newer = newerLogs(saved, live);
   const logs = [...newer, ...saved.files.keys()].filter((path) => mainFileOf(path) !== path);

@@ -1,4 +1,4 @@
-import type { PlannedChange } from '../../../../core/model/plan';
+import type { DockerFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
 import type { LiveFiles } from './liveFiles';
@@ -12,14 +12,14 @@ interface GuardedFolder {
   saved: SavedFiles;
   live: LiveFiles;
   /** The changes for files that a safety backup lacks. */
-  deletions: readonly PlannedChange[];
+  deletions: readonly DockerFileChange[];
 }
 
 /** Blocks the changes of single files that would write or delete what a restore of their whole folder would not. */
 export function guardFiles(
-  changes: readonly PlannedChange[],
+  changes: readonly DockerFileChange[],
   { id, target, saved, live, deletions }: GuardedFolder,
-): PlannedChange[] {
+): DockerFileChange[] {
   const deletedIds = new Set(deletions.filter(isActiveChange).map((change) => change.id));
   const deletedFiles = [...live.files]
     .filter(([name, { type }]) => type !== 'directory' && deletedIds.has(fileId(id, name, false)))

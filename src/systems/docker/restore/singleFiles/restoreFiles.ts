@@ -1,6 +1,7 @@
 import { perCaller } from '../../../../core/advice';
 import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../../core/model/model';
+import type { DockerFileChange } from '../../../../core/model/changeTypes';
 import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../../../../core/ports';
@@ -85,7 +86,7 @@ export async function planFiles(
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
-  const changes: PlannedChange[] = [];
+  const changes: DockerFileChange[] = [];
   const items: PlanLine[] = [];
   const planned: ComparedPlace[] = [];
   try {
@@ -99,7 +100,7 @@ export async function planFiles(
         const { files, target, definition, on, store } = await volumes.open(id);
         const live = await files.readCurrent(saved, selection.withRelated, lacking);
         const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
-        const guard = (some: PlannedChange[]) =>
+        const guard = (some: DockerFileChange[]) =>
           target ? guardFiles(some, { id, target, saved, live, deletions }) : some;
         const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
@@ -149,7 +150,7 @@ export async function planFiles(
   };
   const replaces = changes.some(({ id }) => policiesOf(id)[0] === 'replace');
   return {
-    changes: changes.map((change) =>
+    changes: changes.map((change): DockerFileChange =>
       created.has(change) ? { ...change, revertedBy: 'restore' } : change,
     ),
     ...(files && { safetyName: { label: 'files' } }),
@@ -169,13 +170,16 @@ export async function planFiles(
   };
 }
 
-/** Whether these changes come from `planFiles`. A volume's own ID has only three segments, and a folder's name lacks its node. */
+/** Whether these changes come from `planFiles`. */
 export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
-  return changes.some(({ id, kind, name }) =>
-    kind === 'folder'
-      ? id === `folder/${name}`
-      : id.startsWith('volume/') && id.split('/').length > 3,
-  );
+  return changes.some(isFileChange);
+}
+
+/** The ID of a whole volume has only three segments, and the name of a whole folder lacks its node. */
+function isFileChange(change: PlannedChange): change is DockerFileChange {
+  const { id, kind, name } = change;
+  if (kind === 'folder') return id === `folder/${name}`;
+  return id.startsWith('volume/') && id.split('/').length > 3;
 }
 
 /** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
@@ -194,10 +198,11 @@ export async function applyFiles(
   const results = new Map<string, ChangeResult>();
   let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
-  const writes = new Map<PlaceWrite, PlannedChange[]>();
+  const writes = new Map<PlaceWrite, DockerFileChange[]>();
   let failure = 'It was not in the backup.';
+  const fileChanges = changes.filter(isFileChange);
   const changesIn = (id: string) =>
-    changes.filter((change) => change.chosen && contentIdOf(change.id, source) === id);
+    fileChanges.filter((change) => change.chosen && contentIdOf(change.id, source) === id);
   try {
     const handlers: FileHandlers = {
       async head(head) {

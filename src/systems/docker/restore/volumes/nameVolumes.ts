@@ -1,3 +1,4 @@
+import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange, conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import {
@@ -121,7 +122,9 @@ export function servicesToName(input: Input, changes: readonly PlannedChange[]):
   const { source, target, choices } = input;
   const found = new Set<string>();
   if (answeredYes(choices, KEEP_UNNAMED)) return found;
-  const stopped = new Set(changes.filter(isActiveChange).flatMap(({ stops = [] }) => stops));
+  const stopped = new Set(
+    changes.filter(isActiveChange).flatMap((change) => stopsOf(change).stops ?? []),
+  );
   for (const [service, volumes] of unnamedVolumesByService(source)) {
     const live = findDefinition(target.definitions, 'service', service);
     const change = changes.find(({ id }) => id === `service/${service}`);

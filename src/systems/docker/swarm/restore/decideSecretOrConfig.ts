@@ -10,6 +10,7 @@ import {
   decideOverwrite,
   decideRename,
   type Decision,
+  type ObjectDecision,
   type Planning,
 } from '../../changes/model';
 
@@ -17,7 +18,7 @@ import {
 const MAX_SECRET_BYTES = 511_999;
 
 /** Decides how to restore a secret or config. Only labels can be changed in place. Different data needs a new name. */
-export function decideSecretOrConfig(definition: Definition, planning: Planning): Decision {
+export function decideSecretOrConfig(definition: Definition, planning: Planning): ObjectDecision {
   const { kind, id, name } = definition;
   const live = planning.findLive(kind, name);
   const input = secretInputOf(definition, planning);
@@ -62,7 +63,7 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
 }
 
 interface SecretInput {
-  asks?: { title: string; given: boolean; stored?: boolean };
+  asks?: ObjectDecision['asks'];
   given: boolean;
   /** Base64. */
   value?: string;
@@ -101,7 +102,10 @@ function secretValueProblem(secretValue: string): string | undefined {
   return undefined;
 }
 
-function decideCreation({ asks, problem }: SecretInput, more: Partial<Decision> = {}): Decision {
+function decideCreation(
+  { asks, problem }: SecretInput,
+  more: Partial<Decision> = {},
+): ObjectDecision {
   if (asks === undefined) return { action: 'create', ...more };
   if (problem !== undefined) {
     return {

@@ -10,7 +10,7 @@ import {
   BLOCKER_CODES,
   createUnlessBlocked,
   decideByRules,
-  type Decision,
+  type ObjectDecision,
   type KindRules,
   type ObjectBlocker,
   type Planning,
@@ -58,7 +58,7 @@ function mountBlocker(source: string, planning: Planning): ObjectBlocker | undef
 }
 
 /** Decides how to restore a service. Its dependencies must be decided first. */
-export function decideService(definition: Definition, planning: Planning): Decision {
+export function decideService(definition: Definition, planning: Planning): ObjectDecision {
   const { placed, unpinned, obstacle, note } = placeService(definition, planning);
   const rules = serviceRules(placed, planning);
   return decideByRules(placed, planning, {

@@ -9,6 +9,7 @@ import {
   decideOverwrite,
   decideMissingNode,
   type Decision,
+  type ObjectDecision,
   type Planning,
   type TargetNode,
 } from '../../changes/model';
@@ -95,7 +96,7 @@ export function hasAutolock(spec: JsonObject): boolean {
  * Decides how to restore a node's labels and availability. The role never changes, because one manager fewer can lose
  * the quorum. Missing labels are added. Existing values change only if the user chose "replace".
  */
-export function decideNode(definition: Definition, planning: Planning): Decision {
+export function decideNode(definition: Definition, planning: Planning): ObjectDecision {
   const { choices, target } = planning;
   const node = planning.nodeFor(definition.name);
   if (node === undefined) return decideMissingNode({ node: definition.name }, node);
@@ -105,7 +106,7 @@ export function decideNode(definition: Definition, planning: Planning): Decision
   const live = objectAt(planning.findLive('node', node.name)?.value, 'Spec');
   const found = nodeDifferences(backupSpec, live);
   const role = roleNote(backupSpec, live);
-  const withNodeDetails = (decision: Decision): Decision => {
+  const withNodeDetails = (decision: Decision): ObjectDecision => {
     const reason = [decision.reason, role].filter((part) => part !== undefined).join(' ');
     return { ...decision, ...mapped, ...namesake, ...defined({ reason: reason || undefined }) };
   };

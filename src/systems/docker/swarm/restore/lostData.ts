@@ -1,3 +1,4 @@
+import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange, RestorePlanItem } from '../../../../core/model/plan';
 import { info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -5,11 +6,11 @@ import type { LiveVolume, RestoreTarget } from '../../changes/model';
 
 /** Services whose containers a restore replaces: those that it stops, and those that it updates. */
 function replacedServices(changes: readonly PlannedChange[]): string[] {
-  const names = changes
-    .filter(isActiveChange)
-    .flatMap(({ kind, action, name, target, stops = [] }) =>
-      kind === 'service' && action === 'update' ? [target ?? name, ...stops] : stops,
-    );
+  const names = changes.filter(isActiveChange).flatMap((change) => {
+    const { kind, action, name, target } = change;
+    const { stops = [] } = stopsOf(change);
+    return kind === 'service' && action === 'update' ? [target ?? name, ...stops] : stops;
+  });
   return [...new Set(names)].sort();
 }
 

@@ -1,5 +1,6 @@
 import pLimit from 'p-limit';
-import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
+import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { PlanLine } from '../../../../core/model/plan';
 import { applicableLines, info, warning } from '../../../../core/model/planLines';
 import { isActiveChange, selectorOf, selectorOfId } from '../../../../core/model/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
@@ -66,7 +67,7 @@ export async function planData(
   const targetOf = (namespace: string) =>
     newNamespaces(planning.choices).get(namespace) ?? namespace;
   const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
-  const changeOf = (id: string): PlannedChange => {
+  const changeOf = (id: string): KubernetesDataChange => {
     const names = dataNamesOf(id, planning.choices);
     return {
       ...names,
@@ -227,7 +228,7 @@ function linesOf(
   { volumes }: StoredData,
   fills: readonly Fill[],
   reloads: readonly Reload[],
-  unloaded: readonly PlannedChange[],
+  unloaded: readonly KubernetesDataChange[],
 ): PlanLine[] {
   const live = volumes
     .filter(({ wasInUse }) => wasInUse)

@@ -1,6 +1,7 @@
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { RestoreChoices } from '../../../../core/model/model';
-import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
+import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { PlanLine } from '../../../../core/model/plan';
 import { applicableLines } from '../../../../core/model/planLines';
 import type { Place, StoppedDump } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -34,7 +35,7 @@ import { serverOnTarget } from './serverOnTarget';
 
 /** Loads a dump, or single databases in it, into the claim of an existing server. */
 export interface Reload extends DatabaseLoad {
-  changes: PlannedChange[];
+  changes: KubernetesDataChange[];
   users: User[];
   stoppedDump?: StoppedDump | undefined;
 }
@@ -45,7 +46,7 @@ export async function planReload(
     dump,
     content,
     changes,
-  }: { dump: DatabaseDump; content: DataContent; changes: PlannedChange[] },
+  }: { dump: DatabaseDump; content: DataContent; changes: KubernetesDataChange[] },
   { fills, steps }: { fills: readonly Fill[]; steps: readonly Step[] },
   planning: DataPlanning,
 ): Promise<Reload> {
@@ -69,7 +70,7 @@ export async function planReload(
 
 async function decide(
   reload: Reload,
-  changes: readonly PlannedChange[],
+  changes: readonly KubernetesDataChange[],
   fills: readonly Fill[],
   planning: DataPlanning,
 ): Promise<void> {

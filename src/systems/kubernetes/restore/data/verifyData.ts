@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { relatedFiles } from '../../../../core/operations/replace/relatedFiles';
+import { hasPath } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { ItemisedRequest, WithShell } from '../../../../core/ports';
 import { destructiveChanges, isActiveChange } from '../../../../core/model/restoreChoices';
@@ -14,7 +15,8 @@ import type { Helper } from '../../data/helper/helperPool';
 import { type DataWriting, type Fill, replacesData, unpackRequest } from './fill';
 import { pathIn } from './planFiles';
 
-function targetOf({ id, path = id }: PlannedChange): ClaimName {
+function targetOf(change: PlannedChange): ClaimName {
+  const path = hasPath(change) ? change.path : change.id;
   const [, namespace = '', claim = ''] = path.split('/');
   return { namespace, claim };
 }
@@ -31,13 +33,17 @@ export async function verifyData(
   const { context } = run;
   const volumes = changes.filter((one) => one.kind === 'volume' && isActiveChange(one));
   run.helpers.keepFor(volumes.map(targetOf).map(volumeId));
-  // Each names a volume, and a dump that is loaded into it.
+  // Each entry of `facts['loads']` is the ID of a volume, a space, and the ID of a dump that is loaded into that
+  // volume. Replacing files of such a volume may load the dump, so the dump is verified too.
   const loads = [facts['loads']].flat();
+  const loadsDump = (changeId: string, dumpId: string) => {
+    // `volume/NAMESPACE/CLAIM`, without the path of a file in the claim.
+    const volume = changeId.split('/', 3).join('/');
+    return loads.includes(`${volume} ${dumpId}`);
+  };
   for (const content of incremental?.contents ?? []) {
     const own = destructiveChanges(changes).filter(
-      ({ id }) =>
-        `${id}/`.startsWith(`${content.id}/`) ||
-        loads.includes(`${id.split('/', 3).join('/')} ${content.id}`),
+      ({ id }) => `${id}/`.startsWith(`${content.id}/`) || loadsDump(id, content.id),
     );
     const [first] = own;
     if (first === undefined || data === undefined) continue;

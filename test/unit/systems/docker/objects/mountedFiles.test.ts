@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { askedValueOf } from '../../../../../src/core/model/changeGuards';
 import type { FileFact } from '../../../../../src/systems/docker/changes/model';
 import { parseMemberName } from '../../../../../src/systems/docker/archive/members';
 import { definitionMember } from '../../../../../src/systems/docker/archive/layout';
@@ -48,7 +49,7 @@ describe('the handling of files that Compose projects mount', () => {
   it('asks for the value of a missing secret, and keeps an existing one', () => {
     const asked = planOf(backup, engineWith([]), {}, at('missing'));
     assert.deepEqual(
-      [asked[secret.id]?.code, asked[secret.id]?.asks?.given],
+      [asked[secret.id]?.code, askedValueOf(asked[secret.id] ?? assert.fail())?.given],
       ['payloadMissing', false],
     );
     assert.equal(asked[web.id]?.code, 'pathMissing');
@@ -66,7 +67,7 @@ describe('the handling of files that Compose projects mount', () => {
       at('missing'),
     );
     assert.deepEqual([plan[secret.id]?.action, plan[web.id]?.action], ['leave', 'create']);
-    assert.equal(plan[secret.id]?.asks?.given, false);
+    assert.equal(askedValueOf(plan[secret.id] ?? assert.fail())?.given, false);
   });
 
   it('replaces no folder, no skipped path, and no file that the safety backup would lack', () => {

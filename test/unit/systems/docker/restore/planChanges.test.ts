@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { askedValueOf } from '../../../../../src/core/model/changeGuards';
 import type { RestoreChoices } from '../../../../../src/core/model/model';
 import { lostDataNotices } from '../../../../../src/systems/docker/swarm/restore/lostData';
 import { planObjects } from '../../../../../src/systems/docker/restore/plan/planner';
@@ -318,11 +319,14 @@ describe('the plan of a swarm restore', () => {
     const source = sourceWith(shop);
     const plan = planOf(source, targetWith({}));
     assert.equal(plan['secret/key']?.code, 'payloadMissing');
-    assert.deepEqual(plan['secret/key'].asks, { title: 'Value of secret key', given: false });
+    assert.deepEqual(askedValueOf(plan['secret/key']), {
+      title: 'Value of secret key',
+      given: false,
+    });
     assert.equal(plan['service/web']?.code, 'dependencyMissing');
     assert.match(plan['service/web'].reason ?? '', /secret key/);
     const given = planOf(source, targetWith({}), {}, { payloads: key });
-    assert.equal(given['secret/key']?.asks?.given, true);
+    assert.equal(askedValueOf(given['secret/key'] ?? assert.fail())?.given, true);
     assert.equal(given['service/web']?.action, 'create');
     assert.ok(!JSON.stringify(given).includes(key['secret/key']));
   });
