@@ -8,8 +8,8 @@ describe('Upsun: pins', function () {
   afterEach(() => site.finish());
 
   const ids = () => site.mockServer.project().backups.map(({ id }) => id);
-  const backUp = async () =>
-    site.operations.backup({ cluster: await site.cluster() }, site.context());
+  const backUp = async (answers: Record<string, string> = {}) =>
+    site.operations.backup({ cluster: await site.cluster(), answers }, site.context());
 
   function limitManualBackups(count: number): void {
     site.mockServer.project().settings.data_retention = {
@@ -45,11 +45,11 @@ describe('Upsun: pins', function () {
     await backUp();
     limitManualBackups(1);
     const before = ids();
-    await assert.rejects(backUp(), /may replace a pinned one/);
+    await site.refused(backUp(), 'core.backupBlocked');
     assert.deepEqual(ids(), before);
   });
 
-  it('prunes nothing with a role that may not read them, but still backs up', async () => {
+  it('prunes nothing with a role that may not read them', async () => {
     limitManualBackups(20);
     for (let count = 0; count < 3; count++) await backUp();
     const countPruned = async () => {
@@ -63,7 +63,53 @@ describe('Upsun: pins', function () {
     assert.ok((await countPruned()) > 0);
     failVariables(403);
     assert.equal(await countPruned(), 0);
-    limitManualBackups(2);
-    assert.equal((await backUp()).hosted?.state, 'ready');
+  });
+
+  describe('at the limit, with a role that may not read them', () => {
+    let pinned: string;
+    let newest: string;
+
+    const scheduledBackup = async (day: number) => {
+      const now = new Date(Date.now() + day * 86_400_000);
+      const run = { schedule: '1d', since: now.toISOString(), mayReplaceOthers: true };
+      const context = { ...site.context(), clock: { now: () => now } };
+      return site.operations.scheduledBackup({ ...run, cluster: await site.cluster() }, context);
+    };
+
+    beforeEach(async () => {
+      site.mockServer.project().backups.length = 0;
+      limitManualBackups(2);
+      pinned = (await backUp()).hosted?.id ?? '';
+      newest = (await backUp()).hosted?.id ?? '';
+      const pin = { cluster: await site.cluster(), id: pinned, pin: true };
+      await site.operations.pinOnPlatform(pin, site.context());
+      failVariables(403);
+    });
+
+    it('replaces a backup only after an answer that names it', async () => {
+      const cluster = await site.cluster();
+      const { items } = await site.operations.planBackup({ cluster }, site.context());
+      const line = items.find(({ code }) => code === 'upsun.pinsUnknown');
+      assert.equal(line?.severity, 'blocker');
+      assert.equal(line.questions?.[0]?.options?.[0]?.value, `replace:${pinned}`);
+      await site.refused(backUp(), 'core.backupBlocked');
+      await site.refused(backUp({ platformBackup: `replace:${newest}` }), 'core.backupBlocked');
+      assert.deepEqual(ids().sort(), [pinned, newest].sort());
+      await backUp({ platformBackup: `replace:${pinned}` });
+      assert.ok(!ids().includes(pinned));
+    });
+
+    it('fails a scheduled backup', async () => {
+      await site.refused(scheduledBackup(1), 'core.backupBlocked');
+      assert.ok(ids().includes(pinned));
+    });
+
+    it('plans a restore without a safety backup', async () => {
+      const source = { kind: 'hosted', id: newest, group: 'main' } as const;
+      const request = { source, cluster: await site.cluster(), choices: {}, safetyBackup: true };
+      const plan = await site.operations.planRestore(request, site.context());
+      assert.equal(plan.safetyBackup, false);
+      assert.notEqual(plan.noSafetyBackup, undefined);
+    });
   });
 });

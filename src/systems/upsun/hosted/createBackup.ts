@@ -2,7 +2,7 @@ import { halfRestoredText } from '../../../core/backups/halfRestored';
 import { coreErrors, isCancellation, messageOf, unlessCancelled } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, blocker, info, warning } from '../../../core/model/planLines';
+import { applicableLines, info, warning } from '../../../core/model/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { ensureEnvironmentReady } from '../environments/activate';
@@ -25,9 +25,13 @@ import { BackupMarks, rememberSafetyBackup } from './backupMarks';
 import { removeUpsunBackup } from './deleteBackup';
 import { countedBackups, limitsOf, planRoom } from './limits';
 import { backupLabel, planQuota } from './quota';
+import { unknownPinsLine } from './unknownPins';
 import type { Environment, ProjectSettings, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 
 export const CONSISTENT_MODE = 'consistent';
+
+/** If the backups can't be listed, a new backup may replace any of them. */
+const DISPLACES_ANY = { code: 'upsun.limitUnknown', isLimitKnown: false };
 
 /**
  * Plans a backup: which environment, whether its site pauses, and which older backup is deleted.
@@ -55,7 +59,7 @@ export async function planUpsunBackup(
       async (backups) => planQuota(marks.markAll(backups, id), await settings, listed),
       unlessCancelled((why) => ({
         line: warning('upsun.limitUnknown', unknown, `Its backups could not be listed: ${why}`),
-        displaces: { code: 'upsun.limitUnknown', isLimitKnown: false },
+        displaces: DISPLACES_ANY,
       })),
     ),
   ]);
@@ -65,7 +69,7 @@ export async function planUpsunBackup(
       environmentStateLine(environment, request.answers, 'backed up'),
       modeLine(request.mode, environment),
       line,
-      displaces && unknownPinsLine(marks),
+      unknownPinsLine(marks.pinsError, displaces, request.answers),
       info(
         'upsun.staysThere',
         'The backup is stored on the platform and can’t be downloaded',
@@ -77,17 +81,6 @@ export async function planUpsunBackup(
     on: environment.id,
     candidates: shown.map((each) => ({ name: each.id, description: describeEnvironment(each) })),
   };
-}
-
-/** For a backup that may replace another. A role that may never read pins is only warned, or its backups would end. */
-function unknownPinsLine({ pinsError }: BackupMarks): PlanLine | undefined {
-  if (pinsError === undefined) return undefined;
-  const line = pinsError.code === 'upsun.denied' ? warning : blocker;
-  return line(
-    'upsun.pinsUnknown',
-    'This backup may replace a pinned one, because the pins could not be read',
-    `${pinsError.message} ${pinsError.next}`,
-  );
 }
 
 /** Reads the project's settings, or returns undefined on failure. The plan then reports an unknown limit. */
@@ -143,12 +136,11 @@ export async function createUpsunBackup(
     log.warn(`The label "${request.label}" is left out: the platform does not support labels.`);
   }
   const marks = await BackupMarks.read(upsun, signal);
-  // If the backups can't be listed, the plan has warned that any may be replaced.
   const existing = await api.backups(id, signal).catch(unlessCancelled(() => undefined));
   const marked = marks.markAll(existing ?? [], id);
   const settings = await tryReadSettings(api, signal);
-  const fits = existing !== undefined && !planQuota(marked, settings, environment).displaces;
-  const doubt = fits ? undefined : unknownPinsLine(marks);
+  const displaces = existing ? planQuota(marked, settings, environment).displaces : DISPLACES_ANY;
+  const doubt = unknownPinsLine(marks.pinsError, displaces, request.answers);
   if (doubt?.severity === 'blocker')
     throw coreErrors.backupBlocked({ message: `${doubt.title}.`, next: doubt.detail ?? '' });
   if (doubt) log.warn(`${doubt.title}.`);

@@ -18,6 +18,12 @@ import type { Environment, ProjectSettings } from '../api/apiSchemas';
 /** The number of manual backups that the smallest plan keeps ("fixed" projects of Platform.sh: Basic). */
 const SMALLEST_PLAN_LIMIT = 2;
 
+/** The answer with which a user lets a new backup replace others. */
+export const ROOM_ANSWER = 'platformBackup';
+
+/** The value of `ROOM_ANSWER` names the backups, so that it allows no others to be replaced. */
+export const replacingAnswer = (ids: readonly string[]) => `replace:${ids.join('+')}`;
+
 /** The effect of another manual backup on the existing ones. */
 export type QuotaForecast =
   /** Nothing is deleted. */

@@ -11,11 +11,10 @@ import type { Survey } from '../export/survey';
 import { BackupMarks } from '../hosted/backupMarks';
 import { CONSISTENT_MODE, createUpsunBackup, tryReadSettings } from '../hosted/createBackup';
 import { removeUpsunBackup } from '../hosted/deleteBackup';
-import { planQuota } from '../hosted/quota';
+import { planQuota, replacingAnswer, ROOM_ANSWER } from '../hosted/quota';
 
 /** The codes of the changes that need such a backup. */
 export const PLATFORM_BACKUP = { temporary: 'platformBackup', kept: 'keptPlatformBackup' };
-const ANSWER = 'platformBackup';
 const SKIP = { value: 'skip', label: 'Restore without a backup on the platform' };
 
 /** The consent names the backups that are pushed out, so that it covers no others. */
@@ -24,20 +23,24 @@ export async function planPlatformBackup(
   { answers }: RestoreChoices,
   signal: AbortSignal,
 ): Promise<{ isMade: boolean; blockers?: PlanLine[] }> {
-  const answer = answers?.[ANSWER];
+  const answer = answers?.[ROOM_ANSWER];
   if (answer === SKIP.value) return { isMade: false };
   const marks = await BackupMarks.read(upsun, signal);
   const backups = marks.markAll(await api.backups(environment.id, signal), environment.id);
   const { line, displaces } = planQuota(backups, await tryReadSettings(api, signal), environment);
   if (displaces === undefined) return { isMade: true };
   if (displaces.ids === undefined) return { isMade: false };
-  const consent = { value: `replace:${displaces.ids.join('+')}`, label: line.title };
+  const consent = { value: replacingAnswer(displaces.ids), label: line.title };
   if (answer === consent.value) return { isMade: true };
   const noRoom = blocker(
     'upsun.noRoom',
     'The backup on the platform may push out an older one',
     `${line.title}. Allow that, delete another backup, or restore without a backup on the platform.`,
-    { questions: [{ answer: ANSWER, title: 'Backup on the platform', options: [consent, SKIP] }] },
+    {
+      questions: [
+        { answer: ROOM_ANSWER, title: 'Backup on the platform', options: [consent, SKIP] },
+      ],
+    },
   );
   return { isMade: true, blockers: [noRoom] };
 }
@@ -73,7 +76,7 @@ export async function withPlatformBackup(
   const backup = await createUpsunBackup(upsun, request, context).catch((error: unknown) => {
     throw rewordError(error, ({ message }) => ({
       message: `No backup was made on the platform, so nothing was changed. ${message}`,
-      next: `Try again, or restore without it: answer ${ANSWER}=${SKIP.value}.`,
+      next: `Try again, or restore without it: answer ${ROOM_ANSWER}=${SKIP.value}.`,
     }));
   });
   const wayBack = `Backup ${backup.id} on the platform has ${on} exactly as it was before the restore.`;

@@ -19,7 +19,7 @@ import { encodePath } from '../api/links';
 import { RESTORE_ACTIVITY } from '../api/activityTypes';
 import { BackupMarks, SAFETY_VARIABLE } from '../hosted/backupMarks';
 import { isProtected, limitsOf } from '../hosted/limits';
-import { forecastQuota, backupsAtRisk, backupLabel, quotaLine } from '../hosted/quota';
+import { forecastQuota, backupsAtRisk, backupLabel, planQuota, quotaLine } from '../hosted/quota';
 import {
   codeLines,
   invalidAnswerLines,
@@ -169,7 +169,8 @@ async function planSafetyBackup(
     );
   }
   const backups = id === sourceId ? environmentBackups : await api.backups(id, signal);
-  const quota = forecastQuota(marks.markAll(backups, id), limitsOf(settings, existing), backup.id);
+  const marked = marks.markAll(backups, id);
+  const quota = forecastQuota(marked, limitsOf(settings, existing), backup.id);
   if (quota.kind === 'keepsNone') {
     return none(`The retention settings keep no manual backups of ${id}.`);
   }
@@ -187,6 +188,10 @@ async function planSafetyBackup(
         ? ['would replace', quota.limitsText]
         : ['might replace', 'The platform does not report how many manual backups it keeps.'];
     return none(`It ${replaces} ${loss}. ${why}`);
+  }
+  if (marks.pinsError && planQuota(marked, settings, existing).displaces) {
+    const why = `the pins could not be read: ${marks.pinsError.message}`;
+    return none(`It might replace a pinned backup, because ${why}`);
   }
   return {
     items: [
