@@ -26,7 +26,7 @@ describe('A dropped table of a cluster on a server', () => {
     await engine.docker(...START.split(' '));
     await waitFor('PostgreSQL', () => sql('SELECT 1'), { timeoutMs: 180_000, everyMs: 500 });
     await sql(
-      `CREATE TABLE orders AS SELECT generate_series(1, ${ROWS}) AS id; CREATE TABLE carts ()`,
+      `CREATE TABLE orders AS SELECT generate_series(1, ${ROWS}) AS id; CREATE TABLE carts AS SELECT '=1+1' AS note, -5 AS amount`,
     );
     await server.run(
       'mkdir -p .config/cluster-backup; cat > .config/cluster-backup/cluster-backup.jsonc',
@@ -43,11 +43,22 @@ describe('A dropped table of a cluster on a server', () => {
       onLaptop(laptop, `export shop saved --only ${DATABASE}/${table} --format csv`);
     const { code, err } = await save('orders');
     assert.equal(code, 0, err);
+    assert.doesNotMatch(err, /formula/);
     const lines = Array.from({ length: ROWS }, (_, at) => `${at + 1}\n`);
     const text = await readFile(join(laptop.home, 'saved/orders.csv'), 'utf8');
     assert.ok(text === `id\n${lines.join('')}`, text.slice(-100));
     assert.equal((await save('nothing')).code, 2);
     assert.deepEqual(await readdir(join(laptop.home, 'saved')), ['orders.csv']);
+  });
+
+  it('keeps a value that a spreadsheet would run, and warns about it', async () => {
+    const { code, out, err } = await onLaptop(
+      laptop,
+      `cat shop ${DATABASE}/carts --format csv --quiet`,
+    );
+    assert.equal(code, 0, err);
+    assert.equal(out, 'note,amount\n=1+1,-5\n');
+    assert.match(err, /^Warning: .*\b1 value\b.*formula/m);
   });
 
   it('is offered with a command that names the server', async () => {
