@@ -1,4 +1,4 @@
-// Help for a path that a backup does not contain: another backup that has it, or a similar path.
+// Help for a path that a backup does not contain: that it was excluded, another backup that has it, or a similar path.
 import { isSafetyBackup } from '../../core/backups/policyBackup';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { hasCode, rewordError, unlessCancelled } from '../../core/errors';
@@ -33,9 +33,30 @@ export async function withPathHelp(
 ): Promise<unknown> {
   if (!hasCode(error, /^(contents\.notThere|cli\.unknownItem)$/)) return error;
   const none = unlessCancelled(() => undefined);
+  const rule = await leftOutBy(cli, searched, path).catch(none);
   const other = await otherBackupText(cli, searched, path).catch(none);
-  if (other !== undefined) return rewordError(error, () => ({ next: other }));
-  return withSuggestion(error, path, await meantPath(path, listerOf(cli, searched)).catch(none));
+  if (other !== undefined)
+    return rewordError(rule ? asLeftOut(error) : error, () => ({ next: other }));
+  const similar = await meantPath(path, listerOf(cli, searched)).catch(none);
+  // A rule without patterns can apply to all that the backup lacks, and so to each typo.
+  const isLeftOut = rule !== undefined && (rule.patterns !== undefined || similar === undefined);
+  return withSuggestion(isLeftOut ? asLeftOut(error) : error, path, similar);
+}
+
+async function leftOutBy(cli: Cli, { source, decryption = {} }: Searched, path: string) {
+  if (!canBeReadAgain(source)) return undefined;
+  return (await cli.operations()).contentsLeftOutBy({ source, decryption, path }, cli.context);
+}
+
+function asLeftOut(error: unknown): unknown {
+  return rewordError(error, ({ message }) => ({
+    message: `${message} That path was excluded from the backup, or could not be read.`,
+    next: 'If later backups should contain it, check what the configuration of the cluster includes and excludes.',
+  }));
+}
+
+function canBeReadAgain(source: SourceRef): boolean {
+  return source.kind !== 'hosted' && !(source.kind === 'file' && source.path === STDIN);
 }
 
 /** Returns the error for a path on a machine, with the paths that it has in the backup. */
@@ -59,7 +80,7 @@ export async function absolutePathError(cli: Cli, searched: Searched, path: stri
 
 function listerOf(cli: Cli, { source, decryption = {} }: Searched): Lister {
   return async (path) => {
-    if (source.kind === 'hosted' || (source.kind === 'file' && source.path === STDIN)) return [];
+    if (!canBeReadAgain(source)) return [];
     const operations = await cli.operations();
     const entries = await operations.contentsFolder({ source, decryption, path }, cli.context);
     return entries.map((entry) => entry.path);

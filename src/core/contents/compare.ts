@@ -147,10 +147,16 @@ export function changeOf(
 
 /** Whether a backup would contain the object at this path, if the cluster had it. */
 export function isCovered(coverage: readonly CoverageRule[] | undefined, path: string): boolean {
-  return (
-    coverage?.find((rule) => !rule.server && !rule.sharedAs && applies(rule, path))?.isCovered ??
-    true
-  );
+  return ruleThatLeavesOut(coverage, path) === undefined;
+}
+
+/** Returns the rule because of which a backup would not contain the object at this path, if there is one. */
+export function ruleThatLeavesOut(
+  coverage: readonly CoverageRule[] | undefined,
+  path: string,
+): CoverageRule | undefined {
+  const deciding = coverage?.find((rule) => !rule.server && !rule.sharedAs && applies(rule, path));
+  return deciding?.isCovered === false ? deciding : undefined;
 }
 
 function applies({ prefix, depth, patterns, server }: CoverageRule, path: string): boolean {

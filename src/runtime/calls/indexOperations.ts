@@ -1,8 +1,8 @@
-import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { countByKind, ruleThatLeavesOut, totalDifferences } from '../../core/contents/compare';
 import { namingBetween } from '../../core/model/nodeRenames';
 import { listFolder } from '../../core/contents/data/lookUp';
 import { withDatabases } from '../../core/contents/databaseChanges';
-import { sharesIn, shareSwap } from '../../core/contents/sharePaths';
+import { savedPath, sharesIn, shareSwap } from '../../core/contents/sharePaths';
 import { tableEntries } from '../../core/contents/tableEntries';
 import { isDumpId } from '../../core/model/dumpId';
 import { findPart } from '../../core/model/tablePaths';
@@ -36,7 +36,30 @@ export function createIndexOperations({ options }: Runtime) {
     return (await listFolder(opened.contents, path, all, context).finally(opened.close)).entries;
   }
 
+  async function storedCoverage(side: StoredSide, path: string, context: RunContext) {
+    try {
+      const { table, ids } = await tableOf([side], options, context, { withoutData: true });
+      return table.backups.find(({ id }) => ids.includes(id))?.coverage;
+    } catch (error) {
+      if (!(error instanceof NeedsDataError)) throw error;
+    }
+    const opened = await openBackupContents(side.source, side.decryption, options, context);
+    // The files of an incremental backup count as not covered until they are listed.
+    await listFolder(opened.contents, path, { limit: 1 }, context).finally(opened.close);
+    return opened.contents.coverage;
+  }
+
   return {
+    /** Returns the rule that has left a file or folder out of a backup, or undefined if the backup would contain it. */
+    async contentsLeftOutBy({ path, ...side }: StoredSide & { path: string }, context: RunContext) {
+      const coverage = await storedCoverage(side, path, context);
+      const saved = savedPath(path, sharesIn({ coverage }));
+      // A pattern such as `cache/` matches a folder only with its final slash.
+      const asFolder = saved.replace(/\/?$/, '/');
+      const ofFolder = ruleThatLeavesOut(coverage, asFolder);
+      return ruleThatLeavesOut(coverage, saved) ?? (ofFolder?.patterns && ofFolder);
+    },
+
     /** Lists a folder like `contentsList`, without facts. A dump is also a folder of databases and tables. */
     async contentsFolder({ path, ...side }: StoredSide & { path: string }, context: RunContext) {
       const entries = await storedEntries(side, path, context);

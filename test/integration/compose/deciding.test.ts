@@ -84,6 +84,21 @@ describe('Deciding on mounted folders in the command line', () => {
     assert.deepEqual(await reasons(), []);
   });
 
+  it('says that a requested file was excluded, but not that a mistyped one was', async () => {
+    const include = [machine.path('films'), machine.path('photos')];
+    await configure({ folders: { include, exclude: ['a'] } });
+    await at.json(['create', 'shop']);
+    const inBackup = (path: string) => `folder/node1${machine.path(path)}`;
+    for (const command of ['export shop saved --only', 'cat shop', 'ls shop']) {
+      const { code, err } = await at.run([...command.split(' '), inBackup('shop/files/a')]);
+      assert.equal(code, 2, err);
+      assert.match(err, /excluded.*\[contents\.notThere\]/, command);
+    }
+    const mistyped = await at.run(['cat', 'shop', inBackup('films/bb')]);
+    assert.match(mistyped.err, /contents\.notThere/);
+    assert.doesNotMatch(mistyped.err, /excluded/);
+  });
+
   it('asks in a terminal until each folder is decided', async () => {
     const line = `cluster-backup ${init()} && cluster-backup manage folders shop && cluster-backup manage folders shop`;
     const { code, text } = await onTerminal(at, line, [

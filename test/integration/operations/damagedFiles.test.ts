@@ -142,6 +142,9 @@ describe('A backup with a damaged file', function () {
     contentsFolder: async () =>
       (await operations.contentsFolder({ source, decryption, path: 'kv/app/' }, context)).length ===
       1,
+    contentsLeftOutBy: async () =>
+      (await operations.contentsLeftOutBy({ source, decryption, path: 'kv/app/a' }, context)) ===
+      undefined,
     contentsDiff: async () => {
       const sides = { before: { source, decryption }, after: { cluster } };
       const { differences } = await operations.contentsDiff(sides, context);
