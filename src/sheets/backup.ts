@@ -66,6 +66,12 @@ export interface BackupContext {
 const STATES = {
   missing: { tone: 'bad', icon: 'error', title: 'File missing', cell: 'FILE MISSING' },
   damaged: { tone: 'bad', icon: 'error', title: 'Damaged', cell: 'DAMAGED' },
+  mayLackData: {
+    tone: 'warning',
+    icon: 'warning',
+    title: 'Data may be missing',
+    cell: 'DATA MAY BE MISSING',
+  },
   incomplete: { tone: 'warning', icon: 'warning', title: 'Incomplete', cell: 'INCOMPLETE' },
   halfRestored: {
     tone: 'warning',
@@ -78,11 +84,15 @@ const STATES = {
   verified: { tone: 'good', icon: 'pass', title: 'Verified', cell: 'ok' },
 } as const;
 
+const MAY_LACK_DATA_TEXT =
+  'It is not known whether this backup is intact, because files of its repository are missing or incomplete. Verify the backup to find out.';
+
 /** Returns the worst state that applies. */
-function backupState({ state, manifest }: BackupFile): keyof typeof STATES {
+function backupState({ state, manifest, mayLackData }: BackupFile): keyof typeof STATES {
   const { verification, halfRestored } = manifest;
   if (state === 'missing') return 'missing';
   if (verification?.result === 'damaged') return 'damaged';
+  if (mayLackData) return 'mayLackData';
   if (missingObjectsOf(manifest) !== undefined) return 'incomplete';
   if (halfRestored !== undefined) return 'halfRestored';
   return verification === undefined ? 'unverified' : (verification.of ?? 'verified');
@@ -121,7 +131,8 @@ export function backupSheet(
 ): Sheet & { verdict: Notice & { icon: string } } {
   const { verification, readLive, notes = [], counts = {} } = backup.manifest;
   const { tone, icon, title } = stateTexts(backup);
-  const state = { tone, icon, title, text: verification?.message ?? '', code: verification?.code };
+  const text = backup.mayLackData ? MAY_LACK_DATA_TEXT : (verification?.message ?? '');
+  const state = { tone, icon, title, text, code: verification?.code };
   const remarks = applicableEntries([readLive && readLiveText(readLive), ...notes]);
   return {
     title: backupDisplayName(backup.manifest, context.time),
@@ -309,9 +320,13 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
   const names = new Set(facts.map(([name]) => name));
   const stored = applicableEntries(backup && backupFacts(backup, context));
   const flaws = backup && !error ? flawsOf(toPolicyBackup(backup), context.selection) : [];
+  // Only the file was read, and not the data in the repository.
+  const isInDoubt = backup?.mayLackData === true && error === undefined;
   return {
     ...sheet,
-    verdict: sheet.verdict && withFlaws(sheet.verdict, flaws),
+    verdict: isInDoubt
+      ? backupSheet(backup, context).verdict
+      : sheet.verdict && withFlaws(sheet.verdict, flaws),
     notices: [
       ...damagedCopyNotices(backup),
       ...startedNotices(backup),

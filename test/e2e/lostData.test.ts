@@ -32,6 +32,9 @@ describe('A person whose repository has lost a file @repeatable', function () {
   it('sees that in the tree, and finds the damaged backup with a click', async () => {
     const row = await workbench.row(VIEW, /^Data missing/);
     await workbench.screenshotsInThemes('data-missing');
+    await workbench.expand(VIEW, /^Backups/);
+    await workbench.row(VIEW, /^Data may be missing/);
+    await workbench.screenshot('data-missing-backups');
     await row.click();
     await workbench.answer(decryption.passphrase, { expect: 'assphrase' });
     await workbench.notification(/damaged/i);

@@ -69,6 +69,7 @@ function purposeOf({ safety, scheduled, files }: StoredBackup): BackupDocument['
 }
 
 function fileStateOf(file: BackupFile): FileState {
+  if (file.mayLackData) return 'unknown';
   const { missing, check } = toPolicyBackup(file);
   return missing
     ? 'missing'

@@ -24,6 +24,8 @@ export interface BackupFile {
   hidden?: { how: 'deleted' | 'overwritten'; at: string };
   /** Files of its repositories are hidden, so restic can't read them at the location itself. */
   hasHiddenData?: true;
+  /** Its repository has lost files, and only a verification can tell whether this backup needs them. */
+  mayLackData?: true;
   /** The IDs of the versions in a bucket that may contain the copy, unless only the current one may. */
   versions?: string[];
 }

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { isUsableFile } from '../../core/backups/backup';
 import { isRemote } from '../../core/copies/copyAddress';
 import type { BackupFile } from '../../core/model/model';
 import { withFiles } from '../files';
@@ -12,18 +13,36 @@ import { inventory, lastFindings, unusedData } from './records';
 const PACKS_PER_MINUTE = 1000;
 const nextListings = new Map<string, number>();
 
-/** Whether a backup's repository has lost packs, and no verification has found out yet which backups need them. */
-export async function hasLostPacks(
-  { manifest, path }: BackupFile,
+/**
+ * Sets `mayLackData` on the backups whose repository has lost packs, unless a verification has found out which backups
+ * need them. It lists each repository once. A repository that can't be listed is not known to have lost anything.
+ *
+ * @param files of one cluster in its backup folder
+ * @param where only the repositories that are stored there are listed
+ */
+export async function withLostPacks(
+  files: readonly BackupFile[],
   where: 'folder' | 'bucket',
   signal: AbortSignal,
-): Promise<boolean> {
-  for (const { name } of manifest.incremental?.repositories ?? []) {
-    const place = await findPlace(dirname(path), name);
-    if (isRemote(place.address) !== (where === 'bucket')) continue;
-    if (await hasUnexaminedLoss(place, signal)) return true;
+): Promise<BackupFile[]> {
+  const hasLoss = new Map<string, boolean>();
+  async function hasLostPacks(backups: string, repository: string): Promise<boolean> {
+    const place = await findPlace(backups, repository);
+    return isRemote(place.address) === (where === 'bucket') && hasUnexaminedLoss(place, signal);
   }
-  return false;
+  for (const file of files) {
+    for (const name of repositoriesOf(file).filter((name) => !hasLoss.has(name)))
+      hasLoss.set(name, await hasLostPacks(dirname(file.path), name).catch(() => false));
+  }
+  return files.map((file) =>
+    repositoriesOf(file).some((name) => hasLoss.get(name)) ? { ...file, mayLackData: true } : file,
+  );
+}
+
+/** A backup that is known to be damaged or missing is not in doubt, so it has none. */
+function repositoriesOf(file: BackupFile): string[] {
+  const { repositories = [] } = file.manifest.incremental ?? {};
+  return isUsableFile(file) ? repositories.map(({ name }) => name) : [];
 }
 
 async function hasUnexaminedLoss(place: RepositoryPlace, signal: AbortSignal): Promise<boolean> {

@@ -13,7 +13,7 @@ import {
   type UnknownPart,
 } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
-import type { RunContext } from '../../core/ports';
+import type { BackupFolder, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { loadSystem } from '../../systems/catalog';
 import { userFolders } from '../../host/environment/userFolders';
@@ -55,6 +55,7 @@ export async function backupsOfCluster(
   const hasRecords = sources.backupFolder.index !== undefined;
   const buckets = new Map<string, UnknownPart>();
   const onUnknown = (part: UnknownPart) => buckets.set(part.where, part);
+  if (hasRecords) sources.backupFolder = withPacksListed(sources.backupFolder, context.signal);
   if (locations !== 'never')
     sources.backupFolder = withBucketsListed(sources.backupFolder, onUnknown, context.signal);
   const cacheFolder = join(userFolders(process.env).state, 'summaries');
@@ -73,6 +74,17 @@ export async function backupsOfCluster(
         )
       : undefined;
   return { ...list, unknown, observed };
+}
+
+/** Returns a backup folder that lists a backup with `mayLackData` while its repository in that folder lacks packs. */
+function withPacksListed(backupFolder: BackupFolder, signal: AbortSignal): BackupFolder {
+  async function list(cluster?: string) {
+    const files = await backupFolder.list(cluster);
+    if (!files.some(({ manifest }) => manifest.incremental)) return files;
+    const { withLostPacks } = await import('../../restic/upkeep/lostPacks');
+    return withLostPacks(files, 'folder', signal);
+  }
+  return { ...backupFolder, list };
 }
 
 /** Returns the manifests of the backup to restore from, of the current losses, and of the last rehearsal. */

@@ -4,7 +4,7 @@ import { locationsOf } from '../../core/copies/copyAddress';
 import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
-import { type Backup, filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
+import { type Backup, filesInFolder, isStored } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf, throwIfCancelled } from '../../core/errors';
@@ -35,7 +35,7 @@ export async function readObservations(
 ): Promise<Observations> {
   const folder = join(cluster.backupFolder, cluster.name);
   const backup = newestRestorable(backups, cluster, now);
-  const [runners, last, other, takeover, lowSpace, failedWork, mayLackData] = await Promise.all([
+  const [runners, last, other, takeover, lowSpace, failedWork] = await Promise.all([
     cluster.policy?.schedules && readRunners(folder, now).catch(() => undefined),
     backup && readLastStatus(folder),
     readOtherCluster(folder).then(
@@ -45,7 +45,6 @@ export async function readObservations(
     readTakeover(folder).catch(() => undefined),
     findLowSpace(cluster, backups),
     readFailedWork(cluster, backups, now),
-    backup && idIfDataIsLost(backup).catch(() => undefined),
   ]);
   const otherCluster = other && locationsOf(cluster).includes(other.location) ? other : undefined;
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
@@ -64,7 +63,7 @@ export async function readObservations(
     madeElsewhere,
     lowSpace,
     failedWork,
-    mayLackData,
+    mayLackData: backup && isStored(backup) && backup.files[0].mayLackData ? backup.id : undefined,
     existing: status?.existing,
     runTimes: await runTimesIfJumped(cluster, folder, now),
   });
@@ -75,13 +74,6 @@ async function runTimesIfJumped({ policy }: Cluster, folder: string, now: Date) 
   if (recorded === undefined) return undefined;
   const times = trustedTime(recorded, { now: now.getTime(), schedules: policy?.schedules });
   return times.jump !== undefined || times.misdated.length > 0 ? recorded : undefined;
-}
-
-async function idIfDataIsLost(backup: Backup): Promise<string | undefined> {
-  const [file] = isStored(backup) ? filesInFolder(backup).filter(isUsableFile) : [];
-  if (file?.manifest.incremental === undefined) return undefined;
-  const { hasLostPacks } = await import('../../restic/upkeep/lostPacks');
-  return (await hasLostPacks(file, 'folder', new AbortController().signal)) ? backup.id : undefined;
 }
 
 async function readFailedWork(cluster: Cluster, backups: readonly Backup[], now: Date) {

@@ -1,6 +1,5 @@
 import { dirname } from 'node:path';
 import { copyErrors } from '../../backupFolder/copies/errors';
-import { adviceOf } from '../../core/advice';
 import { isUsableFile } from '../../core/backups/backup';
 import type { UnknownPart } from '../../core/backups/backupList';
 import { locationText } from '../../core/copies/copyAddress';
@@ -8,15 +7,14 @@ import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { withDataDamage } from '../../core/incremental/dataDamage';
 import type { BackupFile } from '../../core/model/model';
 import type { BackupFolder } from '../../core/ports';
-import { lostDataReason } from '../../core/verdict/unreadData';
-import { resticErrors } from '../../restic/errors';
 
 const TIMEOUT_MS = 15_000;
 
 /**
- * Returns a backup folder that lists a backup as damaged while its snapshots are missing in their bucket.
+ * Returns a backup folder that lists a backup as damaged while its snapshots are missing in their bucket, and with
+ * `mayLackData` while the bucket lacks packs.
  *
- * @param onUnknown is called if a bucket can't be listed, or has lost files
+ * @param onUnknown is called if a bucket can't be listed
  */
 export function withBucketsListed(
   backupFolder: BackupFolder,
@@ -28,10 +26,11 @@ export function withBucketsListed(
     const first = files.find(usesBucket);
     if (first === undefined || cluster === undefined) return files;
     const { damageFinder } = await import('../../restic/upkeep/markBackups');
-    const { hasLostPacks } = await import('../../restic/upkeep/lostPacks');
+    const { withLostPacks } = await import('../../restic/upkeep/lostPacks');
     const timeout = AbortSignal.timeout(TIMEOUT_MS);
     const limited = AbortSignal.any([signal, timeout]);
     const findDamage = damageFinder(dirname(first.path), new Map(), limited);
+    let isReadable = true;
     async function mark(file: BackupFile): Promise<BackupFile> {
       const { manifest } = file;
       if (manifest.incremental === undefined || !usesBucket(file)) return file;
@@ -40,13 +39,9 @@ export function withBucketsListed(
         // The backup may have been deleted with its snapshots just now.
         if (damage !== undefined && (await backupFolder.get(manifest.id)) !== undefined)
           return { ...file, manifest: withDataDamage(manifest, damage) };
-        // A very large bucket can't be listed in time, which is no reason for an alarm.
-        if (file === first && (await hasLostPacks(file, 'bucket', limited).catch(() => false))) {
-          const reason = lostDataReason(manifest.id);
-          throw resticErrors.damaged({ message: reason.text, next: adviceOf(reason) });
-        }
       } catch (error) {
         throwIfCancelled(signal);
+        isReadable = false;
         const where = locationText(manifest.incremental.repositories[0]?.address ?? '');
         const silence = copyErrors.unreachable({ message: `${where} does not respond.` });
         onUnknown({
@@ -57,7 +52,9 @@ export function withBucketsListed(
       }
       return file;
     }
-    return Promise.all(files.map(mark));
+    const marked = await Promise.all(files.map(mark));
+    // A very large bucket can't be listed in time, which is no reason for an alarm.
+    return isReadable ? withLostPacks(marked, 'bucket', limited) : marked;
   }
   return { ...backupFolder, list };
 }

@@ -142,7 +142,9 @@ function backupResult(backup: Backup, context: ToolContext) {
     ...(isStored(backup)
       ? {
           storedIn: backup.copyOnly ? 'copy' : 'backupFolder',
-          state: backup.missing ? 'missing' : STATES[backup.check],
+          state: backup.missing
+            ? 'missing'
+            : STATES[backup.files[0].mayLackData ? 'none' : backup.check],
           bytes: backup.bytes,
           ...backup.incremental,
           encrypted: backup.files[0].manifest.encryption.kind !== 'none',

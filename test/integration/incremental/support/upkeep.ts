@@ -10,6 +10,7 @@ import type { DecryptionSecrets } from '../../../../src/core/ports';
 import { openRepository } from '../../../../src/restic/read/dataReader';
 import { withFiles } from '../../../../src/restic/files';
 import { placeOf } from '../../../../src/restic/places';
+import { backupTreeRow } from '../../../../src/sheets/rows/backupRow';
 import { PASSPHRASE } from '../../swarm/support/swarmFixture';
 import { NEVER, type IncrementalSite, type MadeIncremental } from './incrementalSite';
 
@@ -63,10 +64,9 @@ export async function twoBackups(site: IncrementalSite) {
     state,
   });
   const open = async () => openRepository(ref.name, await site.readingOptions(), NEVER);
-  async function judge() {
-    const cluster = { name: 'prod', system: 'swarm', backupFolder: root, key: '' };
-    return verdictOf(await backupsOfCluster(cluster, 'ifNeeded', context), cluster, new Date());
-  }
+  const cluster = { name: 'prod', system: 'swarm', backupFolder: root, key: '' };
+  const listBackups = () => backupsOfCluster(cluster, 'ifNeeded', context);
+  const judge = async () => verdictOf(await listBackups(), cluster, new Date());
   return {
     first,
     second,
@@ -96,6 +96,11 @@ export async function twoBackups(site: IncrementalSite) {
     /** Oldest first. */
     results: async () =>
       (await folder.list('prod')).map(({ manifest }) => manifest.verification?.result).reverse(),
+    /** The tones of the backups' rows in the editor, oldest first. */
+    rowTones: async () =>
+      (await listBackups()).backups
+        .map((backup) => backupTreeRow(backup, new Date(), {}).tone)
+        .reverse(),
     verdict: async () => (await judge()).state,
     reasons: async () => (await judge()).reasons.map(({ label }) => label),
     async remove(

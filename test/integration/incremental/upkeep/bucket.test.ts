@@ -77,7 +77,8 @@ describe('the upkeep of a repository in a bucket', function () {
   it('finds damage and lost snapshots, and deletes what no backup needs', async () => {
     const { address } = two.place;
     await withStore(address, (store) => store.write(two.ofSecond.pack, 'cut', NEVER));
-    assert.equal(await two.verdict(), 'atRisk');
+    assert.deepEqual(await two.reasons(), ['data missing']);
+    assert.deepEqual(await two.rowTones(), ['warning', 'warning']);
     assert.equal((await two.verify(two.second)).error?.code, 'restic.damaged');
     assert.deepEqual(await two.results(), ['ok', 'damaged']);
     if (IS_FULL_RUN) {

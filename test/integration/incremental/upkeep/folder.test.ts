@@ -134,12 +134,15 @@ describe('the upkeep of a repository in the backup folder', function () {
     const away = join(site.fixture.folder, 'away');
     await rename(stored(two.ofSecond.pack), away);
     assert.deepEqual(await two.reasons(), ['data missing']);
+    assert.deepEqual(await two.rowTones(), ['warning', 'warning']);
     await rename(away, stored(two.ofSecond.pack));
     assert.deepEqual(await two.reasons(), []);
+    assert.deepEqual(await two.rowTones(), ['good', 'good']);
     await rm(stored(two.ofSecond.pack));
     await two.verify(two.second);
     assert.deepEqual(await two.results(), ['ok', 'damaged']);
     assert.ok(!(await two.reasons()).includes('data missing'));
+    assert.deepEqual(await two.rowTones(), ['good', 'bad']);
   });
 
   it('is not at risk during a prune, or after a verification that needs no lost pack', async () => {
