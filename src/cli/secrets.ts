@@ -1,6 +1,7 @@
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
 import {
+  ENCRYPTION_BINDING,
   newPassphraseProblem,
   readSecret,
   type SecretLookup,
@@ -108,7 +109,8 @@ export function createSecretLookup(
     const purpose = purposeOf(variable, need.binding);
     if (!value && 'secret' in reference) value = cli.typedSecrets.get(purpose);
     if (!value && 'secret' in reference && mayAsk && cli.interactive) {
-      value = await (need.opens === undefined ? askSecret : askForPassphrase)(cli, need);
+      const ask = need.opens === undefined ? askSecret : askForPassphrase;
+      value = (await findTypedPassphrase(cli, need.opens)) ?? (await ask(cli, need));
       if (value) cli.typedSecrets.set(purpose, value);
     }
     if (!value) throw missingSecretError(cli, need, variable, mayAsk);
@@ -139,6 +141,33 @@ export function typedSecretVariables({ typedSecrets }: Cli): Record<string, stri
 /** Keeps a typed secret, so that this process does not ask for it again. */
 export function rememberSecret(cli: Cli, need: SecretNeed, value: string): void {
   cli.typedSecrets.set(purposeOf(variableOf(need), need.binding), value);
+}
+
+/** Keeps a typed passphrase, so that `findTypedPassphrase` tries it for other clusters. */
+export function rememberPassphrase(cli: Cli, variable: string, passphrase: string): void {
+  cli.typedSecrets.set(purposeOf(variable, ENCRYPTION_BINDING), passphrase);
+}
+
+/** Returns a passphrase that was typed for another cluster, if it opens the newest backup of this one. */
+export async function findTypedPassphrase(
+  cli: Cli,
+  opens: SecretNeed['opens'],
+): Promise<string | undefined> {
+  const passphrases = [...cli.typedSecrets]
+    .filter(([purpose]) => purpose.endsWith(purposeOf('', ENCRYPTION_BINDING)))
+    .map(([, passphrase]) => passphrase);
+  for (const passphrase of new Set(passphrases))
+    if (await opensNewestBackup(cli, opens, passphrase)) return passphrase;
+  return undefined;
+}
+
+/** Whether a backup proves that a passphrase has no typo, so that it need not be typed twice. */
+export async function opensNewestBackup(
+  cli: Cli,
+  opens: SecretNeed['opens'],
+  passphrase: string,
+): Promise<boolean> {
+  return (await tryOnNewestBackup(cli, opens, passphrase))?.opens === 'present';
 }
 
 function missingSecretError(
@@ -213,12 +242,7 @@ export async function warnAboutWeakPassphrase(
   const { passphrase } = encryption;
   const problem = newPassphraseProblem(passphrase);
   if (problem === undefined) return;
-  const newest = await tryOnNewestBackup(
-    cli,
-    { backupFolder, cluster: connected.name },
-    passphrase,
-  );
-  if (newest?.opens === 'present') return;
+  if (await opensNewestBackup(cli, { backupFolder, cluster: connected.name }, passphrase)) return;
   cli.out.warn(`Choose another passphrase for "${connected.name}". ${problem}`);
 }
 

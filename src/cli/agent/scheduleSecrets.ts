@@ -12,7 +12,12 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { configOption } from '../configuration';
 import { passphraseVariable } from '../passphraseAdvice';
-import { promptHidden } from '../secrets';
+import {
+  findTypedPassphrase,
+  opensNewestBackup,
+  promptHidden,
+  rememberPassphrase,
+} from '../secrets';
 import { type CronOptions, cronSecrets } from './units/cron';
 import type { RequiredSecret } from './units/requirements';
 
@@ -83,7 +88,9 @@ async function changeCommand(cli: Cli, variable: string): Promise<string> {
 }
 
 async function askSecret(cli: Cli, name: string, secret: RequiredSecret): Promise<string> {
-  const { variable, title, isOptional, encrypts } = secret;
+  const { variable, title, isOptional, opens } = secret;
+  const typedBefore = await findTypedPassphrase(cli, opens);
+  if (typedBefore !== undefined) return typedBefore;
   const subject = name === variable ? capitalised(title) : `${name}, of the ${title}`;
   for (;;) {
     const typed = await promptHidden(
@@ -92,7 +99,12 @@ async function askSecret(cli: Cli, name: string, secret: RequiredSecret): Promis
     );
     if (typed === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
     if (typed === '' && !isOptional) continue;
-    if (!encrypts || typed === (await promptHidden(cli, 'Enter it again: '))) return typed;
+    if (opens === undefined) return typed;
+    const isProven = await opensNewestBackup(cli, opens, typed);
+    if (isProven || typed === (await promptHidden(cli, 'Enter it again: '))) {
+      rememberPassphrase(cli, name, typed);
+      return typed;
+    }
     cli.out.alert('The passphrases did not match. Try again.');
   }
 }

@@ -19,7 +19,14 @@ import {
 import { readAgentSecrets, storeAgentSecrets } from '../../servers/agentSecrets';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
-import { promptHidden, requireSystem, tryOnNewestBackup, variableOf } from '../secrets';
+import {
+  findTypedPassphrase,
+  opensNewestBackup,
+  promptHidden,
+  rememberPassphrase,
+  requireSystem,
+  variableOf,
+} from '../secrets';
 import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
 import { isAgentPod } from '../agent/startSchedules';
 import { capitalised } from '../../text/figures';
@@ -105,6 +112,8 @@ async function secretsOf(cli: Cli, clusters: readonly ClusterConfig[], stored: r
 
 /** Returns undefined if the user changes nothing. */
 async function askValue(cli: Cli, secret: Secret, present: string | undefined, known: string[]) {
+  const typedBefore = present ? undefined : await findTypedPassphrase(cli, secret.opens);
+  if (typedBefore !== undefined) return typedBefore;
   const question = `${capitalised(secret.title)}${present ? ' (Enter keeps the stored one)' : ''}: `;
   for (;;) {
     const typed = await promptHidden(cli, question);
@@ -113,6 +122,7 @@ async function askValue(cli: Cli, secret: Secret, present: string | undefined, k
     const problem = await problemOf(cli, secret, typed, known);
     if (problem === undefined) {
       cli.out.maskSecret(typed);
+      if (secret.opens !== undefined) rememberPassphrase(cli, secret.variable, typed);
       return typed;
     }
     cli.out.alert(problem);
@@ -126,7 +136,7 @@ async function problemOf(cli: Cli, secret: Secret, typed: string, known: string[
   const [refused] = await clustersThatRefuse(cli, secret, [typed, ...known]);
   if (refused !== undefined)
     return `This passphrase does not open the newest backup of "${refused}". Enter the passphrase of that backup. If it is lost, first run "${actionCommand('backUp', refused, '--new-passphrase')}".`;
-  if ((await tryOnNewestBackup(cli, secret.opens, typed))?.opens === 'present') return undefined;
+  if (await opensNewestBackup(cli, secret.opens, typed)) return undefined;
   const weakness = newPassphraseProblem(typed, secret.rule);
   if (weakness !== undefined) return `This can't be a new passphrase. ${weakness}`;
   if (known.length > 0)

@@ -1,3 +1,4 @@
+import { locationsOf } from '../copies/copyAddress';
 import type { SystemDefinition } from '../ports';
 import { defined } from '../util/defined';
 import type { ClusterConfig } from './parse';
@@ -46,13 +47,18 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
   const { encryption } = cluster;
   if (typeof encryption === 'object') {
     if ('passphrase' in encryption) {
+      const locations = locationsOf(cluster);
       add(
         'encryption.passphrase',
         encryption.passphrase,
         ENCRYPTION_BINDING,
         `passphrase for backups of cluster "${cluster.name}"`,
         {
-          opens: { backupFolder: cluster.backupFolder, cluster: cluster.name },
+          opens: {
+            backupFolder: cluster.backupFolder,
+            cluster: cluster.name,
+            ...(locations.length > 0 && { locations }),
+          },
           ...defined({ rule: system.passphraseRule }),
         },
       );

@@ -14,8 +14,8 @@ export interface SecretNeed {
   file: string | undefined;
   /** For prompts: "ACL token of cluster prod at https://…". */
   title: string;
-  /** For a passphrase: the cluster whose backups the correct passphrase opens. */
-  opens?: { backupFolder: string; cluster: string };
+  /** For a passphrase: the cluster whose backups the correct passphrase opens, and the locations of their copies. */
+  opens?: { backupFolder: string; cluster: string; locations?: string[] };
   /** For a passphrase: the rule of the cluster type. */
   rule?: PassphraseRule;
 }

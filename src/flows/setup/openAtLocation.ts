@@ -18,8 +18,8 @@ interface Request extends GivenSecrets {
   at: string;
   cluster: ClusterAtLocation;
   file: string;
-  /** The passphrases that have opened other clusters. A new one is added. */
-  typed: string[];
+  /** The passphrases of other clusters, which are tried before the user is asked. A typed one is added. */
+  known: Set<string>;
 }
 
 interface Opened {
@@ -90,19 +90,22 @@ async function askUntilOpen(
   request: Request,
   decryptionWith: (passphrase: string) => DecryptionSecrets,
 ) {
-  const { cluster, typed } = request;
+  const { cluster, known } = request;
+  for (const answer of known) {
+    const content = await tryToOpen(caller, request, decryptionWith(answer));
+    // New backups get this passphrase, so without a proof the user has to choose it.
+    if (content?.opensNewest) return { content, answer };
+  }
   const isOfKey = cluster.encryption === 'openpgp';
   const owner = isOfKey ? 'the private key' : cluster.name;
   const subject = isOfKey ? owner : `"${owner}"`;
   const wrong = `That is not the passphrase of ${owner}.`;
-  for (let tried = 0; ; tried++) {
-    const isRetry = tried > typed.length;
+  for (let isRetry = false; ; isRetry = true) {
     const answer = await caller.dialog.input({
       id: 'passphrase',
       kind: 'secret',
       prompt: isRetry ? `${wrong} Enter it again.` : `Enter the passphrase of ${owner}.`,
       inline: `${isRetry ? `This passphrase does not open ${cluster.sample.name}.\n` : ''}Passphrase of ${subject}`,
-      given: typed[tried],
       unanswered: coreErrors.needsPassphrase({
         message: `The backups of "${cluster.name}" are encrypted, and no passphrase${isOfKey ? ' of the private key' : ''} was given.`,
         next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
@@ -110,7 +113,7 @@ async function askUntilOpen(
     });
     try {
       const content = await open(caller, request, decryptionWith(answer));
-      if (!typed.includes(answer)) typed.push(answer);
+      known.add(answer);
       return { content, answer };
     } catch (error) {
       if (!needsPassphrase(error)) throw error;
@@ -118,14 +121,34 @@ async function askUntilOpen(
   }
 }
 
-async function open(
+function readCluster(
   { dialog, machine }: SetupCaller,
   { at, cluster }: Request,
   decryption: DecryptionSecrets,
 ): Promise<OpenedCluster> {
-  const content = await dialog.busy(`Opening the backups of ${cluster.name}`, (context) =>
+  return dialog.busy(`Opening the backups of ${cluster.name}`, (context) =>
     machine.call('openClusterAt', { at, cluster, decryption }, context),
   );
+}
+
+/** @returns undefined if the passphrase is wrong */
+async function tryToOpen(caller: SetupCaller, request: Request, decryption: DecryptionSecrets) {
+  try {
+    return await readCluster(caller, request, decryption);
+  } catch (error) {
+    if (needsPassphrase(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Like `readCluster`, and asks what to do if the passphrase opens only an older backup. */
+async function open(
+  caller: SetupCaller,
+  request: Request,
+  decryption: DecryptionSecrets,
+): Promise<OpenedCluster> {
+  const { dialog } = caller;
+  const content = await readCluster(caller, request, decryption);
   if (content.onlyOlder === undefined) return content;
   const { text } = content.onlyOlder;
   if (dialog.canAsk) {

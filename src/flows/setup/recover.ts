@@ -1,7 +1,9 @@
 import type { ClusterConfig } from '../../core/config/parse';
 import { rehearsalsOff } from '../../core/config/rehearsalsOff';
+import { secretNeeds } from '../../core/config/secretNeeds';
+import { ENCRYPTION_BINDING } from '../../core/config/secrets';
 import { locationText } from '../../core/copies/copyAddress';
-import { coreErrors } from '../../core/errors';
+import { coreErrors, unlessCancelled } from '../../core/errors';
 import { formatIntervalText } from '../../core/time/interval';
 import type { ClusterAtLocation, FoundClusters } from '../../runtime/newMachine/findClusters';
 import { needsRestic } from '../../runtime/newMachine/needsRestic';
@@ -9,10 +11,18 @@ import { proposeCluster, type ProposedCluster } from '../../runtime/newMachine/r
 import type { CallOptions } from '../../servers/workers/caller';
 import { TURN_ON_REHEARSALS } from '../../sheets/policy';
 import { fieldLines, furtherDownText } from '../../sheets/recoveredCluster';
+import { loadSystem } from '../../systems/catalog';
 import { shellWord } from '../../text/escape';
 import { truncatedListText } from '../../text/figures';
 import { askConnection } from './askConnection';
-import { askFile, type Fields, type SetupCaller, storeSecrets, type TypedSecrets } from './caller';
+import {
+  askFile,
+  type Fields,
+  readClusters,
+  type SetupCaller,
+  storeSecrets,
+  type TypedSecrets,
+} from './caller';
 import { connectionFields } from './draft';
 import { offerRestic } from './offerRestic';
 import { type GivenSecrets, openAtLocation } from './openAtLocation';
@@ -51,7 +61,8 @@ interface Recovery {
   at: string;
   file: string;
   isTest: boolean;
-  typed: string[];
+  /** The passphrases of other clusters. */
+  known: Set<string>;
 }
 
 /** Finds the clusters at a location, and adds those that the user confirms. It restores nothing. */
@@ -62,7 +73,9 @@ export async function recover(caller: RecoveringCaller) {
   if (chosen.length === 0) return { at: listing.at, isTest: false, added: [] };
   const file = await askFile(dialog, caller.files);
   const isTest = await askIsTest(caller, listing.at);
-  const recovery: Recovery = { at: listing.at, file, isTest, typed: [] };
+  // A script has to name its passphrase, because nothing would store one for its later commands.
+  const known = new Set(dialog.canAsk ? await storedPassphrases(caller, file) : []);
+  const recovery: Recovery = { at: listing.at, file, isTest, known };
   const added: RecoveredCluster[] = [];
   for (const found of chosen) {
     const question = { id: 'look', prompt: `Look at "${found.name}"?`, accept: 'Show Cluster' };
@@ -74,6 +87,20 @@ export async function recover(caller: RecoveringCaller) {
     if (needsRestic(cluster.proposed.found)) await dialog.skippable(() => offerRestic(caller));
   }
   return { at: listing.at, isTest, added };
+}
+
+/** Returns the passphrases of the clusters in a file, such as those of an earlier recovery. It asks for none. */
+async function storedPassphrases(caller: SetupCaller, file: string): Promise<string[]> {
+  const passphrases: string[] = [];
+  for (const config of await readClusters(caller, file)) {
+    const system = await loadSystem(config.system);
+    const needs = system === undefined ? [] : secretNeeds(config, system);
+    for (const need of needs.filter(({ binding }) => binding === ENCRYPTION_BINDING)) {
+      const passphrase = await caller.secrets.stored(need).catch(unlessCancelled(() => undefined));
+      if (passphrase !== undefined) passphrases.push(passphrase);
+    }
+  }
+  return passphrases;
 }
 
 /** If several locations further down have backups, the user selects one. @throws `core.unknownBackup` */

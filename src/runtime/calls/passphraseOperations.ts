@@ -1,5 +1,7 @@
 import { Readable } from 'node:stream';
-import { coreErrors, throwIfCancelled } from '../../core/errors';
+import { backupsOf } from '../../core/backups/backup';
+import { locationText } from '../../core/copies/copyAddress';
+import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { BackupFile } from '../../core/model/model';
 import type {
   DecryptionSecrets,
@@ -43,15 +45,22 @@ export function createPassphraseOperations() {
      * Tries passphrases on a cluster's backups, newest first. Only their first bytes are read.
      *
      * @param params.newest tries only the newest backup
+     * @param params.locations with `newest`, their copies stand in for the backups of a cluster that was just recovered
      */
     async tryPassphrases(
-      params: BackupFolderLocation & { decryption: DecryptionSecrets; newest?: boolean },
+      params: BackupFolderLocation & {
+        decryption: DecryptionSecrets;
+        newest?: boolean;
+        locations?: readonly string[];
+      },
       context: RunContext,
     ) {
-      const { backupFolder: folder, cluster, decryption, newest } = params;
+      const { backupFolder: folder, cluster, decryption, newest, locations = [] } = params;
       const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const decryptor = await loadEncryptor();
       const encrypted = (await backupFolder.list(cluster)).filter(hasPassphrase);
+      if (newest && encrypted.length === 0 && (await backupFolder.takeover?.(cluster)))
+        return findOpenedCopy({ cluster, locations, decryption }, context);
       const tried: PassphraseTestResult[] = [];
       for (const backup of newest ? encrypted.slice(0, 1) : encrypted) {
         throwIfCancelled(context.signal);
@@ -85,6 +94,36 @@ export function createPassphraseOperations() {
 
 function hasPassphrase({ manifest, state }: BackupFile): boolean {
   return manifest.encryption.kind === 'passphrase' && state === 'present';
+}
+
+/**
+ * Returns the newest copy at a location, if the passphrase opens it. A copy can only prove a passphrase, and never
+ * refutes one, because it may be that of another machine's cluster.
+ */
+async function findOpenedCopy(
+  params: { cluster: string; locations: readonly string[]; decryption: DecryptionSecrets },
+  { signal, log }: RunContext,
+): Promise<PassphraseTestResult[]> {
+  const { cluster, locations, decryption } = params;
+  const { listLocation } = await import('../storage/listLocation');
+  const { withCopiesAsBackupFolder } = await import('../storage/copyLocation');
+  const decryptor = await loadEncryptor();
+  for (const at of locations) {
+    try {
+      const { files } = await listLocation(at, { cluster, inFolder: [], isNeeded: true }, signal);
+      const copy = backupsOf(files.filter(hasPassphrase))[0]?.files[0];
+      if (copy === undefined) continue;
+      const opens = await withCopiesAsBackupFolder(at, log, (copies) =>
+        whichPassphraseOpens(copies, copy, decryptor, decryption),
+      );
+      const { id, file, created } = copy.manifest;
+      return opens === 'present' ? [{ id, file, created, opens }] : [];
+    } catch (error) {
+      throwIfCancelled(signal);
+      log.info(`The passphrase was not tested at ${locationText(at)}: ${messageOf(error)}`);
+    }
+  }
+  return [];
 }
 
 async function whichPassphraseOpens(

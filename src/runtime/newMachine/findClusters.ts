@@ -75,6 +75,8 @@ export interface OpenedCluster {
   stored: StoredConfiguration | undefined;
   /** Armored: the public part of the private key that has opened the backup. */
   publicKey: string | undefined;
+  /** Whether the passphrase or key has opened the newest backup. An archived one opens with none. */
+  opensNewest?: boolean;
   /** Set if the passphrase opens only older backups: the newest of them, and sentences that say so. */
   onlyOlder?: { id: string; text: string };
 }
@@ -226,6 +228,7 @@ export function openClusterAt(
     return {
       stored: await readStoredConfiguration(store, { names, vault, decryption }, context),
       publicKey: typeof key === 'string' ? key : undefined,
+      opensNewest: encryption !== undefined,
       ...(older && { onlyOlder: describeOlder(cluster, older) }),
     };
   });

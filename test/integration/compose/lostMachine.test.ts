@@ -84,6 +84,7 @@ describe('The loss of a machine with a Compose project', function () {
       [/Backup folder \(it was/, ''],
       [/Add "prod" to/, ''],
       [/Show the plan.*: /, 'no'],
+      [/Store the secrets.*: /, 'no'],
       [/cluster-backup restore \w{26}[^]*Passphrase for backups/, PASSPHRASE],
       [/Restore the project to .*: /, ''],
       [/to confirm: /, 'prod'],

@@ -187,6 +187,7 @@ describe('The README and the pages to copy from, with their commands as printed'
       [/Rehearse a restore every week.*: /, ''],
       [/Add "shop" to/, ''],
       [/Show the plan.*: /, 'no'],
+      [/Store the secrets.*: /, 'no'],
     ]);
     assert.match(added, /restore \w{26}[^]*Nothing runs the schedule[^]*agent start/);
     const configuration = await readFile(join(reader.home, CONFIGURATION), 'utf8');

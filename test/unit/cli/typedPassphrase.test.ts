@@ -37,6 +37,27 @@ describe('A passphrase that is typed', () => {
     assert.equal(outcome.err.match(/: $/gm)?.length, 1);
   });
 
+  it('is used for another cluster only if it opens the newest backup of that one', async () => {
+    const passphrases: Record<string, string> = { a: 'right', b: 'right', c: 'another' };
+    const clusters = Object.keys(passphrases).map((name) =>
+      cluster({ name, encryption: { passphrase: { secret: name } } }),
+    );
+    const { calls } = await run(['create', '--all'], {
+      config: { clusters },
+      typed: 'right\nanother',
+      operations: {
+        backup: () => Promise.resolve({ backup: backup() }),
+        tryPassphrases: ({ cluster: name, decryption: { passphrase } }) =>
+          Promise.resolve([tried(passphrase === passphrases[name] ? 'present' : 'neither')]),
+      },
+    });
+    const backedUp = calls.filter(({ name }) => name === 'backup');
+    assert.deepEqual(
+      backedUp.map(({ p }) => (p as { cluster: ResolvedCluster }).cluster.decryption.passphrase),
+      Object.values(passphrases),
+    );
+  });
+
   it('is asked for twice if it is the first passphrase', async () => {
     const outcome = await run(
       ['create', 'prod'],

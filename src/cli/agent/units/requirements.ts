@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { type CopyAddress, locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
-import { secretVariable } from '../../../core/config/secrets';
+import { type SecretNeed, secretVariable } from '../../../core/config/secrets';
 import { secretNeeds, webhookNeeds } from '../../../core/config/secretNeeds';
 import type { PodRole, SystemDefinition } from '../../../core/ports';
 import { hasScheduledWork } from '../../../core/schedule/scheduledWork';
@@ -25,8 +25,8 @@ export interface RequiredSecret {
   inEnvironmentFile?: { variable: string; title: string };
   /** It may also come from the user's own files, or from a role of the machine. */
   isOptional?: boolean;
-  /** New backups are encrypted with it, so a typo would not fail. */
-  encrypts?: true;
+  /** Set for a passphrase. New backups are encrypted with it, so a typo would not fail. */
+  opens?: SecretNeed['opens'];
   /** Only clusters without scheduled work use it, so the schedules can start without it. */
   isUnscheduled?: true;
 }
@@ -101,7 +101,7 @@ export function agentRequirements(
       secrets.set(variable, {
         variable,
         title,
-        ...(opens && { encrypts: true }),
+        ...(opens && { opens }),
         ...(!hasScheduledWork(cluster) && { isUnscheduled: true }),
       });
     }

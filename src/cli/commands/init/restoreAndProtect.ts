@@ -2,6 +2,7 @@ import type { Cli } from '../../cli';
 import { EXIT } from '../../cliErrors';
 import { isScheduled, noteSchedules } from '../../init/noteSchedules';
 import { offerAgent } from '../../init/offerAgent';
+import { offerToStoreSecrets } from '../../init/offerToStoreSecrets';
 import { finishOnServer } from '../../init/serverSchedules';
 import { askYesOrNo } from '../../terminal/questions';
 import { readExistingClusters } from './runInit';
@@ -42,8 +43,9 @@ export async function restoreAndProtect(
       if (![...waiting].some(({ cluster }) => cluster === config.name)) await protect(cli, config);
     const scheduled = (await readRecovered()).filter(isScheduled);
     isRestored = waiting.size === 0;
-    if (isRestored && !isOnServer && scheduled.length > 0)
-      isSetUp = await offerAgent(current, scheduled);
+    if (!canAsk || isOnServer || scheduled.length === 0) return;
+    if (isRestored) isSetUp = await offerAgent(current, scheduled);
+    else await offerToStoreSecrets(cli, scheduled);
   } catch (error) {
     // A restore that has begun to write has its own next step.
     const isDeclined = isCancellation(error) && isClusterBackupError(error) && error.hasDefaultNext;
