@@ -42,11 +42,8 @@ import { createVerifyOperation } from './calls/verifyOperation';
 import { createCopyOperations } from './calls/copyOperations';
 import { inspectOperations } from './calls/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
-import {
-  loadEncryptor,
-  type SourceRef,
-  withClusterDependencies,
-} from './cluster/createClusterDependencies';
+import { loadEncryptor, withClusterDependencies } from './cluster/createClusterDependencies';
+import type { SourceRef } from './storage/sourceRef';
 import { formatToRestore } from './cluster/sourceFormat';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
@@ -69,7 +66,7 @@ import { stopAwaitingRestore } from './newMachine/awaitedRestore';
 import { findClustersAt, openClusterAt } from './newMachine/findClusters';
 import { prepareRecoveredCluster } from './newMachine/prepareFolder';
 import { storeConfiguration } from './newMachine/storeConfiguration';
-import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
+import type { RestoreOptions, RestoreResult } from '../core/operations/restore/preparedRestore';
 import { notWorkingError } from '../core/operations/restore/changeResults';
 import { continueLine } from './newMachine/continueLine';
 

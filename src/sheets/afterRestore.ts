@@ -1,5 +1,5 @@
 import { type Advice, type AdvicePart, advise, nextStep } from '../core/advice';
-import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import { type AnyRestorePlan, isHostedPlan } from '../core/model/plan';
 import type { Notice } from '../core/model/sheet';
 import { shellWord } from '../text/escape';

@@ -1,6 +1,6 @@
 // The result of a restore or an undo for a terminal.
 import type { ChangeResult } from '../core/model/model';
-import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import { hasPath } from '../core/model/changeGuards';
 import type { AnyPlan } from '../core/model/plan';
 import { applicableEntries, type Notice, type Sheet, type SheetForms } from '../core/model/sheet';

@@ -1,6 +1,6 @@
 import { indexTitle } from '../core/model/backupFacts';
 import type { RestoreChoices } from '../core/model/model';
-import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import {
   type AnyPlan,
   type AnyRestorePlan,

@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { resolveCluster, type ResolvedCluster } from '../../src/runtime/cluster/resolvedCluster';
-import {
-  type BackupRef,
-  withClusterDependencies,
-} from '../../src/runtime/cluster/createClusterDependencies';
+import { withClusterDependencies } from '../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef } from '../../src/runtime/storage/sourceRef';
 import { createOperations, type Operations } from '../../src/runtime/operations';
 import { parseConfig } from '../../src/core/config/parse';
 import type { BackupFile } from '../../src/core/model/model';

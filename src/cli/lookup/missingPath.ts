@@ -3,7 +3,7 @@ import { isSafetyBackup } from '../../core/backups/policyBackup';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { hasCode, rewordError, unlessCancelled } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { STDIN } from '../../runtime/storage/stdinSource';
 import { closestName, didYouMean } from '../../text/closestName';
 import { utcTimeText } from '../../text/terminal';

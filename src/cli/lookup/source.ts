@@ -2,7 +2,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, relative } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { BackupRef, SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { BackupRef, SourceRef } from '../../runtime/storage/sourceRef';
 import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import { STDIN } from '../../runtime/storage/stdinSource';
 import { isUsableFile } from '../../core/backups/backup';

@@ -56,7 +56,7 @@ const userSchema = z.object({
   state: z.record(text, z.union([text, z.number(), z.boolean(), z.null()])),
 });
 /** A container, service or workload that uses places. */
-export type User = z.infer<typeof userSchema>;
+export type PlaceUser = z.infer<typeof userSchema>;
 
 export const restoreRecordSchema = z.object({
   version: z.literal(1),

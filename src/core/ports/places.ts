@@ -1,4 +1,4 @@
-import type { RestoreRecord, User } from '../model/restoreRecord';
+import type { RestoreRecord, PlaceUser } from '../model/restoreRecord';
 import type { RunContext } from '../model/run';
 import type { ProgramAnswer } from '../model/snapshot';
 
@@ -63,7 +63,7 @@ export interface StoppedDump {
 export interface PlannedData {
   places: Place[];
   /** In the order in which they are stopped. It includes those that an earlier restore holds. */
-  users: User[];
+  users: PlaceUser[];
   /** The cluster's records when the plan was made. */
   records: RestoreRecord[];
   /** The choices have a command, which may contain a password. So no record stores them as the way to finish. */
@@ -103,13 +103,13 @@ export interface DataSite {
   records: RecordStore;
   runs: LocalRuns;
   /** Stops them, so that no restart of an engine or machine starts them, and waits until they have ended. */
-  hold(users: readonly User[], context: RunContext): Promise<void>;
+  hold(users: readonly PlaceUser[], context: RunContext): Promise<void>;
   /**
    * Returns them to their `state`. One that is gone, was never held or was replaced meanwhile is left alone.
    *
    * @returns why a user could not be released, by its ID
    */
-  release(users: readonly User[], context: RunContext): Promise<Map<string, string>>;
+  release(users: readonly PlaceUser[], context: RunContext): Promise<Map<string, string>>;
   /**
    * Call it before the restore, and its result after all users are released. That returns what the programs do.
    * Absent if `applyChanges` reports this.
@@ -147,11 +147,11 @@ export interface Replacement {
    */
   begin(place: string, access: PlaceAccess): Promise<PlaceWrite>;
   /** Holds further users, for changes that write no data. */
-  hold(users: readonly User[]): Promise<void>;
+  hold(users: readonly PlaceUser[]): Promise<void>;
   /** Removes the marks of what is complete. Call it after writing, and before `waitsFor`. */
   settle(): Promise<void>;
   /** Returns the half-restored places that keep a program from being created or started. */
-  waitsFor(user: Pick<User, 'id' | 'places'>): string[];
+  waitsFor(user: Pick<PlaceUser, 'id' | 'places'>): string[];
   /** Releases these users before the restore ends, unless they wait. @returns as `DataSite.release` */
   release(ids: readonly string[]): Promise<Map<string, string>>;
   /** The restore has given this user its final state, so it is not released. */

@@ -2,7 +2,7 @@ import { toErrorInfo, type ErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model/model';
 import { isHostedPlan, type AnyRestorePlan } from '../../core/model/plan';
 import { secondPlanChoices } from '../../core/model/restoreChoices';
-import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/itemisedRestore';
+import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/preparedRestore';
 
 /** How a restore asks the user: on a plan's page, or in a terminal. A question throws if the user cancels. */
 export interface RestoreDialog {

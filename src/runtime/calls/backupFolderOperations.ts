@@ -12,7 +12,8 @@ import { isPlainName, isReservedName, MANIFEST_SUFFIX } from '../../backupFolder
 import { rm, open, rename } from '../../host/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
 import { loadSystem } from '../../systems/catalog';
-import { type BackupRef, loadEncryptor } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { BackupRef } from '../storage/sourceRef';
 import { openFileSource } from '../storage/fileSource';
 import { formatOfSource } from '../cluster/sourceFormat';
 import { convertVendorFile } from '../reading/vendorFiles';

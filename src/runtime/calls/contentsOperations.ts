@@ -23,7 +23,8 @@ import type {
   RunContext,
   SnapshotReport,
 } from '../../core/ports';
-import { type SourceRef, withClusterDependencies } from '../cluster/createClusterDependencies';
+import { withClusterDependencies } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { namingOfSides } from '../indexing/sideNaming';
 import { type OpenSide, tableOf } from '../indexing/tableOf';

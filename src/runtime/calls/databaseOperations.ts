@@ -2,7 +2,7 @@ import { coreErrors } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { DatabaseUser, DecryptionSecrets, PrintedTable, RunContext } from '../../core/ports';
 import { loadSystem } from '../../systems/catalog';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { readSource } from '../reading/readSource';
 import {
   databaseSourceOf,

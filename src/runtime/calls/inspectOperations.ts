@@ -21,7 +21,8 @@ import type {
   TextForm,
 } from '../../core/ports';
 import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
-import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { readSource } from '../reading/readSource';
 import { readToEnd } from '../reading/readToEnd';
 import { isDataDamage } from '../../core/incremental/dataDamage';

@@ -8,7 +8,7 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { openDataOrCopy } from '../indexing/openDataOf';

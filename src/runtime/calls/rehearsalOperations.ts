@@ -7,7 +7,7 @@ import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { VERSION } from '../../core/version';
 import { loadSystem } from '../../systems/catalog';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';

@@ -13,7 +13,7 @@ import type { UndoPlan } from '../../core/model/plan';
 import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../../core/ports';
 import { withSafetyEncryption } from '../../core/operations/restore/safetyEncryption';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { type CopyHandOver, copyIfCallerIsGone } from './copyHandOver';
 import { openBackupContents, type OpenContents, withTempFiles } from './openContents';
 import type { ActivityParams, Runtime } from './runtime';

@@ -3,7 +3,7 @@ import type { UnopenedBackup } from '../../core/backups/observations';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
-import type { BackupRef } from './createClusterDependencies';
+import type { BackupRef } from '../storage/sourceRef';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';

@@ -11,11 +11,8 @@ import type { Contents, DecryptionSecrets, Progress, RunContext } from '../../co
 import type { NodeRename } from '../../core/model/inventory';
 import { renamesIn } from '../../core/model/nodeRenames';
 import { counted } from '../../text/figures';
-import {
-  type BackupRef,
-  loadEncryptor,
-  type SourceRef,
-} from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { BackupRef, SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
 import { userFolders } from '../../host/environment/userFolders';
 import { openFolderOrCopies } from '../storage/openFolderOrCopies';

@@ -2,7 +2,8 @@ import type { OpenDataReader } from '../../core/contents/data/repositoryFiles';
 import { noRepositoriesError } from '../../core/contents/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { DataReader, DecryptionSecrets, RunContext } from '../../core/ports';
-import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { readSource } from '../reading/readSource';
 import { dataDamageBehind } from '../reading/dataVerifier';
 

@@ -1,6 +1,6 @@
 import { namingBetween, renamesIn, type NodeNaming } from '../../core/model/nodeRenames';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { findBackupFiles, type ReadingContext } from '../reading/backupFiles';
 
 /** Neither is set for contents of an unknown origin. */

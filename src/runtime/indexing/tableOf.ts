@@ -5,7 +5,8 @@ import { IndexTable } from '../../core/index/table';
 import type { BackupScope } from '../../core/model/model';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import { type SourceRef, withClusterDependencies } from '../cluster/createClusterDependencies';
+import { withClusterDependencies } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { findBackupFiles } from '../reading/backupFiles';
 import {

@@ -12,7 +12,7 @@ import { verificationOfDamage } from '../../core/operations/verify/recordDamage'
 import { folderSource, type StoredSource } from '../../core/operations/storedSource';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import type { ClusterRename } from '../../core/ports/backupFolder';
-import type { BackupRef } from '../cluster/createClusterDependencies';
+import type { BackupRef } from '../storage/sourceRef';
 import { listLocation } from '../storage/listLocation';
 import { openCopyLocation } from '../storage/copyLocation';
 import { openFolderOrCopies } from '../storage/openFolderOrCopies';

@@ -9,7 +9,8 @@ import type {
   SeekableBytes,
   EncryptedTempFile,
 } from '../../core/ports';
-import { loadEncryptor, type SourceRef } from '../cluster/createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { SeekableBackupFile, shorterBackupError } from './seekableFile';
 import { MAX_FILE_BYTES } from '../../host/state/encryptedTempFile';
 import { STDIN } from '../storage/stdinSource';

@@ -8,7 +8,7 @@ import { coreErrors, type ErrorInfo, hasCode, rewordError, toErrorInfo } from '.
 import type { StoredSource } from '../../core/operations/storedSource';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
-import type { SourceRef } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { openFileSource } from '../storage/fileSource';
 import { convertVendorFile } from './vendorFiles';
 import { STDIN } from '../storage/stdinSource';

@@ -25,11 +25,8 @@ import type {
   SnapshotReport,
   SystemDefinition,
 } from '../../core/ports';
-import {
-  loadEncryptor,
-  type SourceRef,
-  withClusterDependencies,
-} from '../cluster/createClusterDependencies';
+import { loadEncryptor, withClusterDependencies } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { createPlainBytesReader } from '../reading/decryptedBytes';

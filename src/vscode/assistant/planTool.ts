@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { type Backup, isStored } from '../../core/backups/backup';
 import { totalDifferences } from '../../core/contents/compare';
 import { type ItemSelector, parseSelector } from '../../core/model/model';

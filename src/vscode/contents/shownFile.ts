@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import type { FilePage } from '../../runtime/messages/fileMessages';
 import { isRemote } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { StoredBackup } from '../../core/backups/backup';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import type { BackupScope } from '../../core/model/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';

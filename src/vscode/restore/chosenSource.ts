@@ -1,5 +1,5 @@
 import type { DecryptionSecrets } from '../../core/ports';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 
 /** What a restore reads from. */
 export interface ChosenSource {

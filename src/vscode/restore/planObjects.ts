@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import type { DecryptionSecrets } from '../../core/ports';
 import { commands } from '../../ids';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';

@@ -1,5 +1,5 @@
 import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../core/model/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';

@@ -1,9 +1,9 @@
 import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { type ErrorInfo, messageOf, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
-import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/itemisedRestore';
+import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/preparedRestore';
 import { type Revert, revertOf } from '../../core/operations/restore/revert';
 import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
 import type { AskKey, DecryptionSecrets } from '../../core/ports';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { backupSourceOf, type OnMachine } from '../../runtime/cluster/clusterEntry';
-import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { isRemote } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
 import type { ClusterEntry, ClusterStore, ListedBackup } from './clusterStore';

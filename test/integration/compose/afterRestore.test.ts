@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { mock } from 'node:test';
-import type { RestoreResult } from '../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../../../src/core/operations/restore/preparedRestore';
 import { PodmanAwareEngine } from '../../../src/systems/docker/podman/podmanEngine';
 import { textAt } from '../../../src/systems/shared/jsonValues';
 import { useQuickResticKeys } from '../../programs/storage/restic';

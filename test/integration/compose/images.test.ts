@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { readSwarmHead } from '../../../src/systems/docker/archive/walkArchive';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { backUp } from '../../../src/core/operations/backup/backup';
 import { HelperContainers } from '../../../src/systems/docker/helperContainers/helperContainers';
-import type { BackupRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef } from '../../../src/runtime/storage/sourceRef';
 import { COUNTED_BYTES, countPasses } from '../../support/countPasses';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { IncrementalSite } from '../incremental/support/incrementalSite';

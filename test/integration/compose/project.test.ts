@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import type { RestorePlan } from '../../../src/core/model/plan';
 import { actions } from '../swarm/support/swarmFixture';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { asVersion1 } from '../../support/snapshots/swarmVersion1';
 import { changeOf } from '../swarm/support/swarmFixture';
 import { ComposeMachine } from './support/composeMachine';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { DockerConnections } from '../../../src/systems/docker/cluster/connections';
 import { ensureSqlite } from '../../programs/tools/sqlite';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { changeOf, type EngineHosts } from '../swarm/support/swarmFixture';
 import { ComposeMachine } from './support/composeMachine';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { findNeededData } from '../../../src/core/operations/prune/neededData';
-import type { BackupRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef } from '../../../src/runtime/storage/sourceRef';
 import { run } from '../../programs/processes';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { DATA, only } from '../incremental/support/backedUpSite';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RestoreResult } from '../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../../../src/core/operations/restore/preparedRestore';
 import { DatabaseMachine } from './support/databaseMachine';
 import { sqlIn } from './support/postgres';
 import { APP, sqliteProject } from './support/sqlite';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { createOperations } from '../../../src/runtime/operations';
 import type { RunContext } from '../../../src/core/ports';
 import type { HistoryMatch } from '../../../src/core/search/searchResults';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { selectorOfId } from '../../../src/core/model/restoreChoices';
 import { ensureDebianPackage } from '../../programs/debian';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { RestorePlan } from '../../../src/core/model/plan';
 import type { Progress } from '../../../src/core/ports';
 import { withoutClusterReads } from '../../../src/flows/restore/confirmAndRestore';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { run } from '../../programs/processes';
 import { useQuickResticKeys } from '../../programs/storage/restic';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { selectorOfId } from '../../../src/core/model/restoreChoices';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { ensureDebianPackage } from '../../programs/debian';
 import { noLog } from '../../programs/log';
 import { run } from '../../programs/processes';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { run } from '../../programs/processes';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { countBytesRead } from '../../support/bytesRead';

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RestoreChoices } from '../../../src/core/model/model';
 import { selectorOfId } from '../../../src/core/model/restoreChoices';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { runInNode } from '../../programs/docker/labNode';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { IncrementalSite } from './support/incrementalSite';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { ContentOnNode } from '../../../src/systems/docker/data/incremental/restore/contentOnNode';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { runInNode } from '../../programs/docker/labNode';

@@ -4,11 +4,8 @@ import { basename, dirname, join } from 'node:path';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { backupsOfCluster } from '../../../src/runtime/cluster/clusterBackups';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
-import {
-  type BackupRef,
-  loadEncryptor,
-  type SourceRef,
-} from '../../../src/runtime/cluster/createClusterDependencies';
+import { loadEncryptor } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef, SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { createOperations, type Operations } from '../../../src/runtime/operations';
 import { readSource } from '../../../src/runtime/reading/readSource';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/storage/sourceRef';
 import { type ClusterBackupError, isClusterBackupError } from '../../../src/core/errors';
 import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';

@@ -1,5 +1,5 @@
 import type { Place, PlannedData } from '../../ports';
-import type { Mark, RestoreRecord, User } from '../../model/restoreRecord';
+import type { Mark, RestoreRecord, PlaceUser } from '../../model/restoreRecord';
 
 /** Whether writing these places replaces all the data that the mark calls half restored, so that the mark can go. */
 export function endsMark(places: readonly Place[], mark: Mark): boolean {
@@ -38,7 +38,7 @@ export function concerns({ places, users }: PlannedData, record: RestoreRecord):
 }
 
 /** Groups the places that share a program or an application. One of them in the old state and another in the new state is a mix too. */
-export function groupsOf(places: readonly Place[], users: readonly User[]): Place[][] {
+export function groupsOf(places: readonly Place[], users: readonly PlaceUser[]): Place[][] {
   let groups: { places: Place[]; links: string[] }[] = [];
   for (const place of places) {
     const userIds = users.filter((user) => user.places.includes(place.id)).map(({ id }) => id);
@@ -55,8 +55,8 @@ export function groupsOf(places: readonly Place[], users: readonly User[]): Plac
 }
 
 /** Joins the entries with the same ID. The program gets the `state` of its last entry, and the `places` of all. */
-export function mergeUsers(users: readonly User[]): User[] {
-  const byId = new Map<string, User>();
+export function mergeUsers(users: readonly PlaceUser[]): PlaceUser[] {
+  const byId = new Map<string, PlaceUser>();
   for (const user of users) {
     const places = new Set([...(byId.get(user.id)?.places ?? []), ...user.places]);
     byId.set(user.id, { ...user, places: [...places] });

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import type { DataSite, RunContext } from '../../ports';
-import { blockedPlaces, type RestoreRecord, type User } from '../../model/restoreRecord';
+import { blockedPlaces, type RestoreRecord, type PlaceUser } from '../../model/restoreRecord';
 
 /** Records must be written also after a cancel, or they would not match the cluster. */
 const WRITE_TIMEOUT_MS = 60_000;
@@ -57,7 +57,7 @@ export class Records {
   }
 
   /** Returns the half-restored places that keep this program from starting. */
-  waitsFor(user: Pick<User, 'id' | 'places'>): string[] {
+  waitsFor(user: Pick<PlaceUser, 'id' | 'places'>): string[] {
     const held = this.all.flatMap(({ users }) => users.filter(({ id }) => id === user.id));
     const used = new Set([user, ...held].flatMap(({ places }) => places));
     return [...blockedPlaces(this.all)].filter((id) => used.has(id));
@@ -72,7 +72,7 @@ export class Records {
     recordId: string,
     context: RunContext,
     only?: readonly string[],
-  ): Promise<{ released: User[]; problems: Map<string, string> }> {
+  ): Promise<{ released: PlaceUser[]; problems: Map<string, string> }> {
     const record = this.get(recordId);
     const running = this.all.filter(({ id, hasEnded }) => !hasEnded && id !== recordId);
     const heldByOthers = new Set(running.flatMap(({ users }) => users.map(({ id }) => id)));

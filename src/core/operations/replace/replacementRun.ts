@@ -17,7 +17,7 @@ import {
   unseenPlaces,
   type Mark,
   type RestoreRecord,
-  type User,
+  type PlaceUser,
 } from '../../model/restoreRecord';
 import { defined } from '../../util/defined';
 import { replacing } from './finishChoices';
@@ -79,7 +79,7 @@ export class ReplacementRun implements Replacement {
     return this.opened && this.records.get(this.opened.run.id);
   }
 
-  async hold(users: readonly User[]): Promise<void> {
+  async hold(users: readonly PlaceUser[]): Promise<void> {
     if (users.length === 0) return;
     throwIfCancelled(this.context.signal);
     await this.update((record) => ({ users: mergeUsers([...record.users, ...users]) }));
@@ -131,7 +131,7 @@ export class ReplacementRun implements Replacement {
     this.isMarked = false;
   }
 
-  waitsFor(user: Pick<User, 'id' | 'places'>): string[] {
+  waitsFor(user: Pick<PlaceUser, 'id' | 'places'>): string[] {
     return this.records.waitsFor(user);
   }
 

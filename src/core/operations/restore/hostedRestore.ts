@@ -65,7 +65,7 @@ export async function prepareHostedRestore(
   }
   const restore = hostedAction(deps, 'restore');
   const run = async (save: MakeSafetyBackup | undefined) => {
-    const safetyHint = (await save?.())?.previous;
+    const safetyHint = (await save?.())?.hint;
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
       const hosted = await restore.run(deps.adapter.connections, request, context);

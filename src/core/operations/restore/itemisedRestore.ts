@@ -20,8 +20,6 @@ import type { PreparedRestore, RestoreOptions } from './preparedRestore';
 import type { VerifiedStream } from './verifiedSource';
 import { ItemisedRun, type ItemisedDependencies } from './itemisedRun';
 
-export type { RestoreOptions, RestoreResult } from './preparedRestore';
-
 /**
  * Plans a restore of single objects again, and compares that with the confirmed plan.
  *

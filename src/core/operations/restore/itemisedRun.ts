@@ -166,11 +166,11 @@ export class ItemisedRun {
       const reported = toErrorInfo(error).changes;
       if (reported === undefined && !isCancellation(error)) throw error;
       const changes = await this.record(withNotReached(reported ?? [], newPlan.changes));
-      throw interruptedError(error, changes, this.safety?.previous);
+      throw interruptedError(error, changes, this.safety?.hint);
     } finally {
       close();
     }
-    assertRestoreComplete(plan, results, this.safety?.previous);
+    assertRestoreComplete(plan, results, this.safety?.hint);
     return { checks: [], changes: results };
   }
 
@@ -191,7 +191,7 @@ export class ItemisedRun {
     const { askDatabases } = this.checked;
     const answered = new Set<string>();
     const ended = askPrograms(answered).catch((error: unknown) => {
-      throw interruptedError(error, result.changes ?? [], this.safety?.previous);
+      throw interruptedError(error, result.changes ?? [], this.safety?.hint);
     });
     const [programs, databases] = await awaitAll([ended, askDatabases({ ended, answered })]);
     this.programs.push(...programs);

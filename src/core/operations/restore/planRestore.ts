@@ -249,5 +249,3 @@ function compareCounts(
       after: content.counts[name] ?? 0,
     }));
 }
-
-export { unwritableBackupFolderWarning } from './safetyPlan';

@@ -17,7 +17,7 @@ export interface PreparedRestore {
 export interface SafetyBackup {
   id: string;
   /** For the next step of an error: a sentence that names this backup. */
-  previous: string;
+  hint: string;
 }
 
 export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup>;

@@ -118,5 +118,3 @@ async function deleteOrWarn(
 ): Promise<void> {
   await backupFolder.remove(id).catch((error: unknown) => log.warn(toErrorInfo(error).message));
 }
-
-export { backUpWithFallback, makeSafetyBackupOrFail } from './safetyBackup';

@@ -30,7 +30,7 @@ export async function makeSafetyBackupOrFail(
   const { id } = hosted ?? backup.manifest;
   const hint = `The previous state is in safety backup ${id}${hosted ? ' on the platform' : ''}.`;
   context.log.info(backup ? `Safety backup ${id} written to ${backup.path}.` : hint);
-  return { id, previous: hint };
+  return { id, hint: hint };
 }
 
 /** Refuses a safety backup that lacks objects, because those may be the ones that are about to be replaced. */

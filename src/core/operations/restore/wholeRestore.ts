@@ -123,6 +123,6 @@ function assertChecksPassed(
   );
   throw coreErrors.checkAfterRestore({
     message: `Cluster "${cluster}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
-    ...defined({ next: safety && `Check the differences. ${safety.previous}` }),
+    ...defined({ next: safety && `Check the differences. ${safety.hint}` }),
   });
 }

@@ -18,7 +18,8 @@ import type {
 import { isActiveChange } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
 import { isPossible } from '../planGuards';
-import { otherClusterWarning, unwritableBackupFolderWarning } from '../restore/planRestore';
+import { otherClusterWarning } from '../restore/planRestore';
+import { unwritableBackupFolderWarning } from '../restore/safetyPlan';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { type Comparison, decideChanges, versionsOf } from './threeVersions';

@@ -14,7 +14,7 @@ import { defined } from '../../util/defined';
 import { delayedAbortSignal } from '../../util/timeLimit';
 import { withClusterLock } from '../interruptedRuns';
 import { assertNotBlocked, assertPlanUnchanged, assertSameClusterId } from '../planGuards';
-import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
+import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/safetyBackup';
 import { compareWithCluster, prepareWrites, undoFingerprint, type UndoSources } from './planUndo';
 import { selectExactly } from './selection';
 import { allDifferences, areSame, type Comparison, versionOf } from './threeVersions';
@@ -81,8 +81,8 @@ export async function undo(
         ? await recordRevert(safety.id, written, { sources, deps, comparison, prepared }, finishing)
         : undefined;
     const error =
-      (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
-      incompleteError(plan, outcomes, safety?.previous) ??
+      (locked.signal.aborted ? cancelledError(outcomes, safety?.hint) : undefined) ??
+      incompleteError(plan, outcomes, safety?.hint) ??
       problem;
     return {
       outcomes,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { RestoreRecord, User } from '../../../core/model/restoreRecord';
+import type { RestoreRecord, PlaceUser } from '../../../core/model/restoreRecord';
 import { objectAt, valueAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 import { asRestarted } from '../cluster/stoppedServices';
@@ -22,8 +22,9 @@ export type ContainerState = z.infer<typeof containerStateSchema>;
 const serviceStateSchema = z.object({ service: z.string(), name: z.string() });
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
-export const containerStateOf = ({ state }: User) => containerStateSchema.safeParse(state).data;
-export const serviceStateOf = ({ state }: User) => serviceStateSchema.safeParse(state).data;
+export const containerStateOf = ({ state }: PlaceUser) =>
+  containerStateSchema.safeParse(state).data;
+export const serviceStateOf = ({ state }: PlaceUser) => serviceStateSchema.safeParse(state).data;
 
 /** Returns the definitions as they are when no restore holds them, which is what backups store and plans compare. */
 export function asReleased(

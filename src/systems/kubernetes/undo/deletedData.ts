@@ -1,5 +1,5 @@
 import type { PlannedData } from '../../../core/ports';
-import type { User } from '../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../core/model/restoreRecord';
 import { textAt } from '../../shared/jsonValues';
 import { parsePath } from '../objects/paths';
 import { isBound } from '../data/chosenClaims';
@@ -51,7 +51,11 @@ export async function planDeletedData(
   return { ...data, users: distinctUsers(data.users) };
 }
 
-async function stoppableUsers(cluster: Cluster, namespace: string, claim: string): Promise<User[]> {
+async function stoppableUsers(
+  cluster: Cluster,
+  namespace: string,
+  claim: string,
+): Promise<PlaceUser[]> {
   const users = await usersOf(cluster, { namespace, claim });
   if (users.length > 0) await assertMayRecord(cluster, namespace);
   for (const user of users) await stop(cluster, user);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RestoreResult } from '../../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../../../../src/core/operations/restore/preparedRestore';
 import { roundsOf } from '../../../support/random/rounds';
 import type { DatabaseMachine } from './databaseMachine';
 

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RestoreChoices } from '../../../../src/core/model/model';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { noLog } from '../../../programs/log';
 import { run } from '../../../programs/processes';

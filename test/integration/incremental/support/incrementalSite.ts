@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import {
-  type BackupRef,
   loadEncryptor,
   withClusterDependencies,
 } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef } from '../../../../src/runtime/storage/sourceRef';
 import type { IncrementalData } from '../../../../src/core/model/incrementalData';
 import type { Manifest } from '../../../../src/core/model/model';
 import { backUp } from '../../../../src/core/operations/backup/backup';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { DockerConnections } from '../../../../src/systems/docker/cluster/connections';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import type { RestoreChoices } from '../../../../src/core/model/model';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';

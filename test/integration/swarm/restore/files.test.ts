@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import type { ConflictPolicy, RestoreChoices } from '../../../../src/core/model/model';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';

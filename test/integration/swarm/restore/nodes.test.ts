@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';

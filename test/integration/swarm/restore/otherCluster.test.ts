@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import type { ChangeResult } from '../../../../src/core/model/model';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';

@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
-import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import { stopsOf } from '../../../../src/core/model/changeGuards';
 import type { CachedReads } from '../../../../src/core/model/plan';
 import {

@@ -2,10 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
-import {
-  type SourceRef,
-  withClusterDependencies,
-} from '../../../../src/runtime/cluster/createClusterDependencies';
+import { withClusterDependencies } from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/storage/sourceRef';
 import { readSource } from '../../../../src/runtime/reading/readSource';
 import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../src/core/model/model';
@@ -13,7 +11,7 @@ import { backUp } from '../../../../src/core/operations/backup/backup';
 import { planRestore } from '../../../../src/core/operations/restore/planRestore';
 import { resumeInterrupted } from '../../../../src/core/operations/interruptedRuns';
 import { restore } from '../../../../src/core/operations/restore/restore';
-import type { RestoreResult } from '../../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../../../../src/core/operations/restore/preparedRestore';
 import type { StoredSource } from '../../../../src/core/operations/storedSource';
 import type { RestorePlan } from '../../../../src/core/model/plan';
 import type { Log, RunContext } from '../../../../src/core/ports';

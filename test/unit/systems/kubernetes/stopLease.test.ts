@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import type { User } from '../../../../src/core/model/restoreRecord';
+import type { PlaceUser } from '../../../../src/core/model/restoreRecord';
 import type { Cluster, Located } from '../../../../src/systems/kubernetes/cluster/cluster';
 import { renewStop, start, stop } from '../../../../src/systems/kubernetes/data/site/holding';
 import { LEASE_MINUTES, leaseOf } from '../../../../src/systems/kubernetes/data/site/stopLease';
@@ -10,7 +10,7 @@ import { pathOf } from '../../../../src/systems/kubernetes/objects/paths';
 
 describe('Kubernetes: the deadline of a stop', () => {
   const ref = { resource: 'deployments.apps', namespace: 'shop', name: 'web' };
-  const user = { id: pathOf(ref) } as User;
+  const user = { id: pathOf(ref) } as PlaceUser;
   const workload = { ref } as Located;
   let live: KubernetesObject;
   const mockCluster = {

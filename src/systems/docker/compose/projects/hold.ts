@@ -1,5 +1,5 @@
 import type { RunContext } from '../../../../core/ports';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { coreErrors, messageOf } from '../../../../core/errors';
 import { againAfterBreak } from '../../../shared/http/link';
 import { objectAt, textAt } from '../../../shared/jsonValues';
@@ -26,7 +26,7 @@ export function containerUser(
   { id, name, value }: Definition,
   on: NodeEngine,
   places: string[],
-): User {
+): PlaceUser {
   const policy = objectAt(value, 'HostConfig', 'RestartPolicy');
   const state = {
     engine: engineId(on),
@@ -47,7 +47,7 @@ export function hasRestartPolicy(container: unknown): boolean {
   return isPolicy(textAt(container, 'HostConfig', 'RestartPolicy', 'Name'));
 }
 
-function statesOf(users: readonly User[]): Map<string, ContainerState> {
+function statesOf(users: readonly PlaceUser[]): Map<string, ContainerState> {
   const states = new Map<string, ContainerState>();
   for (const user of users) {
     const state = containerStateOf(user);
@@ -64,7 +64,7 @@ async function readMembers(reached: ReachedEngines, context: RunContext) {
 /** Stops each container after those that need it, also if they need it through one that keeps running. */
 export async function holdContainers(
   reached: ReachedEngines,
-  users: readonly User[],
+  users: readonly PlaceUser[],
   context: RunContext,
 ): Promise<void> {
   const states = statesOf(users);
@@ -98,7 +98,7 @@ async function holdContainer(
 /** Starts each container after those that it needs. @returns as `DataSite.release` */
 export async function releaseContainers(
   reached: ReachedEngines,
-  users: readonly User[],
+  users: readonly PlaceUser[],
   context: RunContext,
 ): Promise<Map<string, string>> {
   const states = statesOf(users);

@@ -1,7 +1,7 @@
 import { isCancellation, messageOf } from '../../../../core/errors';
 import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { defined } from '../../../../core/util/defined';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { takenAddressText } from '../../objects/containers/addresses';
@@ -122,7 +122,7 @@ export class ContainerRun {
     }
   }
 
-  private noteStopped(users: readonly User[]): void {
+  private noteStopped(users: readonly PlaceUser[]): void {
     for (const user of users) if (containerStateOf(user)?.running) this.stopped.add(user.id);
   }
 

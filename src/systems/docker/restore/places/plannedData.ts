@@ -1,7 +1,7 @@
 import type { Place, PlannedData } from '../../../../core/ports';
 import { hasOtherOwner, stoppedNames, stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
-import { type User, blockedPlaces } from '../../../../core/model/restoreRecord';
+import { type PlaceUser, blockedPlaces } from '../../../../core/model/restoreRecord';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { type Definition, definitionId } from '../../archive/layout';
 import type { LiveTarget } from '../../changes/target';
@@ -130,7 +130,7 @@ export function usersToHold(
   changes: readonly PlannedChange[],
   planning: Planning,
   live: LiveTarget,
-): User[] {
+): PlaceUser[] {
   const { definitions, records = [], unnamedVolumes } = live.target;
   const stoppedFor = new Map<string, string[]>();
   for (const change of changes.filter(isActiveChange)) {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { RunContext } from '../../../../core/ports';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { coreErrors } from '../../../../core/errors';
 import { mapConcurrently } from '../../../../core/util/concurrent';
 import { textAt } from '../../../shared/jsonValues';
@@ -23,7 +23,7 @@ const HOLDER = 'restore';
 /** The states of containers that are not running and will not run again. */
 const ENDED_STATES = new Set(['created', 'exited', 'dead']);
 
-export function serviceUser({ id, name, value }: Definition, places: string[]): User {
+export function serviceUser({ id, name, value }: Definition, places: string[]): PlaceUser {
   const state: ServiceState = { service: textAt(value, 'ID') ?? '', name };
   return { id, name: `service ${name}`, places, state };
 }

@@ -1,5 +1,5 @@
 import { messageOf } from '../../../../core/errors';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { againAfterBreak } from '../../../shared/http/link';
 import {
   type JsonObject,
@@ -71,7 +71,7 @@ async function scale(
 }
 
 /** Scales a workload to zero. Autoscalers ignore a workload without replicas, so they don't start it again. */
-export async function stop(cluster: Cluster, user: User, stopId?: string): Promise<void> {
+export async function stop(cluster: Cluster, user: PlaceUser, stopId?: string): Promise<void> {
   const workload = workloadOfUser(user);
   // A restore takes over the stop of a backup, whose deadline must not end the restore's hold.
   const needsChange = (live: KubernetesObject) =>
@@ -119,7 +119,7 @@ export async function start(
 
 export async function hold(
   cluster: Cluster,
-  users: readonly User[],
+  users: readonly PlaceUser[],
   stopId?: string,
 ): Promise<void> {
   try {
@@ -147,7 +147,7 @@ export async function hold(
 }
 
 /** @throws `kubernetes.notStopped` if somebody has undone a stop */
-async function assertStillStopped(cluster: Cluster, users: readonly User[]): Promise<void> {
+async function assertStillStopped(cluster: Cluster, users: readonly PlaceUser[]): Promise<void> {
   for (const user of users) {
     const workload = workloadOfUser(user);
     const live = workload && (await cluster.get(workload));
@@ -170,7 +170,7 @@ function lastScalerOf({ metadata }: KubernetesObject): string | undefined {
 
 export async function release(
   cluster: Cluster,
-  users: readonly User[],
+  users: readonly PlaceUser[],
 ): Promise<Map<string, string>> {
   const problems = new Map<string, string>();
   for (const user of users) {

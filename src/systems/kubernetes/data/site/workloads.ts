@@ -1,4 +1,4 @@
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
 import { type KubernetesObject, nameSchema } from '../../objects/object';
 import { parsePath, pathOf } from '../../objects/paths';
@@ -34,7 +34,7 @@ function resourceOf(kind: string) {
 }
 
 /** Undefined for a pod that ends by itself. */
-export function workloadOfUser({ id }: User): Located | undefined {
+export function workloadOfUser({ id }: PlaceUser): Located | undefined {
   const { resource, namespace, name } = parsePath(id) ?? {};
   const kind = STOPPABLE.find((one) => resourceOf(one).id === resource);
   const isValid = [namespace, name].every((part) => nameSchema.safeParse(part).success);
@@ -42,11 +42,11 @@ export function workloadOfUser({ id }: User): Located | undefined {
 }
 
 /** The claims that it is stopped for. Other pods may go on using its other claims. */
-export function awaitedClaims({ id, state }: User): ClaimName[] {
+export function awaitedClaims({ id, state }: PlaceUser): ClaimName[] {
   return Object.keys(state).map((claim) => ({ namespace: parsePath(id)?.namespace ?? '', claim }));
 }
 
-function userOf({ workload: { resource, ref }, live }: FoundWorkload, name: ClaimName): User {
+function userOf({ workload: { resource, ref }, live }: FoundWorkload, name: ClaimName): PlaceUser {
   return {
     id: pathOf(ref),
     name: `${resource.kind} ${name.namespace}/${ref.name}`,
@@ -55,8 +55,8 @@ function userOf({ workload: { resource, ref }, live }: FoundWorkload, name: Clai
   };
 }
 
-export function distinctUsers(users: readonly User[]): User[] {
-  const byId = new Map<string, User>();
+export function distinctUsers(users: readonly PlaceUser[]): PlaceUser[] {
+  const byId = new Map<string, PlaceUser>();
   for (const user of users) {
     const { places = [], state } = byId.get(user.id) ?? {};
     byId.set(user.id, {
@@ -94,9 +94,9 @@ export async function findWorkloads(
 }
 
 /** @throws StepError if a pod can't be stopped and started again */
-export async function usersOf(cluster: Cluster, claim: ClaimName): Promise<User[]> {
+export async function usersOf(cluster: Cluster, claim: ClaimName): Promise<PlaceUser[]> {
   const found = await workloadsWanting(cluster, claim);
-  const ending: User[] = [];
+  const ending: PlaceUser[] = [];
   for (const pod of await podsUsing(cluster, claim)) {
     if (isBeingDeleted(pod)) {
       const ref = { resource: PODS.id, namespace: claim.namespace, name: pod.metadata.name };

@@ -5,7 +5,7 @@ import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
 import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
 import type { DataReader, Place, Replacement, UnpackRequest } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { type Cluster, Refusal } from '../../cluster/cluster';
 import type { Step } from '../step';
 import { StepError } from '../../cluster/waitFor';
@@ -55,7 +55,7 @@ export interface Fill extends ClaimName {
   sharers?: ClaimUser[];
   /** The Job of the helper that has opened the content's repository. */
   probedHelper?: string;
-  users: User[];
+  users: PlaceUser[];
   space?: Place['space'];
   lines: PlanLine[];
 }

@@ -5,7 +5,11 @@ import type { PlanLine } from '../../../../core/model/plan';
 import { applicableLines } from '../../../../core/model/planLines';
 import type { Place, StoppedDump } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
-import { type User, type RestoreRecord, markedPlaces } from '../../../../core/model/restoreRecord';
+import {
+  type PlaceUser,
+  type RestoreRecord,
+  markedPlaces,
+} from '../../../../core/model/restoreRecord';
 import { dumpInsteadLines } from '../../../../databases/load/dumpInstead';
 import { loadLine } from '../../../../databases/load/loadLine';
 import {
@@ -36,7 +40,7 @@ import { serverOnTarget } from './serverOnTarget';
 /** Loads a dump, or single databases in it, into the claim of an existing server. */
 export interface Reload extends DatabaseLoad {
   changes: KubernetesDataChange[];
-  users: User[];
+  users: PlaceUser[];
   stoppedDump?: StoppedDump | undefined;
 }
 

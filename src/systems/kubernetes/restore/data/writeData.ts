@@ -3,7 +3,7 @@ import type { ChangeResult } from '../../../../core/model/model';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { PlaceAccess } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
-import type { User } from '../../../../core/model/restoreRecord';
+import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { failedWrite } from '../../../shared/objects/outcomes';
 import { pathOf } from '../../objects/paths';
 import { isUnfinished } from '../mark';
@@ -60,7 +60,7 @@ export class DataWriter implements ClaimData {
   readonly #placement: Placement;
   readonly #fills: Fill[];
   readonly #reloads = new Map<string, [Reload, ...Reload[]]>();
-  readonly #users: User[];
+  readonly #users: PlaceUser[];
   #settling: Promise<void> | undefined;
 
   constructor(

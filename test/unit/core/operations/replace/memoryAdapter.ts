@@ -8,11 +8,11 @@ import {
   isActiveChange,
   isChosen,
 } from '../../../../../src/core/model/restoreChoices';
-import { unseenPlaces, type User } from '../../../../../src/core/model/restoreRecord';
+import { unseenPlaces, type PlaceUser } from '../../../../../src/core/model/restoreRecord';
 import { PLACES, type Files } from '../../../../support/sequences/files';
 import { bytesOf, filesOf, type Call, type MemoryCluster } from './memoryCluster';
 
-export const APPLICATION: User = {
+export const APPLICATION: PlaceUser = {
   id: 'service/app',
   name: 'service app',
   places: PLACES.map((name) => `volume/${name}`),

@@ -154,7 +154,7 @@ export class MemoryProcess {
       this.context,
       open,
     );
-    await prepared.run(async (standstill) => ({ id: await this.backUp(standstill), previous: '' }));
+    await prepared.run(async (standstill) => ({ id: await this.backUp(standstill), hint: '' }));
   }
 
   private async backUp(standstill?: Standstill): Promise<string> {

@@ -14,7 +14,7 @@ import type {
   PlaceAccess,
   ClusterDependencies,
 } from '../../../../../src/core/ports';
-import { restoreRecordSchema, type User } from '../../../../../src/core/model/restoreRecord';
+import { restoreRecordSchema, type PlaceUser } from '../../../../../src/core/model/restoreRecord';
 import { assertFails, coreContext } from '../../mocks';
 import { MemoryCluster } from './memoryCluster';
 
@@ -27,7 +27,12 @@ const IDLE: PlaceAccess = {
 
 const whole = (id: string): Place => ({ id, change: id, savedAs: id, isReplaced: true });
 const part = (...paths: string[]): Place => ({ id: A, paths, savedAs: A, isReplaced: true });
-const userOf = (id: string, ...places: string[]): User => ({ id, name: id, places, state: {} });
+const userOf = (id: string, ...places: string[]): PlaceUser => ({
+  id,
+  name: id,
+  places,
+  state: {},
+});
 
 interface Options extends Partial<ReplaceRequest<void>> {
   failsAt?: string;
@@ -44,7 +49,7 @@ describe('Replacing data', () => {
   beforeEach(() => {
     cluster = new MemoryCluster();
     events = [];
-    const note = (verb: string, users: readonly User[]) =>
+    const note = (verb: string, users: readonly PlaceUser[]) =>
       Promise.resolve(void events.push(...users.map(({ id }) => `${verb} ${id}`)));
     site = {
       ...cluster.site((_, effect) => Promise.resolve(effect())),

@@ -30,7 +30,7 @@ import { reencryptBackup } from '../../../../../src/core/operations/encrypt/reen
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';
-import type { RestoreResult } from '../../../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreResult } from '../../../../../src/core/operations/restore/preparedRestore';
 import { notWorkingError } from '../../../../../src/core/operations/restore/changeResults';
 
 const context = coreContext();

@@ -7,7 +7,7 @@ import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises'
 import { coreErrors } from '../../../../../src/core/errors';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
-import type { RestoreOptions } from '../../../../../src/core/operations/restore/itemisedRestore';
+import type { RestoreOptions } from '../../../../../src/core/operations/restore/preparedRestore';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type { PlanLine, RestorePlan } from '../../../../../src/core/model/plan';
 import type {
