@@ -106,13 +106,17 @@ export interface DataReader {
   /** Throws if restic, the repository or the snapshot is missing. Reads no data. */
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
   /**
-   * As `assertPresent`. If the repository is in this bucket, helpers then get its keys. They read any other repository
-   * through this machine.
+   * If the repository is in `bucket`, helpers get that bucket's keys from now on, and read it themselves. They read any
+   * other repository through this machine, so that the keys of a location never leave it.
    *
    * @param bucket as `RepositoryRef.address`, from the verified backup
    */
-  assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
-  /** Whether helpers read the bucket themselves, as `assertUnpackable` has decided. */
+  allowBucketKeysInHelpers(
+    at: DataPath,
+    bucket: string | undefined,
+    signal: AbortSignal,
+  ): Promise<void>;
+  /** Whether helpers read the bucket themselves, as `allowBucketKeysInHelpers` has decided. */
   isHelpersBucket(at: DataPath, signal: AbortSignal): Promise<boolean>;
   /** Returns the repository's folder on this machine. Undefined for a remote one. */
   folderOf(at: DataPath, signal: AbortSignal): Promise<string | undefined>;

@@ -80,8 +80,7 @@ export function openDataReader(options: ReadingOptions): DataReader {
         next: advise`Use a copy or another backup. To see which backups are affected, run ${terminalCommand('verify')}.`,
       });
     },
-    async assertUnpackable(at, bucket, signal) {
-      await this.assertPresent(at, signal);
+    async allowBucketKeysInHelpers(at, bucket, signal) {
       const repository = await open(at.repository, signal);
       if (repository instanceof RemoteRepository)
         repository.helpersGetKeys = repository.place.address === bucket;

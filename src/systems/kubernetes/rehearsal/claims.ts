@@ -31,7 +31,8 @@ export async function rehearseClaims(
     const volume = volumes.find((one) => volumeId(one) === content.id);
     if (volume === undefined) continue;
     const bucket = incremental.repositories.find(({ name }) => name === content.repository);
-    await data.assertUnpackable(content, bucket?.address, context.signal);
+    await data.assertPresent(content, context.signal);
+    await data.allowBucketKeysInHelpers(content, bucket?.address, context.signal);
     try {
       if (isReachable) {
         await restoreClaim(await DataRun.open(connections, context), data, volume, content);

@@ -56,7 +56,8 @@ export async function planFill(
   const changes = open();
   if (changes.length === 0) return;
   try {
-    await planning.data.assertUnpackable(fill.content, bucket, planning.cluster.signal);
+    await planning.data.assertPresent(fill.content, planning.cluster.signal);
+    await planning.data.allowBucketKeysInHelpers(fill.content, bucket, planning.cluster.signal);
     await chooseDatabases(fill, changes, planning);
     const { reason = '', ...decision } = await decide(fill, changes, planning);
     const loaded = fill.databases.map(({ content }) => ` Then ${content.id} is loaded.`);

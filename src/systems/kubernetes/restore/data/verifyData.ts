@@ -57,7 +57,8 @@ export async function verifyData(
         ? undefined
         : own.flatMap((one) => relatedFiles(pathIn(content, one)));
     const bucket = incremental?.repositories.find(({ name }) => name === content.repository);
-    await data.assertUnpackable(content, bucket?.address, context.signal);
+    await data.assertPresent(content, context.signal);
+    await data.allowBucketKeysInHelpers(content, bucket?.address, context.signal);
     await data.assertReadable(
       shellNextTo(run, targetOf(first)),
       unpackRequest({ content, paths }, 'Verifying'),

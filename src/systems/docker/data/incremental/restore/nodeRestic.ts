@@ -62,7 +62,7 @@ export class NodeRestic {
     // The route may be that of a plan, which had another reader.
     await content
       .repositories()
-      .assertUnpackable(content.stored, content.bucket, this.context.signal);
+      .allowBucketKeysInHelpers(content.stored, content.bucket, this.context.signal);
     const found =
       this.found.get(`${where} ${id}`) ?? new ContentOnNode(host, route, content, this.context);
     this.found.set(`${where} ${id}`, found);
@@ -139,7 +139,8 @@ export class NodeRestic {
     const { signal } = context;
     const reader = content.repositories();
     try {
-      await reader.assertUnpackable(content.stored, content.bucket, signal);
+      await reader.assertPresent(content.stored, signal);
+      await reader.allowBucketKeysInHelpers(content.stored, content.bucket, signal);
       await ensureHelperImage(host, context);
       const places = this.placesOf(on, content, use);
       const route = await this.openRoute(on, host, content, places).catch((error: unknown) => {
