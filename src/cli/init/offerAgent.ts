@@ -17,7 +17,7 @@ const QUESTION = 'Start the schedule now, and store its secrets in a private fil
  * @returns whether the user has accepted
  */
 export async function offerAgent(cli: Cli, clusters: readonly ClusterConfig[]): Promise<boolean> {
-  if (!(await askYesOrNo(cli, QUESTION))) return false;
+  if (!(await askYesOrNo(cli, QUESTION, { enterMeans: 'yes' }))) return false;
   await startAfterSetup(cli, clusters);
   return true;
 }

@@ -19,7 +19,7 @@ export async function offerToStoreSecrets(
   const typed = [typedSecretVariables(cli), ...clusters.map(typedKeyVariables)].flatMap(
     (variables) => Object.entries(variables),
   );
-  if (typed.length === 0 || !(await askYesOrNo(cli, QUESTION))) return;
+  if (typed.length === 0 || !(await askYesOrNo(cli, QUESTION, { enterMeans: 'yes' }))) return;
   const { configFile } = await cli.services.folders();
   await storeAgentSecrets(
     configFile,

@@ -11,8 +11,8 @@ import {
 } from './blockedPlan';
 import { askForFolders } from './folderQuestions';
 import { askPlanQuestions } from './planQuestions';
-import { askYesOrNo, discardTypedInput } from './prompt';
-import { askChoice, show } from './questions';
+import { discardTypedInput } from './prompt';
+import { askChoice, askYesOrNo, ONLY_YES_AGREES, show } from './questions';
 import { tableWays } from './tableConflicts';
 
 /**
@@ -60,7 +60,11 @@ async function askNextDecision(
   const [blocker] = blockers;
   if (blocker !== undefined) {
     const notices = planNotices(blockers.filter(({ code }) => code === blocker.code));
-    const isAccepted = await askYesOrNo(cli, cli.out.sheetText({ notices }), 'Continue anyway?');
+    const isAccepted = await agreesAfterReading(
+      cli,
+      cli.out.sheetText({ notices }),
+      'Continue anyway?',
+    );
     return isAccepted ? { accept: [...accept, blocker.code] } : undefined;
   }
   const problems = acceptableChanges(plan, decided);
@@ -69,7 +73,7 @@ async function askNextDecision(
     const lines = problems
       .filter((one) => one.code === code)
       .map(({ id, reason = code }) => `${id}: ${reason}`);
-    if (await askYesOrNo(cli, lines.join('\n'), 'Continue anyway?'))
+    if (await agreesAfterReading(cli, lines.join('\n'), 'Continue anyway?'))
       return { accept: [...accept, code] };
     declined.add(code);
   }
@@ -79,8 +83,15 @@ async function askNextDecision(
   const lost = lostNodeConflicts(plan.changes, decided);
   const text = `The cluster has another version of ${counted(ids.length, 'object')}: ${truncatedListText(lost?.paths ?? ids, 10)}.`;
   const question = `Replace what differs${lost ? ` on ${lost.nodes}` : ''}? You see the plan first.`;
-  if (!(await askYesOrNo(cli, text, question))) return undefined;
+  if (!(await agreesAfterReading(cli, text, question))) return undefined;
   return lost ? { conflicts: lost.conflicts } : { conflict: 'replace' };
+}
+
+/** Prints `text` even with --quiet, and ignores what the user typed before they could read it. */
+async function agreesAfterReading(cli: Cli, text: string, question: string): Promise<boolean> {
+  cli.out.announce(`\n${text.trimEnd()}`);
+  await discardTypedInput(cli.terminal);
+  return askYesOrNo(cli, question, ONLY_YES_AGREES);
 }
 
 async function askAboutTables(cli: Cli, { changes = [] }: DecidablePlan, ids: readonly string[]) {

@@ -96,15 +96,6 @@ export async function confirmByTyping(
   throw cliErrors.notConfirmed({ message: `Your input was not "${word}".` });
 }
 
-/** Prints a text, even with --quiet, and asks about it. Any answer but "y" or "yes" means no. */
-export async function askYesOrNo(cli: Cli, text: string, question: string): Promise<boolean> {
-  cli.out.announce(`\n${text.trimEnd()}`);
-  await discardTypedInput(cli.terminal);
-  const options = { hidden: false, signal: cli.context.signal };
-  const answer = await promptLine(cli.terminal, `${question} [y/N]: `, options);
-  return /^y(es)?$/i.test(answer?.trim() ?? '');
-}
-
 /** The time in which a terminal delivers the input that it has buffered. */
 const DISCARD_MS = 30;
 

@@ -35,15 +35,31 @@ export async function askText(
   }
 }
 
-export async function askYesOrNo(
-  cli: Cli,
-  question: string,
-  proposed: 'yes' | 'no' = 'yes',
-): Promise<boolean> {
-  const answer = await askText(cli, question, proposed, (text) =>
-    /^(y|yes|n|no)$/i.test(text) ? undefined : 'Enter yes or no.',
-  );
-  return /^y/i.test(answer);
+/**
+ * What an answer other than yes or no means. Without `otherInputMeans`, the question is repeated after a typo, and the
+ * end of the input cancels.
+ */
+type AnswerRules =
+  | { enterMeans: 'yes' | 'no'; otherInputMeans?: never }
+  | { enterMeans: 'no'; otherInputMeans: 'no' };
+
+/** For a question that accepts a risk or deletes something. */
+export const ONLY_YES_AGREES: AnswerRules = { enterMeans: 'no', otherInputMeans: 'no' };
+
+const YES = /^y(es)?$/i;
+const NO = /^no?$/i;
+
+/** @throws `core.cancelled` */
+export async function askYesOrNo(cli: Cli, question: string, rules: AnswerRules): Promise<boolean> {
+  if (rules.otherInputMeans === 'no') {
+    const options = { hidden: false, signal: cli.context.signal };
+    const typed = await promptLine(cli.terminal, `${question} [y/N]: `, options);
+    return YES.test(typed?.trim() ?? '');
+  }
+  const problemOf = (text: string) =>
+    YES.test(text) || NO.test(text) ? undefined : 'Enter yes or no.';
+  const answer = await askText(cli, question, rules.enterMeans, problemOf);
+  return YES.test(answer);
 }
 
 /**

@@ -25,10 +25,10 @@ export function terminalDialog(cli: Cli, canAsk = cli.interactive): SetupDialog 
     async confirm({ given, prompt, inline = prompt, summary = [], mustRead, proposed }) {
       if (given !== undefined) return given;
       for (const text of [...summary, ...applicableEntries(mustRead)]) out.announce(text);
-      return askYesOrNo(cli, inline, proposed);
+      return askYesOrNo(cli, inline, { enterMeans: proposed ?? 'yes' });
     },
     either: async ({ given, prompt, inline = prompt, proposed }) =>
-      given ?? askYesOrNo(cli, inline, proposed),
+      given ?? askYesOrNo(cli, inline, { enterMeans: proposed }),
     async afterFailure(_title, error, ways) {
       out.error(error);
       const choices = ways.map((label) => ({ label }));

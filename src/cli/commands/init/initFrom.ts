@@ -169,7 +169,7 @@ function chooseClusters(
 
 async function confirm(cli: Cli, { name, file }: ClusterConfig, { yes }: InitOptions) {
   assertCanConfirm(cli, yes, `Adding "${name}" with these settings`);
-  return yes === true || askYesOrNo(cli, `Add "${name}" to ${file}?`);
+  return yes === true || askYesOrNo(cli, `Add "${name}" to ${file}?`, { enterMeans: 'yes' });
 }
 
 function showAdded(cli: Cli, { proposed, config }: RecoveredCluster, options: InitOptions): void {

@@ -33,7 +33,8 @@ export async function restoreAndProtect(
   try {
     for (const one of canAsk ? added : []) {
       const question = `Show the plan to restore "${one.cluster}" now?`;
-      if (one.restorable === undefined || !(await askYesOrNo(cli, question))) continue;
+      if (one.restorable === undefined || !(await askYesOrNo(cli, question, { enterMeans: 'yes' })))
+        continue;
       await restoreWithQuestions(cli, backupArgument(one));
       waiting.delete(one);
     }

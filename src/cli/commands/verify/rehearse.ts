@@ -8,7 +8,8 @@ import { cliErrors } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { startedText } from '../../../sheets/databases';
-import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
+import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
+import { askYesOrNo, ONLY_YES_AGREES } from '../../terminal/questions';
 import {
   findClusterOfSource,
   type ResolvedSource,
@@ -145,11 +146,8 @@ async function rehearseOnPlatform(
   const costWarning = `It may cost money until you remove it: ${actionCommand('rehearse', name, '--remove', environment)}`;
   /** Also offered after a failed restore, because the user may want to inspect the environment first. */
   const offerRemoval = async (): Promise<boolean> => {
-    const removalQuestion = `You can inspect ${environment} now. Remove it? [y/N] `;
-    const answer = yes
-      ? 'y'
-      : await promptLine(cli.terminal, removalQuestion, { hidden: false, signal: context.signal });
-    const shouldRemove = /^y(es)?$/i.test(answer?.trim() ?? '');
+    const removalQuestion = `You can inspect ${environment} now. Remove it?`;
+    const shouldRemove = yes === true || (await askYesOrNo(cli, removalQuestion, ONLY_YES_AGREES));
     if (shouldRemove) await operations.removeRehearsal({ cluster, place: environment }, context);
     else out.alert(`${environment} was not removed. ${costWarning}`);
     return shouldRemove;

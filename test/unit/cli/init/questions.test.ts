@@ -10,6 +10,7 @@ import { recover } from '../../../../src/flows/setup/recover';
 import { noteSecrets } from '../../../../src/cli/init/noteSecrets';
 import type { Services } from '../../../../src/cli/services';
 import { askForFolders } from '../../../../src/cli/terminal/folderQuestions';
+import { askYesOrNo, ONLY_YES_AGREES } from '../../../../src/cli/terminal/questions';
 import { enteredKeys } from '../../../../src/core/copies/bucketKeys';
 import type { PlanLine } from '../../../../src/core/model/plan';
 import { blocker, info } from '../../../../src/core/model/planLines';
@@ -52,6 +53,24 @@ function typing(typed: string[], { env = {}, awaitsRestore = false, lacksKeys = 
   } as unknown as Cli;
   return { cli, shown: () => shown };
 }
+
+describe('A question that takes yes or no', () => {
+  const answer = (typed: string[], rules: Parameters<typeof askYesOrNo>[2]) =>
+    askYesOrNo(typing(typed).cli, 'Continue?', rules);
+
+  it('takes Enter as its caller states, and is repeated after a typo', async () => {
+    assert.equal(await answer([''], { enterMeans: 'yes' }), true);
+    assert.equal(await answer([''], { enterMeans: 'no' }), false);
+    assert.equal(await answer(['yse', 'Y'], { enterMeans: 'no' }), true);
+    assert.equal(await answer(['on', 'n'], { enterMeans: 'yes' }), false);
+  });
+
+  it('accepts a risk only with yes', async () => {
+    assert.equal(await answer([' Yes'], ONLY_YES_AGREES), true);
+    assert.equal(await answer([''], ONLY_YES_AGREES), false);
+    assert.equal(await answer(['yse', 'y'], ONLY_YES_AGREES), false);
+  });
+});
 
 function offerLocation(cli: Cli, config: ClusterConfig) {
   const caller = terminalCaller(cli, config.file);
