@@ -4,7 +4,7 @@
  */
 
 /** Raise it with each release that has a new format version. */
-export const NEWEST_RELEASED_VERSION = 10;
+export const NEWEST_RELEASED_VERSION = 11;
 
 export const SAMPLE_SECRETS = {
   COMPAT_PASS: 'a passphrase of 2026',
@@ -179,6 +179,18 @@ export const SAMPLES: readonly Sample[] = [
         version: 10,
         objects: 3,
         values: { 'saved/1-1': /^COPY .*\n(?:\d+\n){200}\\\.$/m },
+      },
+    },
+  },
+  {
+    name: '1.0.0',
+    activities: 2,
+    clusters: {
+      shop: {
+        backups: 1,
+        version: 11,
+        objects: 2,
+        values: { 'volume/node1/data/rows': /^newer\n$/ },
       },
     },
   },
