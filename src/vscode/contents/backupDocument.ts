@@ -239,7 +239,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const { verifyFile } = await import('../backup/verifyBackup');
     const { verification } = await verifyFile(this.services, this, this.file, this.decryption);
     const { state } = this.#page;
-    if (verification === undefined || state.kind !== 'shown') return;
+    if (state.kind !== 'shown') return;
     const hasData = verification.dataRead !== undefined;
     if (hasData || verification.code !== state.shown.verification?.code) await this.read();
     else this.#update({ state: { ...state, shown: { ...state.shown, verification } } });
