@@ -236,7 +236,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
   const title = objects.changeTitle(part ? { ...change, name: part.name } : change);
   const isLoaded = part !== undefined && isLiveLoad(change);
   // A table that only gets the rows that went with another table's can't be replaced or copied.
-  const hasWays = isLoaded && change.renamable !== false;
+  const hasWays = isLoaded && change.renamable;
   const differences = objects.listedDifferences(change);
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
