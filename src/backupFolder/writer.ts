@@ -41,12 +41,12 @@ export class FolderWriter implements BackupFolderWriter {
   private constructor(
     public file: string,
     private path: string,
-    /** `commit` may put a mark before this ending. Undefined if the caller has given the final name. */
+    /** `commit` may put a word such as ".safety" before this ending. Undefined if the caller has given the final name. */
     private readonly ending: string | undefined,
     /** The temporary path. */
     private readonly partial: string,
     private readonly handle: FileHandle,
-    /** Tests kill the process at each of its calls. */
+    /** Called before each step, so that tests can kill the process there. */
     private readonly step: StepHook,
     private readonly onCommitted: (file: BackupFile) => Promise<void>,
   ) {

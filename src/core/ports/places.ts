@@ -21,54 +21,57 @@ export interface Space {
   inodeGrowth?: number | undefined;
 }
 
-/** A volume, mounted folder or claim that a restore writes, as a whole or in part, or a dump that a program loads. */
+/**
+ * Data that a restore writes: a volume, mounted folder or claim, as a whole or in part, or a dump that a program loads.
+ * While it is written, a `Mark` in the restore's record says that it is half restored.
+ */
 export interface Place {
-  /** As `Mark.id`. */
+  /** Its path, as `ls` would print it for a backup of this cluster: `volume/node1/data`. */
   id: string;
-  /** As `Mark.paths`. */
+  /** The files and folders in it that are written. Undefined if all of it is. */
   paths?: string[] | undefined;
-  /** The ID of the change that writes all of it. */
+  /** The ID of the plan's change that writes the whole place. */
   change?: string | undefined;
-  /** The half-restored place on a lost machine that its users leave for this one. */
+  /** The ID of a half-restored place on a lost machine. Its programs use this place instead, so writing this one ends that mark. */
   supersedes?: string | undefined;
-  /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
+  /** True if the plan says that its files are replaced. If false, the place is written only if it has no files. */
   isReplaced: boolean;
-  /** Its storage may have files that the plan has not seen: others write to it, or its volume or claim is missing. */
+  /** The plan could not tell whether it has files: other machines write to its storage, or its volume or claim does not exist yet. */
   isUnseen?: boolean | undefined;
-  /** Its ID in the safety backup. Only a place that is not replaced, or is live, may lack one. */
+  /** Its path in the safety backup. A place that is replaced must have one, unless it is `live`. */
   savedAs?: string | undefined;
-  /** The IDs of its `paths` in the safety backup, if they can go back without its other files. */
+  /** The paths of its written files in the safety backup. If set, undoing the restore writes only these, and not the whole place. */
   savedFiles?: string[];
-  /** Set if only one database in it is written, which can go back alone from this path in the safety backup. */
+  /** Set if only one database in it is written. Undoing the restore then loads only that database, from `path` in the safety backup. */
   savedDatabase?: { path: string; dump: StoppedDump };
-  /** Names what will use it, for programs that do not exist yet. Places that share a name or a user belong together. */
+  /** The names of applications that will use it, but have no program yet. Places with a common name are marked and cleared together. */
   applications?: string[] | undefined;
   space?: Space | Unknown | undefined;
-  /** As `Mark.letsUsersRun`. */
+  /** Its programs may start although it is half restored, because only one of a server's databases is affected, or a load needs the server. */
   letsUsersRun?: boolean | undefined;
-  /** Set if a running program writes it, so that nothing is stopped for it. See `Mark.storedIn`. */
+  /** Set for a dump that a running program loads, so nothing is stopped for it. `storedIn` has the places in which that program stores the data. */
   live?: { storedIn: string[] };
 }
 
 /** The dump of a stopped database server, which a safety backup stores beside the server's files. */
 export interface StoppedDump {
   id: string;
-  /** What the cluster type's format records about it. Its `contents` are complete after `read`. */
+  /** Returns what the safety backup's format records about the dump. That is complete only after `read` has ended. */
   record(): unknown;
-  /** Call it after the stop. */
+  /** Returns the dump's bytes. The server must be stopped by then. */
   read(context: RunContext): AsyncIterable<Buffer>;
 }
 
 /** The data that a plan writes. */
 export interface PlannedData {
   places: Place[];
-  /** In the order in which they are stopped. It includes those that an earlier restore holds. */
+  /** The programs that use these places, in the order in which they are stopped. Those that an earlier restore has stopped are included. */
   users: PlaceUser[];
   /** The cluster's records when the plan was made. */
   records: RestoreRecord[];
   /** The choices have a command, which may contain a password. So no record stores them as the way to finish. */
   hasSecretChoices?: boolean;
-  /** Whether a program must run afterwards, by its ID. Any other user must if it has run well before. */
+  /** Whether a program must run after the restore, by its ID. A program without an entry must run if it was working before. */
   mustRun?: Record<string, boolean>;
   /** The programs that failed their health checks in the backup. */
   unhealthy?: string[];
@@ -105,19 +108,24 @@ export interface DataSite {
   /** Stops them, so that no restart of an engine or machine starts them, and waits until they have ended. */
   hold(users: readonly PlaceUser[], context: RunContext): Promise<void>;
   /**
-   * Returns them to their `state`. One that is gone, was never held or was replaced meanwhile is left alone.
+   * Starts them as they were before, which `PlaceUser.state` has recorded. A program that is gone, was never stopped or
+   * was replaced meanwhile is left alone.
    *
    * @returns why a user could not be released, by its ID
    */
   release(users: readonly PlaceUser[], context: RunContext): Promise<Map<string, string>>;
   /**
-   * Call it before the restore, and its result after all users are released. That returns what the programs do.
-   * Absent if `applyChanges` reports this.
+   * Notes before the restore which programs work. Returns a function, which is called after they were started again.
+   * Absent if the adapter's `applyChanges` checks the programs itself.
    */
   watchStarts?(data: PlannedData, context: RunContext): Promise<AskPrograms>;
 }
 
-/** @param answered gets the IDs of the database servers that have answered, whose programs need no further watch */
+/**
+ * Watches the started programs for a while, and returns whether each works.
+ *
+ * @param answered the caller adds to it, during the call, each database server that has answered a query. Its program needs no further watch
+ */
 export type AskPrograms = (answered: ReadonlySet<string>) => Promise<ProgramAnswer[]>;
 
 /** Lets a safety backup read ahead while the programs still run. */
@@ -141,9 +149,9 @@ export interface PlaceWrite {
 /** What an adapter gets to write data with. The users are held by then, and the safety backup is complete. */
 export interface Replacement {
   /**
-   * Call it before the first change to a place. For an unseen place, call it again when its storage can be looked at.
+   * Call it before the first change to a place. If the place has `isUnseen`, call it again when its storage can be looked at.
    *
-   * @throws `core.placeInUse`; `core.placeHasFiles`, after which no other place waits for it, unless "replace" was chosen
+   * @throws `core.placeInUse`; `core.placeHasFiles` if the plan does not replace the place, but it has or may have files
    */
   begin(place: string, access: PlaceAccess): Promise<PlaceWrite>;
   /** Holds further users, for changes that write no data. */

@@ -42,7 +42,7 @@ export interface BackupPlanDialog<Consent> {
   confirmWarnings?(planned: PlannedBackup): Promise<Consent>;
 }
 
-/** Plans a backup, and asks what its plan leaves open. A dry run asks nothing. */
+/** Plans a backup, and asks what its plan leaves open. A dry run ends when the plan is shown. */
 export async function confirmBackup<Consent>(
   planner: BackupPlanner,
   dialog: BackupPlanDialog<Consent>,
@@ -102,7 +102,8 @@ async function answerQuestions(
 /** Selects the server that the plan has shown, because another one can become the default while the user reads. */
 function withShownServer(capabilities: Capabilities, planned: PlannedBackup): PlannedBackup {
   const { choices, plan } = planned;
-  const { mode = capabilities.modes[0]?.id ?? '', on = plan.on } = choices;
+  const mode = choices.mode ?? capabilities.modes[0]?.id ?? '';
   const hasChoice = (plan.candidates ?? []).length > 1 && canChooseServer(capabilities, mode);
-  return hasChoice ? { choices: defined({ ...choices, on }), plan } : planned;
+  if (!hasChoice) return planned;
+  return { choices: defined({ ...choices, on: choices.on ?? plan.on }), plan };
 }

@@ -84,6 +84,7 @@ export function exportsUnencrypted(
   definition: SystemDefinition,
   { encryption }: Pick<ClusterConfig, 'encryption'>,
 ): boolean {
+  // The setup of a cluster type with `exports` offers these files, and asks for their encryption.
   const wasAsked = !isHostedByDefault(definition) || definition.capabilities.exports !== undefined;
   return encryption === 'none' && !wasAsked;
 }

@@ -35,7 +35,7 @@ export function withoutClusterReads(plan: AnyRestorePlan): AnyRestorePlan | unde
   return ofBackup;
 }
 
-/** Restores exactly the plan that the user has confirmed. Returns undefined if there was only a plan. */
+/** Shows the plan, and restores when the user has confirmed it. Returns undefined if the user wanted only the plan. */
 export async function confirmAndRestore(
   restore: (confirmed: RestoreOptions) => Promise<RestoreResult>,
   dialog: RestoreDialog,
@@ -49,12 +49,14 @@ export async function confirmAndRestore(
     const checkSecrets = await askCheckSecrets(plan, dialog, checkToken);
     await dialog.confirm(plan);
     // Losses that the plan does not show stop a restore only once. Otherwise a busy cluster could never be restored.
+    // With --yes they never do, because nobody reads a new plan. The result reports them in both cases.
     const keepsToPlan = !yes && !wasOutdated;
     try {
       return { plan, result: await restore({ ...reviewed, checkSecrets, keepsToPlan }) };
     } catch (error) {
       const reason = toErrorInfo(error);
-      // With --yes, there is only one new plan, because nobody is there to end a series of them.
+      // A plan is also outdated if a chosen object is gone, or can't be restored any more. With --yes, there is only one new
+      // plan then, because nobody is there to end a series of them.
       const mayPlanAgain = !yes || !wasOutdated;
       if (reason.isPlanOutdated && mayPlanAgain) {
         wasOutdated = true;

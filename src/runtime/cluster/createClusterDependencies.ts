@@ -9,7 +9,7 @@ import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { locationsOf, locationText } from '../../core/copies/copyAddress';
 import { isWholeBackup, otherLineText, sortCopies } from '../../core/backups/ownLine';
 
-/** Loads the encryptor on first use. It also decrypts with previous passphrases. */
+/** Returns the encryptor, whose large library is loaded only now. It also decrypts with previous passphrases. */
 export async function loadEncryptor(): Promise<Encryptor> {
   const { createEncryptor } = await import('../../openpgp/encryptor');
   return withPreviousPassphrases(createEncryptor());
@@ -35,6 +35,7 @@ export function withClusterDependencies<T>(
     }
     if (definition.loadDatabases) {
       const { name, system, connection } = cluster.connected;
+      // The Docker engine for rehearsals also runs the temporary servers from which single tables are read.
       const host = cluster.config?.policy?.drill?.host;
       deps.databaseHost = { cluster: { name, system, connection, host }, env, state };
       // Plans keep encrypted tables on disk for their restores. A plan that was never carried out leaves them behind.
@@ -59,7 +60,8 @@ export async function storageDependencies(cluster: ResolvedCluster, log: Log) {
       const { files, unknown } = await listAllCopies(cluster, log, signal);
       const inFolder = await backupFolder.list(name);
       const { own, offered, others } = await sortCopies(backupFolder, name, inFolder, files);
-      // A machine without copies of its own may replace a lost one, whose copies are then `offered`.
+      // A location can have the copies of several machines. If this machine has none of its `own` yet, it may be the
+      // replacement of a lost machine, whose copies are `offered`. All `others` belong to a different cluster with this name.
       const expected = own.some(isWholeBackup) ? own : offered;
       return { files: own, expected, others: others.map(otherLineText), unknown };
     },
@@ -76,6 +78,7 @@ async function listAllCopies({ config }: ResolvedCluster, log: Log, signal: Abor
   const unknown: string[] = [];
   if (config === undefined || locations.length === 0) return { files: [], unknown };
   const { listLocation } = await import('../storage/listLocation');
+  // `isNeeded` gives a slow location more time.
   const request = { cluster: config.name, inFolder: [], isNeeded: true };
   const lists = locations.map((address) =>
     listLocation(address, request, signal).then(

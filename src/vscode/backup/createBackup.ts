@@ -35,8 +35,9 @@ export async function createBackup(
 }
 
 /**
- * Returns the mode of a cluster's scheduled backups, if its backups can be on the platform. The verdict counts only the
- * backups in that mode's `storage`, so after a backup in another mode, the cluster would still be overdue.
+ * Returns the mode that _Back Up Now_ has to use, or undefined for the default. `storage` is set for a cluster whose backups
+ * can be on the platform or in the backup folder. Only those in the schedule's mode count for it, so after a backup in
+ * another mode, it would still be overdue.
  */
 function scheduledMode({ judged: { storage, policy } }: ClusterEntry): string | undefined {
   const hasSchedule = (policy?.schedules ?? []).length > 0;
@@ -86,7 +87,10 @@ export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
   return { kind, name: id.slice(id.indexOf('/') + 1) };
 }
 
-/** Asks all questions about a backup, and then makes it. A cluster with a companion can get a backup of that too. */
+/**
+ * Asks all questions about a backup, and then makes it. The user can also have the cluster's **companion** backed up: a
+ * second cluster that covers what this backup leaves out, such as the swarm under UCP.
+ */
 async function askAndRunBackup(
   services: Services,
   request: BackupRequest,

@@ -61,8 +61,10 @@ async function makeTimedBackup(services: Services, run: BackupRun) {
       cluster,
       newBackupFolder,
       newCluster,
+      // The user knows that it is new, so it need not open an earlier backup.
       knownPassphrase: newPassphrase,
-      // The reply tells the operation that this window is still there to copy the backup. Without one, it copies by itself.
+      // The operation runs in another process, and calls this at its end. If this window no longer answers, the operation copies
+      // the backup itself.
       handOverCopying: () => Promise.resolve(),
     };
     const initialMessage = initialProgressText(items);
@@ -126,6 +128,7 @@ export async function confirmNewBackupFolder(
 ): Promise<true | undefined> {
   const backupFolderError = backupFolderErrorOf(entry);
   if (backupFolderError?.code !== 'vault.notMounted') return undefined;
+  // This throws unless the user accepts.
   await ui.confirm({
     message: `The backup folder of ${entry.config.name} may not be mounted.`,
     detail:

@@ -60,9 +60,9 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   /**
    * Plans again with new choices.
    *
-   * @param edit the version that the page has given to these choices
+   * @param edit the version that the page has given to these choices. Default: the next one
    */
-  choose(choices: RestoreChoices, edit: number, safetyBackup = this.shown.safetyBackup): void {
+  choose(choices: RestoreChoices, edit?: number, safetyBackup = this.shown.safetyBackup): void {
     if (this.#isEditable) void this.#planAfterDelay({ choices, safetyBackup }, edit);
   }
 

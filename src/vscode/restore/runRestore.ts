@@ -97,8 +97,7 @@ function pageDialog(services: Services, { entry, page }: ShownRestore): RestoreD
         reason,
         `"${cluster}" refused the backup and is unchanged, so check the second plan.`,
       );
-      // These choices do not come from the page, so they have no version yet: 0 lets the session take the next.
-      page.choose(choices, 0);
+      page.choose(choices);
     },
   };
 }
@@ -116,7 +115,8 @@ async function restoreAndReport(
   const params = {
     ...target,
     ...confirmed,
-    // The reply tells the operation that this window is still there to copy the safety backup. Without one, it copies by itself.
+    // The operation runs in another process, and calls this at its end. If this window no longer answers, the operation copies
+    // the safety backup itself.
     handOverCopying: () => Promise.resolve(),
   };
   const title = `Restore ${plan.cluster}`;
@@ -145,7 +145,7 @@ function offerToFinishSetup(services: Services, entry: ClusterEntry): void {
  * Shows a failed or cancelled restore on its page, and in a notification.
  *
  * @returns `mayPlanAgain` if the page offers a new plan, for which `runRestore` then waits
- * @throws `error`, if the caller has to go on from it: `runCommand` with its buttons, or a way out with its next step
+ * @throws `error`, if the caller has to go on from it: `runCommand` shows it with its buttons, and `endUnfinishedRestore` continues with its next step
  */
 async function reportFailure(
   services: Services,
@@ -153,14 +153,16 @@ async function reportFailure(
   error: unknown,
 ): Promise<'over' | 'mayPlanAgain'> {
   const { entry, page } = shown;
-  const { plan, way } = page.shown;
+  const { plan } = page.shown;
+  // The restore is a step of finishing an unfinished restore, or of going back from it.
+  const isWayOut = page.shown.way !== undefined;
   const info = await cleanUpAfterKill(services, shown, toErrorInfo(error));
   const { message, code, changes, safetyBackup, unfinished } = info;
   const outcome = { ...failureOutcome(info), changes, safetyBackup };
   if (unfinished !== undefined) {
     page.setOutcome({ ...outcome, next: waysAdvice(unfinished), unfinished });
     // `endUnfinishedRestore` catches this, and shows the plan of the next step.
-    if (way !== undefined && mayContinueAfter(info)) throw error;
+    if (isWayOut && mayContinueAfter(info)) throw error;
     logFailure(services, info);
     offerWaysOut(services.ui, entry, unfinished, { more: message, code });
     return 'mayPlanAgain';
@@ -202,6 +204,7 @@ async function cleanUpAfterKill(
     log.warn(`The restore could not be cleaned up: ${messageOf(cause)}`);
     return [];
   };
+  // `resume` starts the programs that the killed process had stopped, unless their data is half restored.
   await machines.of(entry).call('resume', { cluster, isLocalOnly: true }).catch(logAndGoOn);
   const unfinished = await machines.of(entry).call('unfinished', { cluster }).catch(logAndGoOn);
   if (unfinished.length === 0) return error;

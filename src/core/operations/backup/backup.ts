@@ -41,7 +41,8 @@ export async function backUp(
     writesFile
       ? backupFolder.lock(name, 'backup')
       : lockIfPossible(backupFolder, name, 'backup', context.log);
-  // Until the user confirms a new cluster, the agent keeps retrying its backup. So the confirmation waits for the lock.
+  // A backup usually fails at once if the lock is taken. The one that confirms a new cluster waits instead, because the
+  // agent keeps taking the lock for its own failing attempts until then.
   const lock =
     options.newCluster === true ? await lockAfterScheduled(takeLock, context) : await takeLock();
   return runWithLock(lock, context, async (locked) => {
@@ -58,9 +59,13 @@ async function assertPassphraseIsRight(
   { knownPassphrase = false, isOnlyTyped = false }: BackupOptions,
   context: RunContext,
 ): Promise<void> {
+  // With `knownPassphrase`, the user has just entered it or called it new. So it need not open a backup, but must be strong enough.
   if (knownPassphrase) await assertPassphraseFollowsRule(deps);
   else await assertPassphraseOpensNewest(deps);
-  if (!knownPassphrase || isOnlyTyped) await assertPassphraseOpensRecovered(deps, context);
+  // A cluster that was recovered on a new machine has only copies. The passphrase must open those, unless the user has called it
+  // new or the prompt has tried it on them.
+  const isConfirmed = knownPassphrase && !isOnlyTyped;
+  if (!isConfirmed) await assertPassphraseOpensRecovered(deps, context);
 }
 
 /** Like `backUp`, for a caller that already has the cluster's lock. */
@@ -112,7 +117,8 @@ async function backUpIntoFolder(
     clusterCheck ??= guardClusterChange(deps, isSame, options, context);
     return clusterCheck;
   };
-  /** @param foundDatabases set for the second attempt, which pauses these databases */
+  // The first attempt may find a new database whose files can only be read in a short pause. It then throws `MissedPause`, and
+  // the second attempt gets the `foundDatabases`.
   const attempt = (foundDatabases?: BackupRequest['knownDatabases']) => {
     const facts = defined({
       ...earlierFacts(deps, earlier, context.clock, foundDatabases),
@@ -143,6 +149,7 @@ async function backUpIntoFolder(
   return backup;
 }
 
+/** Returns the newest backup that was meant to have the whole cluster, and lacks nothing. */
 async function newestCompleteManifest({
   backupFolder,
   name,

@@ -103,7 +103,7 @@ export function manifestScope(
     !hasSelectedObjects && source.only ? { only: source.only } : requested;
   if (chosen === undefined) return undefined;
 
-  // These three only instruct the adapter, and are not stored.
+  // `secretFiles`, `writes` and `declined` only instruct the adapter, and are not stored.
   const {
     secretFiles: _secretFiles,
     writes: _writes,

@@ -80,7 +80,7 @@ async function writeAndCommit(
     (await pendingSource).preEncrypted === true;
   const encryption = isPreEncrypted ? 'passphrase' : deps.encryption.kind;
   const ending = options.ending ?? definition.format?.ending ?? '';
-  // Stopped programs must not wait for the search index. It gets such a backup when it is next used.
+  // Stopped programs must not wait for the search index, so their safety backup is indexed only by the next search.
   const stopsPrograms = (options.standstill?.places.length ?? 0) > 0;
   const index = stopsPrograms ? NO_INDEX_UPDATE : prepareIndexUpdate(deps, context.log);
   const writer = await backupFolder.create({
@@ -122,20 +122,20 @@ async function writeAndCommit(
 /** @throws `core.otherCluster` if another cluster has responded than at the last backup, unless the user has confirmed that */
 async function checkSameCluster(
   deps: ClusterDependencies,
-  { isSameCluster, notes }: BackupSource,
+  { isSameCluster: compareCluster, notes }: BackupSource,
   { checkCluster, newCluster }: StoreOptions,
   context: RunContext,
 ): Promise<void> {
-  if (isSameCluster === undefined) return;
-  await checkCluster?.(isSameCluster);
-  if (newCluster === true) await confirmNewCluster(deps, isSameCluster, notes, context);
+  if (compareCluster === undefined) return;
+  await checkCluster?.(compareCluster);
+  if (newCluster === true) await confirmNewCluster(deps, compareCluster, notes, context);
 }
 
 /**
  * Lists the data that the cluster has, and compares it with the earlier backups, so that the verdict can report a loss.
  * A safety backup, or a backup of selected objects, has no such list.
  *
- * @throws `MissedPause`
+ * @throws `MissedPause` if the list has a database that should have been paused. The caller then starts again
  */
 async function takeInventory(
   deps: ClusterDependencies,
@@ -169,7 +169,8 @@ async function earlierManifests(
   const copies = await listCopies?.(signal);
   const { files: own = [], expected = own, others = [] } = copies ?? {};
   const compared = newCluster ? own : expected;
-  if (compared.length > own.length) {
+  const hasOtherMachinesCopies = compared.length > own.length;
+  if (hasOtherMachinesCopies) {
     const machines = listText(machinesOf(compared).map((machine) => machine.name));
     log.warn(
       `The first backup of "${name}" is compared with the copies of ${machines}. Restore those only if this machine is a replacement.`,

@@ -62,7 +62,7 @@ export async function replaceData<T>(
   const startProblems = await endRun(run, outcome, context);
   if (writesData) await request.keepBackups(backupsOf(records.all));
 
-  // A record is deleted when nothing is stopped or half restored any more.
+  // `endRun` has deleted the record unless something is still stopped or half restored.
   const remaining = records.all.filter(
     (record) => record === run.record || concerns(request, record),
   );
@@ -77,7 +77,7 @@ async function stopAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
   const { users, save } = request;
   if (save === undefined) return run.hold(users);
 
-  // A live place is written by its running program, so only the others need the stop.
+  // A `live` place is a dump that its running program loads. If there are only those, the safety backup is an ordinary one.
   const places = request.places.filter(({ live }) => !live);
   const isAllLive = places.length === 0 && request.places.length > 0;
   assertCanBeSaved(places);
@@ -96,8 +96,10 @@ async function stopAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
     // A cancelled backup can end while the programs are being stopped. They can be started only after that.
     await stopping?.catch(() => undefined);
   }
+  // A safety backup that has read files without the stop would lack the last writes.
   if (stopping === undefined && savedIds.length > 0)
     throw coreErrors.unexpected({ message: 'The safety backup did not wait for the stop.' });
+  // One that has no files to read has not asked for the stop.
   await stopOnce();
 }
 

@@ -10,6 +10,7 @@ import type {
   PlannedData,
   Replacement,
   RunContext,
+  Unknown,
 } from '../../ports';
 import { conflictPolicyOf } from '../../model/restoreChoices';
 import {
@@ -48,13 +49,19 @@ interface Opened {
 /**
  * Keeps the record of one restore. The record is stored before a program is stopped or a place is changed, so after a
  * crash it shows at least what was done. `Replacement` documents the public methods.
+ *
+ * Three terms are used throughout:
+ * - A **group** is the places that one program or application uses. They are marked and cleared together.
+ * - An **unseen** place is written only if it is empty, and nobody has looked into it yet. Its mark keeps its programs
+ *   stopped, but does not allow a later restore to replace its files.
+ * - The **inherited** record has what unfinished restores of the same places have left. This run takes it over.
  */
 export class ReplacementRun implements Replacement {
   safetyBackup: string | undefined;
   private opened: Opened | undefined;
   /** By the ID of a place. A place without an entry is untouched. */
   private readonly states = new Map<string, PlaceState>();
-  /** The IDs of the places that are filled only if they are empty, and that nobody has looked into yet. */
+  /** The IDs of the places that are still unseen. */
   private readonly unseen: Set<string>;
   /** Whether the stored record marks every place that may still be written. */
   private isMarked = false;
@@ -92,12 +99,14 @@ export class ReplacementRun implements Replacement {
     await assertUnused(id, access, 'before it was written');
     // The plan has not said that this place's files are replaced, so it must have none.
     const found = place.isReplaced ? undefined : await access.look();
-    if (found === 'hasData' && this.keepsFiles(place)) {
-      // The new record has no mark for it, so that its programs can start.
-      this.states.set(id, 'kept');
-      await this.storeMarks(place);
+    if (found !== undefined && found !== 'missing' && found !== 'empty') {
+      if (found === 'hasData' && this.keepsFiles(place)) {
+        // This stores the marks without one for this place, so that its programs can start on the files that it has.
+        this.states.set(id, 'kept');
+        await this.storeMarks(place);
+      }
+      throw hasFilesError(id, found);
     }
-    if (found !== undefined) assertNoFiles(id, found);
     throwIfCancelled(this.context.signal);
 
     const isNowSeen = found === 'empty' && this.unseen.has(id);
@@ -124,7 +133,7 @@ export class ReplacementRun implements Replacement {
       );
       const writtenIds = new Set(written.map(({ id }) => id));
       const others = record.completed.filter(({ id }) => !writtenIds.has(id));
-      // `completed` lists what finishing may leave out. A place that has gone back has to be written again.
+      // `completed` lists what a later "finish" leaves out. If this run has written the safety backup's state, "finish" must still write the place.
       const completed = isGoingBack(this.plan, inherited) ? others : [...others, ...written];
       return { marks: this.marksFor(mixed, inherited), completed };
     });
@@ -159,7 +168,8 @@ export class ReplacementRun implements Replacement {
     try {
       await this.settle();
       const problems = await this.release();
-      // This also corrects a record that was stored although saving it reported an error.
+      // The record is stored once more, or deleted if it is empty. So the cluster has the right one even if an earlier save
+      // has reported an error, but has reached the cluster.
       if (this.opened !== undefined)
         await this.update((record, inherited) => ({
           hasEnded: true,
@@ -208,12 +218,7 @@ export class ReplacementRun implements Replacement {
       const toWrite = untouched.filter((place) => !place.live || place === next);
       const marks = this.marksFor([...mixed, ...toWrite], inherited);
 
-      // Finishing may replace what this restore has written, but not the files that a place had by itself.
-      const hasOwnFiles = (id: string) => this.unseen.has(id) || this.states.get(id) === 'kept';
-      const isHalfRestored = (id: string) => marks.some((mark) => mark.id === id && !mark.isUnseen);
-      const replaceable = this.plan.places.filter(
-        ({ id }) => !hasOwnFiles(id) || isHalfRestored(id),
-      );
+      const replaceable = this.plan.places.filter(({ id }) => this.mayFinishReplace(id, marks));
       const { finish, back } = waysOutOf({ ...this.plan, safetyBackup }, inherited);
       return {
         marks,
@@ -225,30 +230,49 @@ export class ReplacementRun implements Replacement {
     this.isMarked = true;
   }
 
-  /** Returns the marks for these places, and those of earlier restores that this run has not ended. */
-  private marksFor(places: readonly Place[], inherited: RestoreRecord): Mark[] {
-    const { complete } = this.sortPlaces(inherited);
-    const groups = groupsOf(places, this.plan.users);
-    const earlier = inherited.marks.filter(
-      (mark) => !endsMark(complete, mark) || awaitsLaterStep(mark, this.plan, inherited),
-    );
-    const own = places.map(({ id, paths, savedAs, letsUsersRun, live }) => {
-      const before = earlier.find((mark) => mark.id === id);
-      // If the place was half restored already, this run's safety backup has only that mix.
-      const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
-      // A group is named after its first place.
-      const members = groups.find((candidate) => candidate.some((place) => place.id === id));
-      const group = members?.[0]?.id;
-      const isUnseen = this.unseen.has(id) || undefined;
-      return { id, ...defined({ paths, isSaved, isUnseen, group, letsUsersRun }), ...live };
-    });
-    // An earlier mark for an unseen place is replaced by what this run has found there.
-    const isOutdated = ({ id, isUnseen }: Mark) =>
-      isUnseen && (this.states.get(id) === 'kept' || own.some((mark) => mark.id === id));
-    return distinct([...earlier.filter((mark) => !isOutdated(mark)), ...own]);
+  /** Finishing may replace what a restore has written, but not the files that a place has, or may have, by itself. */
+  private mayFinishReplace(id: string, marks: readonly Mark[]): boolean {
+    const mayHaveOwnFiles = this.unseen.has(id) || this.states.get(id) === 'kept';
+    if (!mayHaveOwnFiles) return true;
+    // Those files may be what an earlier restore has half written.
+    return marks.some((mark) => mark.id === id && !mark.isUnseen);
   }
 
-  /** Places that are used together get the same state: `complete` if all are written, `untouched` if none is, and else `mixed`. */
+  /**
+   * Returns the marks for these places, and the inherited marks that still hold. A place can get both, because they may be
+   * about different files.
+   */
+  private marksFor(places: readonly Place[], inherited: RestoreRecord): Mark[] {
+    const { complete } = this.sortPlaces(inherited);
+    // An inherited mark ends when this run has written its data, unless the next step of going back writes that again.
+    const stillHolds = (mark: Mark) =>
+      !endsMark(complete, mark) || awaitsLaterStep(mark, this.plan, inherited);
+    const earlier = inherited.marks.filter(stillHolds);
+
+    const groups = groupsOf(places, this.plan.users);
+    const own = places.map((place) => this.newMark(place, groups, earlier));
+
+    // An inherited mark for an unseen place is replaced by what this run has found there.
+    const isOutdated = ({ id, isUnseen }: Mark) =>
+      isUnseen && (this.states.get(id) === 'kept' || own.some((mark) => mark.id === id));
+    const upToDate = earlier.filter((mark) => !isOutdated(mark));
+    return distinct([...upToDate, ...own]);
+  }
+
+  private newMark(place: Place, groups: readonly Place[][], earlier: readonly Mark[]): Mark {
+    const { id, paths, savedAs, letsUsersRun, live } = place;
+    // If the place was half restored already, this run's safety backup has only that mix. The earlier one counts then.
+    const earlierMark = earlier.find((mark) => mark.id === id);
+    const isSaved = earlierMark ? earlierMark.isSaved : Boolean(savedAs && this.safetyBackup);
+    // A group is named after its first place.
+    const members = groups.find((group) => group.some((member) => member.id === id));
+    const group = members?.[0]?.id;
+    const isUnseen = this.unseen.has(id) || undefined;
+    const storedIn = live?.storedIn;
+    return { id, ...defined({ paths, isSaved, isUnseen, group, letsUsersRun, storedIn }) };
+  }
+
+  /** All places of a group get the same state: `complete` if all are written, `untouched` if none is, and else `mixed`. */
   private sortPlaces(
     inherited: RestoreRecord,
   ): Record<'complete' | 'mixed' | 'untouched', Place[]> {
@@ -259,6 +283,7 @@ export class ReplacementRun implements Replacement {
       const states = group.map(({ id }) => this.states.get(id));
       const isWritten = states.every((state) => state === 'complete');
       const isUntouched = states.every((state) => state === undefined);
+      // This run has only filled an empty place, beside others that an earlier restore has left half restored.
       const isPartOfEarlierMix = group.some((place) => filled.includes(place));
       if (isWritten && !isPartOfEarlierMix) sorted.complete.push(...group);
       else if (isUntouched) sorted.untouched.push(...group);
@@ -309,9 +334,8 @@ export class ReplacementRun implements Replacement {
   }
 }
 
-function assertNoFiles(id: string, found: Awaited<ReturnType<PlaceAccess['look']>>): void {
-  if (found === 'missing' || found === 'empty') return;
-  throw coreErrors.placeHasFiles({
+function hasFilesError(id: string, found: 'hasData' | Unknown): Error {
+  return coreErrors.placeHasFiles({
     message:
       found === 'hasData'
         ? `${id} has files that the plan did not show, so they were kept.`

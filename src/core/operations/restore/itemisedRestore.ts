@@ -65,10 +65,12 @@ export async function prepareItemisedRestore(
 
   // 3. Refuse what the user has not confirmed.
   assertSameClusterId(plan, newPlan.clusterId);
+  // For the comparison, the new changes get the same corrections as those of the confirmed plan. A database that was equal
+  // to its backup then still counts as equal.
   const withDatabases = withNewDatabases(newPlan.changes, countedRows);
   const newChanges = withoutFalseConflicts(withDatabases, content, plan.countedRows);
-  // A plan with `needsNoSafetyBackup` is always kept to: what has appeared since would be replaced without a safety backup.
-  const isStrict = plan.needsNoSafetyBackup ?? keepsToPlan;
+  // If the plan has only created things, it has no safety backup. An object that has appeared since must not be replaced then.
+  const isStrict = plan.needsNoSafetyBackup ? true : keepsToPlan;
   const unplannedChanges = checkUnplanned(plan, newChanges, isStrict);
   const lines = [...newPlan.items, ...(await dataLines(deps, newPlan, request))];
   assertRestorable(plan, lines);

@@ -83,12 +83,13 @@ export class ItemisedRun {
       };
     }
     const written = await this.saveAndWrite(save);
+    // What the plan has said will not work is repeated in the result, so that the restore does not end as a success.
     const result = withProblems(written.result, predictedProblems(lines));
     if (this.programs.length > 0) result.programs = this.programs;
     return withDatabaseAnswers(result, written.databases);
   }
 
-  /** The three cases differ in when the safety backup is made. It must have the last write before the restore. */
+  /** The three cases differ in when the safety backup is made. Whatever a program writes after that backup is lost for good. */
   private async saveAndWrite(save: MakeSafetyBackup | undefined): Promise<Written> {
     const { adapter } = this.deps;
     const { newPlan, askDatabases } = this.checked;
@@ -161,11 +162,11 @@ export class ItemisedRun {
         },
         this.context,
       );
-      results = await this.record(reported);
+      results = await this.completeResults(reported);
     } catch (error) {
       const reported = toErrorInfo(error).changes;
       if (reported === undefined && !isCancellation(error)) throw error;
-      const changes = await this.record(withNotReached(reported ?? [], newPlan.changes));
+      const changes = await this.completeResults(withNotReached(reported ?? [], newPlan.changes));
       throw interruptedError(error, changes, this.safety?.hint);
     } finally {
       close();
@@ -175,7 +176,7 @@ export class ItemisedRun {
   }
 
   /** Adds the warnings to the adapter's results, logs them, and notes for the next backup what was written. */
-  private async record(reported: readonly ChangeResult[]): Promise<ChangeResult[]> {
+  private async completeResults(reported: readonly ChangeResult[]): Promise<ChangeResult[]> {
     const { newPlan, unplannedChanges } = this.checked;
     const results = withUnplanned(reported, unplannedChanges).map(withProblemAsWarning);
     logResults(results, this.context);
@@ -189,11 +190,15 @@ export class ItemisedRun {
     askPrograms: AskPrograms,
   ): Promise<Written> {
     const { askDatabases } = this.checked;
+    // `askDatabases` adds each server that answers to this set, and `askPrograms` reads it.
     const answered = new Set<string>();
-    const ended = askPrograms(answered).catch((error: unknown) => {
+    const watching = askPrograms(answered).catch((error: unknown) => {
       throw interruptedError(error, result.changes ?? [], this.safety?.hint);
     });
-    const [programs, databases] = await awaitAll([ended, askDatabases({ ended, answered })]);
+    const [programs, databases] = await awaitAll([
+      watching,
+      askDatabases({ ended: watching, answered }),
+    ]);
     this.programs.push(...programs);
 
     const failing = programs.filter(({ works }) => works === 'no');

@@ -8,7 +8,7 @@ import type {
   SnapshotReport,
   SystemDefinition,
 } from '../../ports';
-import type { StoredSource } from '../storedSource';
+import { manifestOf, type StoredSource } from '../storedSource';
 import { isOtherFileCode } from '../../backups/otherFiles';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { verifyAndList } from './verifyAndList';
@@ -51,7 +51,10 @@ export async function readSource(
   return { content, fingerprint, sourceVersion, listings: verified.listings };
 }
 
-/** A cluster type with `otherFormats` verifies any known format. For the other types, a foreign file fails the verification. */
+/**
+ * Most cluster types verify only their own format, so another type's backup has failed before this. A type with
+ * `otherFormats` verifies any known format, and needs this check.
+ */
 function isOfOtherClusterType(
   content: SnapshotReport,
   { format, capabilities }: SystemDefinition,
@@ -69,15 +72,16 @@ export function sourceLines(source: StoredSource, { damage }: SourceReport): Res
 
 /** Damage in a repository is only a warning, because the volumes and files that it does not affect can still be restored. */
 function dataDamageLines(source: StoredSource): RestorePlanItem[] {
-  const manifest = source.manifest ?? source.backup?.manifest;
+  const manifest = manifestOf(source);
   if (!isDataDamage(manifest?.verification)) return [];
   const detail = `${manifest?.verification?.message ?? ''} The restore may fail halfway. Use another backup if you can.`;
   return [warning(unlistedCode(DATA_DAMAGE), 'Data of this backup is damaged', detail)];
 }
 
 /** A failed rehearsal is only a warning, because its cause may be a mistyped key, or affect only a part of the backup. */
-function failedRehearsalLines({ inFolder, backup, manifest }: StoredSource): RestorePlanItem[] {
-  const rehearsal = ((inFolder ?? backup)?.manifest ?? manifest)?.drill;
+function failedRehearsalLines(source: StoredSource): RestorePlanItem[] {
+  // Rehearsals are recorded in the backup folder's manifest, as `drill`, also if a copy is read.
+  const rehearsal = (source.inFolder?.manifest ?? manifestOf(source))?.drill;
   if (rehearsal === undefined || rehearsal.result === 'ok') return [];
   const detail = `${rehearsal.message ?? ''} Rehearse the backup again first, or use another backup.`;
   return [

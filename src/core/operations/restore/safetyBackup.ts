@@ -13,6 +13,7 @@ import type { BackupOptions } from '../backup/backupRequest';
 import type { SafetyBackup } from './preparedRestore';
 import { isDumpId } from '../../model/dumpId';
 
+/** Only the command line shows this sentence. */
 const SKIP_FLAG = perCaller(' For that, add --no-safety-backup.');
 
 /** Makes the safety backup. Throws if that fails or lacks something, so that the caller changes nothing. */
@@ -30,7 +31,7 @@ export async function makeSafetyBackupOrFail(
   const { id } = hosted ?? backup.manifest;
   const hint = `The previous state is in safety backup ${id}${hosted ? ' on the platform' : ''}.`;
   context.log.info(backup ? `Safety backup ${id} written to ${backup.path}.` : hint);
-  return { id, hint: hint };
+  return { id, hint };
 }
 
 /** Refuses a safety backup that lacks objects, because those may be the ones that are about to be replaced. */
@@ -39,6 +40,7 @@ function assertComplete(
   { scope }: BackupOptions,
   { log }: RunContext,
 ): void {
+  // `incomplete` names objects that could not be read. `gaps` has lasting causes, such as a node that can't be reached.
   const { id, incomplete, gaps } = manifest;
   if (incomplete === undefined) return;
   const missing = missingObjectsText(incomplete);
@@ -50,10 +52,11 @@ function assertComplete(
     log.warn(`The safety backup has files instead of a dump. ${missing}`);
     return;
   }
-  const fix =
-    scope?.writes && !gaps
-      ? 'Check that this user may list these objects'
-      : `Fix the reason that "cluster-backup show ${id}" gives,`;
+  // With `writes`, the backup was of single objects of an API. Without another cause, a missing permission has hidden them.
+  const lacksPermission = scope?.writes !== undefined && gaps === undefined;
+  const fix = lacksPermission
+    ? 'Check that this user may list these objects'
+    : `Fix the reason that "cluster-backup show ${id}" gives,`;
   throw coreErrors.notRestorable({
     message: `The safety backup is incomplete, so nothing was changed. ${missing}`,
     next: advise`${fix} and restore again, or restore without a safety backup.${SKIP_FLAG}`,

@@ -62,11 +62,13 @@ export async function planBySystem(
     ...defined({ choices: options.choices }),
   };
   const restoringDeps = await withRestoringAdapter(deps, source, selection, context);
-  if (restoringDeps === deps) assertNotForTables(options.choices);
+  const isForTables = restoringDeps.adapter !== deps.adapter;
+  if (!isForTables) assertNotForTables(options.choices);
   const plan = await planWith(restoringDeps);
   const { stoppedServerLine } = plan;
   if (stoppedServerLine === undefined) return plan;
   // The adapter for tables needs a running server. Without one, the cluster type writes the server's files.
+  // This happens only for whole databases with "replace": see `fitsStoppedWay`.
   return { ...(await planWith(deps)), stoppedServerLine };
 }
 
@@ -122,13 +124,13 @@ async function planObjects(
 ): Promise<SystemPlan> {
   const request = { content, choices, payloads };
   const reusable = readsForNextPlan(known, context);
-  const data = content.incremental && (await source.openData?.(deps));
+  const repositories = content.incremental && (await source.openData?.(deps));
   const plan = await deps.adapter.planChanges(
     {
       ...request,
       ...(safetyBackup && { safetyBackup: { encryption: deps.encryption } }),
       open: () => openHead(source, deps, context),
-      data,
+      data: repositories,
       cachedReads: reusable.cachedReads,
       listings,
     },
@@ -143,6 +145,8 @@ async function planObjects(
   const planned = { content, changes: plan.changes, choices: plan.choices };
   const countedRows = await countReplacedRows(deps, planned, earlierRows, context);
 
+  // The adapter has compared files. The database servers' answers correct that: a database with an unused name replaces
+  // nothing, and a server whose files differ is no conflict if its rows are the same.
   const withPaths = withSavedPaths(plan.changes, plan.data?.places);
   const withDatabases = withNewDatabases(withPaths, countedRows);
   const changes = withoutFalseConflicts(withDatabases, content, countedRows);
