@@ -26,12 +26,9 @@ const firstAnswers = (location: string): Answer[] => [
   ...named('shop'),
   ...copiesAt(location),
 ];
-const NEW_PASSPHRASE: Answer[] = [
-  [/Passphrase for .*: /, TYPED_PASSPHRASE],
-  [/again: /, TYPED_PASSPHRASE],
-];
+/** The passphrase is typed once, because it opens a backup. */
 const SETUP: Answer[] = [
-  ...NEW_PASSPHRASE,
+  [/Passphrase for .*: /, TYPED_PASSPHRASE],
   [/AWS_ACCESS_KEY_ID.*: /, ADMIN_KEYS.id],
   [/AWS_SECRET_ACCESS_KEY.*: /, ADMIN_KEYS.secret],
 ];
@@ -163,8 +160,8 @@ describe('The README and the pages to copy from, with their commands as printed'
       CONFIRM,
       inSummary('save without a backup'),
       [/Start the schedule.*: /, 'no'],
-      [/Passphrase for .*: /, TYPED_PASSPHRASE],
-      [/again: /, 'a typo'],
+      [/Passphrase for .*: /, 'a typo'],
+      [/again: /, TYPED_PASSPHRASE],
       ...SETUP,
     ]);
     assert.doesNotMatch(shown, /has no backups/);
