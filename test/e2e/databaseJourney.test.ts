@@ -24,6 +24,8 @@ describe('A person who has lost a table @repeatable', function () {
     ({ at, sql } = shop);
     const encryption = { passphrase: { env: 'PASSPHRASE' } };
     await at.configure({ encryption });
+    // A spreadsheet takes this for a formula.
+    await shop.sql('shop', "UPDATE customers SET column1 = replace(column1, 'Ada', '@Ada')");
     await at.cli.run(['rehearse', await at.backUp('--label', 'tuesday')], WITHOUT_DOCKERD);
     await shop.sql('shop', 'DROP TABLE customers; DELETE FROM orders WHERE n > 10');
     await at.backUp('--label', 'today');
@@ -132,8 +134,9 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.pick('CSV');
     const file = join(workbench.workspace, 'customers.csv');
     await workbench.chooseFile(file, 'OK');
-    await workbench.notification('Saved customers.csv');
-    assert.equal(await readFile(file, 'utf8'), 'column1\nAda\nGrace\n');
+    await workbench.notification(/Saved customers\.csv.*1 value.*formula/);
+    await workbench.screenshot('csv-with-formula');
+    assert.equal(await readFile(file, 'utf8'), 'column1\n@Ada\nGrace\n');
     await workbench.hideNotifications();
   });
 

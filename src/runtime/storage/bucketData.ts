@@ -30,7 +30,7 @@ export function withBucketsListed(
     const timeout = AbortSignal.timeout(TIMEOUT_MS);
     const limited = AbortSignal.any([signal, timeout]);
     const findDamage = damageFinder(dirname(first.path), new Map(), limited);
-    let isReadable = true;
+    const unread: BackupFile[] = [];
     async function mark(file: BackupFile): Promise<BackupFile> {
       const { manifest } = file;
       if (manifest.incremental === undefined || !usesBucket(file)) return file;
@@ -41,7 +41,7 @@ export function withBucketsListed(
           return { ...file, manifest: withDataDamage(manifest, damage) };
       } catch (error) {
         throwIfCancelled(signal);
-        isReadable = false;
+        unread.push(file);
         const where = locationText(manifest.incremental.repositories[0]?.address ?? '');
         const silence = copyErrors.unreachable({ message: `${where} does not respond.` });
         onUnknown({
@@ -54,7 +54,7 @@ export function withBucketsListed(
     }
     const marked = await Promise.all(files.map(mark));
     // A very large bucket can't be listed in time, which is no reason for an alarm.
-    return isReadable ? withLostPacks(marked, 'bucket', limited) : marked;
+    return unread.length === 0 ? withLostPacks(marked, 'bucket', limited) : marked;
   }
   return { ...backupFolder, list };
 }

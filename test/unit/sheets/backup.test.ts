@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { backupOfFile } from '../../../src/core/backups/backup';
 import type { InspectedFile } from '../../../src/core/ports';
-import { backupSheet, fileSheet } from '../../../src/sheets/backup';
+import { backupSheet, backupsTable, fileSheet } from '../../../src/sheets/backup';
 import { manifest } from '../cli/mocks';
 
 describe('the sheet of a backup', () => {
@@ -12,6 +13,17 @@ describe('the sheet of a backup', () => {
     const { verdict } = backupSheet({ ...file, hidden: { how: 'deleted', at } });
     assert.deepEqual([verdict.tone, verdict.title], ['warning', 'Hidden version']);
     assert.match(verdict.text ?? '', /^Someone has deleted this copy/);
+  });
+
+  it('warns on the page and in the list while the repository may lack its data', () => {
+    const backup = { ...file, mayLackData: true } as const;
+    const { encryption } = file.manifest;
+    const sheet = { title: '', verdict: { tone: 'good', title: 'Intact' } };
+    const { verdict } = fileSheet({ sheet, backup, encryption } as InspectedFile);
+    assert.deepEqual(verdict, backupSheet(backup).verdict);
+    assert.equal(backupSheet(backup).verdict.tone, 'warning');
+    const { rows } = backupsTable([backupOfFile(backup)], new Date(at));
+    assert.ok(rows[0]?.cells.includes('DATA MAY BE MISSING'));
   });
 
   it('warns of a damaged copy of an intact file', () => {
