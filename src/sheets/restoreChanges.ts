@@ -6,7 +6,7 @@ import {
   isUndoChange,
   renamesGroup,
 } from '../core/model/changeGuards';
-import type { DockerObjectChange, ObjectChange, UndoChange } from '../core/model/changeTypes';
+import type { EngineObjectChange, ObjectChange, UndoChange } from '../core/model/changeTypes';
 import {
   type AnyPlan,
   type PlannedChange,
@@ -199,7 +199,7 @@ const MAX_ALIKE = 3;
 
 function secretFlag(
   id: string,
-  { given, stored }: NonNullable<DockerObjectChange['asks']>,
+  { given, stored }: NonNullable<EngineObjectChange['asks']>,
 ): string {
   if (stored === true) return 'from the backup';
   return given ? 'given' : `--secret ${id.slice(id.indexOf('/') + 1)}=FILE`;

@@ -68,6 +68,21 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/doctor/checkBackupFolder.ts': ['vault'],
   'core/config/backupFolderField.ts': ['vault'],
   'host/fs/errors.ts': ['vault'],
+  // The error codes of earlier releases, which did not send the fix with the error.
+  'core/earlierErrorFixes.ts': [
+    'consul',
+    'dcos',
+    'docker',
+    'etcd',
+    'hashicorp',
+    'nomad',
+    'swarm',
+    'ucp',
+    'upsun',
+    'vault',
+  ],
+  // A released `kind` in the JSON of a plan.
+  'core/model/changeTypes.ts': ['swarm'],
   // A released view type.
   'ids.ts': ['raft'],
   // The stack of an `Error`.

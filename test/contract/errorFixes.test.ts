@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
-import {
-  FIXES_OF_EARLIER_RELEASES,
-  fixForError,
-  isResultUnknown,
-  mayBeRestored,
-} from '../../src/core/errorFixes';
+import { fixForError, isResultUnknown, mayBeRestored } from '../../src/core/errorFixes';
+import { FIXES_OF_EARLIER_RELEASES } from '../../src/core/earlierErrorFixes';
 import { declaredErrors } from '../support/reference/errors';
 
 describe('An error of an earlier release, which has only a code', () => {

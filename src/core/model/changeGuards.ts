@@ -3,8 +3,8 @@
  * server of an earlier release, so these functions test only members that such a server sends too.
  */
 import type {
-  DockerObjectChange,
-  DockerPlaceChange,
+  EngineObjectChange,
+  EnginePlaceChange,
   LiveLoadChange,
   RevertedBy,
   Stops,
@@ -34,18 +34,18 @@ export function hasPath(change: PlannedChange): change is PlannedChange & { path
 /** Whether an object goes to the replacement of its node. */
 export function hasTargetNode(
   change: PlannedChange,
-): change is (DockerObjectChange | DockerPlaceChange) & { targetNode: string } {
+): change is (EngineObjectChange | EnginePlaceChange) & { targetNode: string } {
   return 'targetNode' in change;
 }
 
 /** Whether the existing data of a volume or folder does not belong to the node in its ID. */
 export function hasOtherOwner(
   change: PlannedChange,
-): change is DockerPlaceChange & { owner: string } {
+): change is EnginePlaceChange & { owner: string } {
   return 'owner' in change;
 }
 
-export function isOnShare(change: PlannedChange): change is DockerPlaceChange & { owner: 'share' } {
+export function isOnShare(change: PlannedChange): change is EnginePlaceChange & { owner: 'share' } {
   return hasOtherOwner(change) && change.owner === 'share';
 }
 
@@ -58,7 +58,7 @@ export function renamesGroup(change: PlannedChange): boolean {
 }
 
 /** Returns `asks`, if the object's value must come from the user or from an encrypted backup. */
-export function askedValueOf(change: PlannedChange): DockerObjectChange['asks'] {
+export function askedValueOf(change: PlannedChange): EngineObjectChange['asks'] {
   return 'asks' in change ? change.asks : undefined;
 }
 

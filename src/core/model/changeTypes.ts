@@ -78,7 +78,7 @@ interface SavedAlone {
 export type RevertedBy = 'undo' | 'restore' | 'nothing';
 
 /** The members that Docker's objects, volumes and folders have in common. */
-interface DockerChange extends ObjectChange, Stops, Renamable {
+interface EngineChange extends ObjectChange, Stops, Renamable {
   /** The word for `group` in texts, if that is not `groupKind`: Compose calls a stack a `project`. */
   groupNoun?: string;
   /** The node that gets the object, if it replaces the node in `id`. Both nodes may have the same name. */
@@ -88,7 +88,7 @@ interface DockerChange extends ObjectChange, Stops, Renamable {
 }
 
 /** The change to an object of Docker that is no volume or folder. */
-export interface DockerObjectChange extends DockerChange {
+export interface EngineObjectChange extends EngineChange {
   kind: 'swarm' | 'node' | 'network' | 'secret' | 'config' | 'service' | 'container';
   /**
    * Set for a secret or a mounted file whose value must come from the user or from an encrypted backup. `given`: the
@@ -98,7 +98,7 @@ export interface DockerObjectChange extends DockerChange {
 }
 
 /** The change to a volume or mounted folder of Docker, which is written as a whole. */
-export interface DockerPlaceChange extends DockerChange {
+export interface EnginePlaceChange extends EngineChange {
   kind: 'volume' | 'folder';
   /**
    * Set if the existing data does not belong to the node in `id`.
@@ -116,7 +116,7 @@ export interface DockerPlaceChange extends DockerChange {
  * The change to one file or subfolder in a volume or mounted folder of Docker. Its `kind` is that of the volume or
  * folder, and the `id` of a subfolder ends with a slash.
  */
-export interface DockerFileChange extends ObjectChange, Stops, SavedAlone {
+export interface EngineFileChange extends ObjectChange, Stops, SavedAlone {
   /** Set for a hard link to a file that is not restored: the ID of that file, whose saved content the link gets. */
   contentOf?: string;
   /** Set instead of `contentOf` if that file exists unchanged: the ID of the existing file, which is linked again. */
@@ -129,7 +129,7 @@ export interface DockerFileChange extends ObjectChange, Stops, SavedAlone {
  * The change that loads a dump on Docker: a whole dump, or one database of a dump while its server is stopped. Only a
  * single database has `renamable` and `savedAs`.
  */
-export interface DockerDumpChange extends ObjectChange, Stops, Renamable, SavedAlone {}
+export interface EngineDumpChange extends ObjectChange, Stops, Renamable, SavedAlone {}
 
 /** The members of a change whose `id` is a path that is not made of `kind` and `name`. Selectors name that path. */
 interface PathChange extends ObjectChange {
@@ -140,7 +140,7 @@ interface PathChange extends ObjectChange {
 }
 
 /** The change to an object of the Kubernetes API. */
-export interface KubernetesObjectChange extends PathChange, Renamable {
+export interface ResourceChange extends PathChange, Renamable {
   /** Set for a Namespace. Its new name moves all objects in it, so it may be renamed even if it is unchanged. */
   renamesGroup?: boolean;
   /** The fields of the saved object that the user's patches change. */
@@ -153,7 +153,7 @@ export interface KubernetesObjectChange extends PathChange, Renamable {
  * The change that writes data on Kubernetes: all files of a claim, one path in a claim, a whole dump, or one database
  * of a dump while its server is stopped. Only a single database has `renamable` and `savedAs`.
  */
-export interface KubernetesDataChange
+export interface ClaimDataChange
   extends Omit<PathChange, 'partOf'>, Pick<Stops, 'stops'>, Renamable, SavedAlone {
   /** The namespace in the backup. */
   group: string;
@@ -162,7 +162,7 @@ export interface KubernetesDataChange
 }
 
 /** The change to a database, a mount, or one path in a mount of Upsun. */
-export interface UpsunDataChange extends ObjectChange {
+export interface EnvironmentDataChange extends ObjectChange {
   /**
    * Set for a path with hard links to files outside of it, which are not restored. Each pair has such a file, and the
    * link that gets its content. Both are named as in the export's tar.

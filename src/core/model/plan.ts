@@ -1,15 +1,15 @@
 import type { Advice } from '../advice';
 import type {
-  DockerDumpChange,
-  DockerFileChange,
-  DockerObjectChange,
-  DockerPlaceChange,
-  KubernetesDataChange,
-  KubernetesObjectChange,
+  EngineDumpChange,
+  EngineFileChange,
+  EngineObjectChange,
+  EnginePlaceChange,
+  ClaimDataChange,
+  ResourceChange,
   LiveLoadChange,
   ObjectChange,
   UndoChange,
-  UpsunDataChange,
+  EnvironmentDataChange,
 } from './changeTypes';
 import type {
   DifferenceCounts,
@@ -147,13 +147,13 @@ export const SAME_DATABASE = 'sameDatabase';
  */
 export type PlannedChange =
   | ObjectChange
-  | DockerObjectChange
-  | DockerPlaceChange
-  | DockerFileChange
-  | DockerDumpChange
-  | KubernetesObjectChange
-  | KubernetesDataChange
-  | UpsunDataChange
+  | EngineObjectChange
+  | EnginePlaceChange
+  | EngineFileChange
+  | EngineDumpChange
+  | ResourceChange
+  | ClaimDataChange
+  | EnvironmentDataChange
   | LiveLoadChange
   | UndoChange;
 

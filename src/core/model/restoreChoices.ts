@@ -1,5 +1,5 @@
 import type { ChangeResult, ConflictPolicy, ItemSelector, RestoreChoices } from './model';
-import type { ChangeAction, KubernetesObjectChange, ObjectChange } from './changeTypes';
+import type { ChangeAction, ResourceChange, ObjectChange } from './changeTypes';
 import type { AnyPlan, PlannedChange, PlanLine } from './plan';
 
 /*
@@ -9,7 +9,7 @@ import type { AnyPlan, PlannedChange, PlanLine } from './plan';
 
 /** The members of a change that selectors match. */
 export type Selectable = Pick<ObjectChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'> &
-  Partial<Pick<KubernetesObjectChange, 'path' | 'partOf'>>;
+  Partial<Pick<ResourceChange, 'path' | 'partOf'>>;
 
 /** The selector that names exactly this change: `service:web`, `volume:node1/data`. */
 export function selectorOf({ id, kind: ownKind, name, path }: Selectable) {

@@ -3,8 +3,8 @@ import type { Refusal } from '../archive/refusals';
 import { defined } from '../../../core/util/defined';
 import type { RestoreChoices } from '../../../core/model/model';
 import type {
-  DockerObjectChange,
-  DockerPlaceChange,
+  EngineObjectChange,
+  EnginePlaceChange,
   ObjectChange,
 } from '../../../core/model/changeTypes';
 import { conflictPolicyOf } from '../../../core/model/restoreChoices';
@@ -164,14 +164,14 @@ export interface PlanInput {
 }
 
 /** The change to one `Definition` of a backup. */
-export type DefinitionChange = DockerObjectChange | DockerPlaceChange;
+export type DefinitionChange = EngineObjectChange | EnginePlaceChange;
 
 /** What a decision adds to a change of any kind. */
 export type Decision = Pick<ObjectChange, 'action'> &
   Partial<Omit<ObjectChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'>>;
 
 /** What a decision adds to the change of an object that is no volume, folder or file in those. */
-export type ObjectDecision = Decision & Pick<DockerObjectChange, 'asks' | 'stops' | 'targetNode'>;
+export type ObjectDecision = Decision & Pick<EngineObjectChange, 'asks' | 'stops' | 'targetNode'>;
 
 /** A plan under construction. Objects are decided in creation order, so dependencies come first. */
 export interface Planning extends PlanInput {

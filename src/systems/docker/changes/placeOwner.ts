@@ -1,4 +1,4 @@
-import type { DockerPlaceChange } from '../../../core/model/changeTypes';
+import type { EnginePlaceChange } from '../../../core/model/changeTypes';
 import { textAt, valueAt } from '../../shared/jsonValues';
 import { sharesOf, type Definition } from '../archive/layout';
 import { isLocalFolder, mountMatchesVolume } from '../inventory/volumes';
@@ -9,8 +9,8 @@ import { serviceVolumes } from './placeIds';
 import { storageOf } from './shares';
 import { isRenamedNode, isReplacedByNamesake, targetNodeFor } from './targetNode';
 
-/** See `DockerPlaceChange.owner`. */
-export function ownerOf(place: Definition, planning: Planning): DockerPlaceChange['owner'] {
+/** See `EnginePlaceChange.owner`. */
+export function ownerOf(place: Definition, planning: Planning): EnginePlaceChange['owner'] {
   const { source } = planning;
   const { id, kind, node: savedNode = '' } = place;
   if (kind !== 'volume' && kind !== 'folder') return undefined;

@@ -93,7 +93,7 @@ export function withSharePaths(choices: RestoreChoices, source: RestoreSource): 
   };
 }
 
-/** See `DockerPlaceChange.shareId`. */
+/** See `EnginePlaceChange.shareId`. */
 export function shareIdOf(id: string, { manifest }: RestoreSource): string | undefined {
   return sharesOf(manifest).find(({ otherIds }) => otherIds.includes(id))?.id;
 }

@@ -1,5 +1,5 @@
 import type { ChangeResult, ItemSelector } from '../../../core/model/model';
-import type { ChangeAction, KubernetesObjectChange } from '../../../core/model/changeTypes';
+import type { ChangeAction, ResourceChange } from '../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../core/model/plan';
 import { type Selectable, selectingPaths, selectorPath } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
@@ -23,7 +23,7 @@ function namespaceOf({ resource, name, namespace }: ObjectRef): string | undefin
   return resource === 'namespaces' ? name : namespace;
 }
 
-export type ObjectNames = Selectable & Pick<KubernetesObjectChange, 'path'>;
+export type ObjectNames = Selectable & Pick<ResourceChange, 'path'>;
 
 /** How a plan names an object that is not renamed yet. */
 export function namesOf({ id, ref, resource }: SourceObject, partOf?: string): ObjectNames {
@@ -52,7 +52,7 @@ export function changesOf(
   names: ReadonlyMap<string, ObjectNames>,
   only: readonly ItemSelector[],
   canUndo: (ref: ObjectRef) => boolean,
-): KubernetesObjectChange[] {
+): ResourceChange[] {
   const named = (step: Step) => names.get(step.id) ?? namesOf(step);
   const unused = new Set(only.map(selectorPath));
   for (const step of steps.filter(({ action }) => action !== 'omit')) {
@@ -66,7 +66,7 @@ export function changesOf(
     .map((step) => changeOf(step, named(step), canUndo(step.ref)));
 }
 
-function changeOf(step: Step, names: ObjectNames, canUndo: boolean): KubernetesObjectChange {
+function changeOf(step: Step, names: ObjectNames, canUndo: boolean): ResourceChange {
   const { id, ref, action, live, wanted, code, acceptable, isHarmless = false } = step;
   const differs = overwrites(step) || action === 'conflict' || action === 'cannot';
   const path = pathOf(ref);

@@ -3,7 +3,7 @@ import { advise } from '../../../core/advice';
 import { resumeCommand } from '../../../core/backups/halfRestored';
 import { isCancellation, rewordError } from '../../../core/errors';
 import type { ItemSelector } from '../../../core/model/model';
-import type { KubernetesObjectChange } from '../../../core/model/changeTypes';
+import type { ResourceChange } from '../../../core/model/changeTypes';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { applicableLines, blocker, warning } from '../../../core/model/planLines';
 import type { ItemisedAdapter, LoadFormats } from '../../../core/ports';
@@ -139,7 +139,7 @@ export function objectRestore(
         ),
         ...[...fills, ...reloads].flatMap((one) => one.changes),
         ...loads.map(({ change }) => change),
-        ...excepted.map((one): KubernetesObjectChange => ({
+        ...excepted.map((one): ResourceChange => ({
           ...one,
           action: 'leave',
           chosen: false,

@@ -1,4 +1,4 @@
-import type { UpsunDataChange } from '../../../core/model/changeTypes';
+import type { EnvironmentDataChange } from '../../../core/model/changeTypes';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { withoutComments } from '../../../text/script';
@@ -15,7 +15,7 @@ import { drain, pickEntries } from './mountEntries';
 import { isSpared, type SparedMount } from './nestedMounts';
 import resetDefaultPrivileges from './resetDefaultPrivileges.sql';
 
-export interface Load extends Pick<UpsunDataChange, 'linkedContents'> {
+export interface Load extends Pick<EnvironmentDataChange, 'linkedContents'> {
   content: Content;
   target: LivePlace;
   /** In a mount. Without any, all of it is replaced. */

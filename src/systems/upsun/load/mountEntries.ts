@@ -1,12 +1,12 @@
 import { pathName } from '../../../core/contents/pathName';
-import type { UpsunDataChange } from '../../../core/model/changeTypes';
+import type { EnvironmentDataChange } from '../../../core/model/changeTypes';
 import { EntryChecker } from '../../../archives/tar/entryChecker';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import type { EntryNames } from '../../../archives/tar/renamedEntry';
 import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { isWithin } from '../../../core/util/posixPaths';
 
-export type LinkedContents = NonNullable<UpsunDataChange['linkedContents']>;
+export type LinkedContents = NonNullable<EnvironmentDataChange['linkedContents']>;
 
 const pathOf = (raw: string) => pathName(Buffer.from(raw.replace(/^\.\//, ''), 'latin1'));
 

@@ -1,5 +1,5 @@
 import type { RestoreChoices } from '../../../core/model/model';
-import type { ObjectChange, UpsunDataChange } from '../../../core/model/changeTypes';
+import type { ObjectChange, EnvironmentDataChange } from '../../../core/model/changeTypes';
 import type { PlanLine } from '../../../core/model/plan';
 import { blocker, warning } from '../../../core/model/planLines';
 import type { Place, RunContext } from '../../../core/ports';
@@ -26,7 +26,7 @@ import { candidatesFor, intoAnswer, targetOf } from './targets';
 const HARD_LINK = 'hardLink';
 
 export interface ContentPlan {
-  changes: UpsunDataChange[];
+  changes: EnvironmentDataChange[];
   items: PlanLine[];
   place?: Place;
 }
@@ -76,7 +76,7 @@ export async function planContent(
     : undefined;
   items.unshift(...(found?.items ?? []));
   const reason = `${target.type === 'mount' ? 'Files' : 'Tables'} that the export lacks are deleted`;
-  const planned: UpsunDataChange[] =
+  const planned: EnvironmentDataChange[] =
     target.type === 'mount' && paths.length > 0
       ? await planPaths(content, target, paths, planning, context)
       : [
@@ -87,7 +87,7 @@ export async function planContent(
             ...defined({ code: found?.code, bytes: planning.content.amounts?.[id]?.bytes }),
           },
         ];
-  const writtenId = (change: UpsunDataChange) => target.id + change.id.slice(id.length);
+  const writtenId = (change: EnvironmentDataChange) => target.id + change.id.slice(id.length);
   const changes = planned.map((change) =>
     target.id === id ? change : { ...change, target: changeAt(writtenId(change), {}).name },
   );
@@ -134,13 +134,13 @@ async function planPaths(
   paths: readonly string[],
   { open, listings, survey, choices }: Planning,
   { signal }: RunContext,
-): Promise<UpsunDataChange[]> {
+): Promise<EnvironmentDataChange[]> {
   const found = await findChosenPaths(content, paths, listings, open);
   const script = mountScript(target, 'existing', paths);
   const exists = (
     await survey.shell.text({ host: target.host, script, purpose: `read ${target.id}` }, signal)
   ).split('\n');
-  return paths.map((path, at): UpsunDataChange => {
+  return paths.map((path, at): EnvironmentDataChange => {
     const linkedContents = found.get(path) ?? [];
     const change = {
       ...selectedChange(`${content.id}/${path}`, choices),

@@ -15,10 +15,10 @@ import {
   stopsOf,
 } from '../../../../src/core/model/changeGuards';
 import type {
-  DockerDumpChange,
-  DockerObjectChange,
-  DockerPlaceChange,
-  KubernetesObjectChange,
+  EngineDumpChange,
+  EngineObjectChange,
+  EnginePlaceChange,
+  ResourceChange,
   LiveLoadChange,
   ObjectChange,
   UndoChange,
@@ -29,24 +29,24 @@ const updateOf = <Kind extends string>(kind: Kind, name: string) =>
   ({ id: `${kind}/${name}`, kind, name, action: 'update', chosen: true }) as const;
 
 const key: ObjectChange = updateOf('kv', 'app/port');
-const secret: DockerObjectChange = {
+const secret: EngineObjectChange = {
   ...updateOf('secret', 'key'),
   renamable: true,
   asks: { title: 'Value', given: false },
 };
-const share: DockerPlaceChange = {
+const share: EnginePlaceChange = {
   ...updateOf('volume', 'n1/data'),
   owner: 'share',
   stops: ['web'],
   stopsContainers: ['n2/cron'],
 };
-const movedFolder: DockerPlaceChange = {
+const movedFolder: EnginePlaceChange = {
   ...updateOf('folder', 'n1/srv'),
   owner: 'unknown',
   targetNode: 'n3',
 };
-const dump: DockerDumpChange = updateOf('dump', 'db/postgres');
-const database: DockerDumpChange = { ...updateOf('dump', 'db/postgres/shop'), renamable: true };
+const dump: EngineDumpChange = updateOf('dump', 'db/postgres');
+const database: EngineDumpChange = { ...updateOf('dump', 'db/postgres/shop'), renamable: true };
 const table: LiveLoadChange = {
   ...updateOf('dump', 'db/postgres/shop/public.orders'),
   shortName: 'orders',
@@ -54,7 +54,7 @@ const table: LiveLoadChange = {
   rows: { saved: 2, now: 0 },
 };
 const relatedTable: LiveLoadChange = { ...table, renamable: false };
-const namespace: KubernetesObjectChange = {
+const namespace: ResourceChange = {
   ...updateOf('Namespace', 'shop'),
   path: 'cluster/namespaces/shop',
   renamable: true,

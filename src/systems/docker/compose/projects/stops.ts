@@ -1,6 +1,6 @@
 /** The pass over a plan's changes that decides which containers and services are stopped for them. */
 import { stopsOf } from '../../../../core/model/changeGuards';
-import type { DockerObjectChange, Stops } from '../../../../core/model/changeTypes';
+import type { EngineObjectChange, Stops } from '../../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
@@ -179,7 +179,7 @@ function affectedByContainer({ change, definition, node }: LocalChange, planning
   ];
 }
 
-function surplusChanges(planning: Planning): DockerObjectChange[] {
+function surplusChanges(planning: Planning): EngineObjectChange[] {
   const isRestorable = ({ id }: Definition) => planning.changeOf(id)?.action !== 'cannot';
   return planning.target.definitions
     .filter((one) => one.kind === 'container' && isSurplus(one, planning) && canStop(one, planning))

@@ -1,6 +1,6 @@
 import type { RestoreChoices } from '../../../../core/model/model';
 import { stoppedNames, stopsOf } from '../../../../core/model/changeGuards';
-import type { DockerDumpChange } from '../../../../core/model/changeTypes';
+import type { EngineDumpChange } from '../../../../core/model/changeTypes';
 import { applicableLines, warning } from '../../../../core/model/planLines';
 import type {
   ItemisedPlan,
@@ -151,7 +151,7 @@ export function planningFor(
 }
 
 /** Returns the names of a change's database in the dump and on the target. Undefined for the whole server. */
-export function singleDatabaseOf({ id, target }: DockerDumpChange, dump: DatabaseDump) {
+export function singleDatabaseOf({ id, target }: EngineDumpChange, dump: DatabaseDump) {
   const database = id.slice(dump.id.length + 1);
   return id === dump.id ? undefined : { database, target: target ?? database };
 }
@@ -162,10 +162,10 @@ function planDump(
   ids: string[],
   planning: Planning,
   live: LiveTarget,
-): Omit<PlannedData, 'records'> & { changes: DockerDumpChange[] } {
+): Omit<PlannedData, 'records'> & { changes: EngineDumpChange[] } {
   const { source, choices } = planning;
   const { bytes, refused } = source.dumps.get(dump.id) ?? {};
-  const planned = ids.map((id): DockerDumpChange => ({
+  const planned = ids.map((id): EngineDumpChange => ({
     ...selectable(id),
     chosen: choices.except?.includes(id) !== true,
     action: 'update',

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { defined } from '../../../../core/util/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../../core/model/model';
-import type { DockerDumpChange } from '../../../../core/model/changeTypes';
+import type { EngineDumpChange } from '../../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import type {
@@ -80,7 +80,7 @@ export async function planDumps(
     .filter((dump) => isChosen({ only: choices.only }, selectorOf(dump)))
     .map((dump) => withLoadCommand(dump, choices));
   const changes = await Promise.all(
-    selectedDumps.map(async (dump): Promise<DockerDumpChange> => {
+    selectedDumps.map(async (dump): Promise<EngineDumpChange> => {
       const { bytes, refused } = source.dumps.get(dump.id) ?? {};
       const common = {
         ...selectorOf(dump),
@@ -229,7 +229,7 @@ function findLoadProblem(
   dump: Dump,
   refused: Refusal | undefined,
   task: LiveTask | undefined,
-): Pick<DockerDumpChange, 'code' | 'reason'> | undefined {
+): Pick<EngineDumpChange, 'code' | 'reason'> | undefined {
   if (refused !== undefined) {
     return {
       code: BLOCKER_CODES.noContent,

@@ -1,7 +1,7 @@
 import { defined } from '../../../../core/util/defined';
 import { pathBytes } from '../../../../core/contents/pathName';
 import type { RestoreChoices, ChangeResult } from '../../../../core/model/model';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
 import { failedWrite } from '../../../shared/objects/outcomes';
@@ -22,7 +22,7 @@ interface FilesTask {
   /** The volume's ID. */
   volume: string;
   /** The chosen changes for this volume. */
-  changes: readonly DockerFileChange[];
+  changes: readonly EngineFileChange[];
   choices: RestoreChoices;
   files: VolumeFiles;
   /** Set if files are replaced. Only then does the safety backup have them. */
@@ -34,7 +34,7 @@ export class ChosenEntries implements Selection {
   readonly replacesKinds: boolean;
   private readonly states: EntryStateReader;
   private readonly saved: SavedFiles = { files: new Map(), origins: new Map() };
-  private readonly changes: ReadonlyMap<string, DockerFileChange>;
+  private readonly changes: ReadonlyMap<string, EngineFileChange>;
   /** Maps the ID of a file that is not restored to the hard link that gets its content. */
   private readonly contentTargets: ReadonlyMap<string, string>;
   /** The IDs of existing files that get new hard links. */
@@ -149,7 +149,7 @@ export class ChosenEntries implements Selection {
     }
   }
 
-  private async deleteLacking(deletions: readonly DockerFileChange[]): Promise<void> {
+  private async deleteLacking(deletions: readonly EngineFileChange[]): Promise<void> {
     const { volume, files, deleteFiles } = this.work;
     const paths = deletions.map(({ id }) =>
       pathBytes(id.slice(volume.length + 1)).toString('latin1'),

@@ -1,5 +1,5 @@
 import type { ConflictPolicy, RestoreChoices } from '../../../../core/model/model';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import {
   conflictPolicyOf,
   isFolderTime,
@@ -44,12 +44,12 @@ export function decideFiles(
   saved: SavedFiles,
   live: LiveFiles,
   choices: RestoreChoices,
-): DockerFileChange[] {
+): EngineFileChange[] {
   return new FilePlan(volume, saved, live, choices).changes;
 }
 
 class FilePlan {
-  readonly changes: DockerFileChange[] = [];
+  readonly changes: EngineFileChange[] = [];
   /** The paths that will not be folders after the restore, with their types. */
   private readonly nonFolders = new Map<string, string>();
   /** By the path that hard links point to in the backup. */
@@ -184,7 +184,7 @@ class FilePlan {
   private decideOrphanLink(
     path: string,
     exists: boolean,
-  ): Pick<DockerFileChange, 'linkTo' | 'contentOf' | 'reason'> {
+  ): Pick<EngineFileChange, 'linkTo' | 'contentOf' | 'reason'> {
     const first = fileId(this.volume, path, false);
     if (exists) {
       return { linkTo: first, reason: `It becomes another name of the existing file ${first}.` };

@@ -1,6 +1,6 @@
 import type { Place, PlaceAccess } from '../../../../core/ports';
 import { stopsOf } from '../../../../core/model/changeGuards';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import type { PlanLine } from '../../../../core/model/plan';
 import type { RestoreChoices } from '../../../../core/model/model';
 import {
@@ -30,25 +30,25 @@ import { placeIdOf } from '../../changes/placeIds';
 
 /** The plan for the chosen files of one volume or folder. */
 export interface PlannedFiles {
-  changes: DockerFileChange[];
+  changes: EngineFileChange[];
   /** Absent if nothing is written. */
   place?: Place;
   /** A change of the whole volume or folder, which names what is stopped. */
   stopping?: DefinitionChange;
 }
 
-export function replacesFiles(changes: readonly DockerFileChange[]): boolean {
+export function replacesFiles(changes: readonly EngineFileChange[]): boolean {
   return destructiveChanges(changes).length > 0;
 }
 
 /** Bringing back missing files overwrites nothing, so programs keep running for that. */
-export function stopsUsers(changes: readonly DockerFileChange[], choices: RestoreChoices): boolean {
+export function stopsUsers(changes: readonly EngineFileChange[], choices: RestoreChoices): boolean {
   return replacesFiles(changes) && !acceptsBlocker(choices, BLOCKER_CODES.volumeInUse);
 }
 
 /** @param definition the volume or folder in the backup */
 export function planFilesPlace(
-  decided: readonly DockerFileChange[],
+  decided: readonly EngineFileChange[],
   definition: Definition,
   selection: FileSelection,
   planning: Planning,
@@ -100,21 +100,21 @@ export function planFilesPlace(
   };
 }
 
-const isFile = ({ id }: DockerFileChange) => !id.endsWith('/');
+const isFile = ({ id }: EngineFileChange) => !id.endsWith('/');
 
 /** The safety backup has the present name of the node, and the file that a folder replaces. */
 function withSavedId(
-  change: DockerFileChange,
+  change: EngineFileChange,
   definition: Definition,
   place: string,
-): DockerFileChange {
+): EngineFileChange {
   const path = change.id.slice(definition.id.length);
   const savedAs = place + (change.destructive ? path.replace(/\/$/, '') : path);
   return change.action === 'update' && savedAs !== change.id ? { ...change, savedAs } : change;
 }
 
 /** Only a restore of the whole place deletes a new file that is half written. A database's log may be new. */
-function canGoBackAlone(change: DockerFileChange): boolean {
+function canGoBackAlone(change: EngineFileChange): boolean {
   if (!isFile(change)) return isFolderTime(change);
   const { action, code, differences } = change;
   return action === 'update' && code !== BLOCKER_CODES.otherKind && !differences?.includes('log');
@@ -125,12 +125,12 @@ function canGoBackAlone(change: DockerFileChange): boolean {
  * folder stands for its files if all of them are written, and there are many files or a mark names that folder.
  */
 function writtenPaths(
-  changes: readonly DockerFileChange[],
+  changes: readonly EngineFileChange[],
   definition: Definition,
   selection: FileSelection,
   marked: ReadonlySet<string>,
 ): string[] {
-  const pathOf = ({ id }: DockerFileChange) => id.slice(definition.id.length);
+  const pathOf = ({ id }: EngineFileChange) => id.slice(definition.id.length);
   const files = changes.filter(isFile);
   const written = files.filter(isActiveChange).map(pathOf);
   const kept = files.filter((file) => !isActiveChange(file)).map(pathOf);
@@ -165,7 +165,7 @@ export function stoppedForFilesLines(planned: readonly PlannedFiles[]): PlanLine
 export async function lookAtNewFiles(
   files: VolumeFiles,
   volume: string,
-  changes: readonly DockerFileChange[],
+  changes: readonly EngineFileChange[],
 ): ReturnType<PlaceAccess['look']> {
   const created = changes.filter(({ action }) => action === 'create');
   const paths = new Set(

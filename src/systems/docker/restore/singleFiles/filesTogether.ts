@@ -1,4 +1,4 @@
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import type { RestoreChoices } from '../../../../core/model/model';
 import { conflictPolicyOf, isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
@@ -30,9 +30,9 @@ export function newerLogs(saved: SavedFiles, live: LiveFiles): string[] {
 
 /** Restores a database and its logs completely or not at all. */
 export function withRelatedFiles(
-  changes: readonly DockerFileChange[],
+  changes: readonly EngineFileChange[],
   { id, saved, live, choices, target }: Compared,
-): DockerFileChange[] {
+): EngineFileChange[] {
   const byId = new Map(changes.map((change) => [change.id, change]));
   const newer = newerLogs(saved, live);
   const logs = [...newer, ...saved.files.keys()].filter((path) => mainFileOf(path) !== path);

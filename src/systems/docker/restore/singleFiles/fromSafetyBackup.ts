@@ -4,7 +4,7 @@
  */
 import { pathBytes } from '../../../../core/contents/pathName';
 import type { ItemSelector, RestoreChoices } from '../../../../core/model/model';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import {
   conflictPolicyOf,
   isActiveChange,
@@ -29,7 +29,7 @@ import { fileId, type FileSelection, type SavedFiles } from './savedFiles';
 /** The code of a change that deletes its path. */
 const NOT_SAVED = 'notInBackup';
 
-export const isDeletion = (change: DockerFileChange): boolean =>
+export const isDeletion = (change: EngineFileChange): boolean =>
   change.code === NOT_SAVED && isActiveChange(change);
 
 /** In such a backup, a volume or folder stands for the paths that are saved of it. */
@@ -82,7 +82,7 @@ interface Lacking {
 export function decideDeletions(
   { definition, lacking, live, target }: Lacking,
   planning: Planning,
-): DockerFileChange[] {
+): EngineFileChange[] {
   const { choices, target: cluster } = planning;
   const place = placeIdOf(definition, undefined, planning);
   const marks = (cluster.records ?? []).flatMap((record) => record.marks);

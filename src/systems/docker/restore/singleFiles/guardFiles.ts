@@ -1,4 +1,4 @@
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
 import type { LiveFiles } from './liveFiles';
@@ -12,14 +12,14 @@ interface GuardedFolder {
   saved: SavedFiles;
   live: LiveFiles;
   /** The changes for files that a safety backup lacks. */
-  deletions: readonly DockerFileChange[];
+  deletions: readonly EngineFileChange[];
 }
 
 /** Blocks the changes of single files that would write or delete what a restore of their whole folder would not. */
 export function guardFiles(
-  changes: readonly DockerFileChange[],
+  changes: readonly EngineFileChange[],
   { id, target, saved, live, deletions }: GuardedFolder,
-): DockerFileChange[] {
+): EngineFileChange[] {
   const deletedIds = new Set(deletions.filter(isActiveChange).map((change) => change.id));
   const deletedFiles = [...live.files]
     .filter(([name, { type }]) => type !== 'directory' && deletedIds.has(fileId(id, name, false)))

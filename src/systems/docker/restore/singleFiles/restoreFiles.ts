@@ -1,7 +1,7 @@
 import { perCaller } from '../../../../core/advice';
 import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../../core/model/model';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../../../../core/ports';
@@ -86,7 +86,7 @@ export async function planFiles(
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
-  const changes: DockerFileChange[] = [];
+  const changes: EngineFileChange[] = [];
   const items: PlanLine[] = [];
   const planned: ComparedPlace[] = [];
   try {
@@ -100,7 +100,7 @@ export async function planFiles(
         const { files, target, definition, on, store } = await volumes.open(id);
         const live = await files.readCurrent(saved, selection.withRelated, lacking);
         const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
-        const guard = (some: DockerFileChange[]) =>
+        const guard = (some: EngineFileChange[]) =>
           target ? guardFiles(some, { id, target, saved, live, deletions }) : some;
         const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
@@ -150,7 +150,7 @@ export async function planFiles(
   };
   const replaces = changes.some(({ id }) => policiesOf(id)[0] === 'replace');
   return {
-    changes: changes.map((change): DockerFileChange =>
+    changes: changes.map((change): EngineFileChange =>
       created.has(change) ? { ...change, revertedBy: 'restore' } : change,
     ),
     ...(files && { safetyName: { label: 'files' } }),
@@ -176,7 +176,7 @@ export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean
 }
 
 /** The ID of a whole volume has only three segments, and the name of a whole folder lacks its node. */
-function isFileChange(change: PlannedChange): change is DockerFileChange {
+function isFileChange(change: PlannedChange): change is EngineFileChange {
   const { id, kind, name } = change;
   if (kind === 'folder') return id === `folder/${name}`;
   return id.startsWith('volume/') && id.split('/').length > 3;
@@ -198,7 +198,7 @@ export async function applyFiles(
   const results = new Map<string, ChangeResult>();
   let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
-  const writes = new Map<PlaceWrite, DockerFileChange[]>();
+  const writes = new Map<PlaceWrite, EngineFileChange[]>();
   let failure = 'It was not in the backup.';
   const fileChanges = changes.filter(isFileChange);
   const changesIn = (id: string) =>

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { pathBytes } from '../../../../core/contents/pathName';
-import type { DockerFileChange } from '../../../../core/model/changeTypes';
+import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import type { Place } from '../../../../core/ports';
 import type { PlannedFiles } from './filesPlace';
@@ -29,7 +29,7 @@ export interface ComparedPlace extends PlannedFiles {
 export function withOwnSafetyFiles(
   planned: readonly ComparedPlace[],
   isIncremental: boolean,
-): { places: Place[]; files: string[] | undefined; created: Set<DockerFileChange> } {
+): { places: Place[]; files: string[] | undefined; created: Set<EngineFileChange> } {
   const saved = planned.filter(({ place }) => place?.savedAs !== undefined);
   const written = saved.flatMap(writtenFiles);
   const bytes = written.reduce((sum, { liveBytes }) => sum + liveBytes, 0);

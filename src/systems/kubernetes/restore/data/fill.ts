@@ -1,7 +1,7 @@
 import { toErrorInfo } from '../../../../core/errors';
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { RestoreChoices } from '../../../../core/model/model';
-import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
 import type { DataReader, Place, Replacement, UnpackRequest } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -34,7 +34,7 @@ export interface DatabaseLoad extends Pick<DatabaseRestore, 'only' | 'fallback'>
 /** Writes a volume, or files and folders in it. */
 export interface Fill extends ClaimName {
   /** One change for the whole volume, or one for each chosen path. */
-  changes: KubernetesDataChange[];
+  changes: ClaimDataChange[];
   /** The step that restores the PersistentVolumeClaim object. */
   step: Step;
   content: DataContent;

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { DataContent } from '../../../../core/model/incrementalData';
-import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import type { Place } from '../../../../core/ports';
 import { maskSharePasswords } from '../../../../core/util/redact';
 import { userCommand } from '../../../../databases/userCommand';
@@ -18,7 +18,7 @@ const READY_SECONDS = 300;
 
 /** Loads a dump into a running pod. */
 export interface Load {
-  change: KubernetesDataChange;
+  change: ClaimDataChange;
   content: DataContent;
   /** In the namespace that it goes to. */
   dump: StoredDump;

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import type { PlanLine } from '../../../../core/model/plan';
 import { applicableLines, info, warning } from '../../../../core/model/planLines';
 import { isActiveChange, selectorOf, selectorOfId } from '../../../../core/model/restoreChoices';
@@ -67,7 +67,7 @@ export async function planData(
   const targetOf = (namespace: string) =>
     newNamespaces(planning.choices).get(namespace) ?? namespace;
   const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
-  const changeOf = (id: string): KubernetesDataChange => {
+  const changeOf = (id: string): ClaimDataChange => {
     const names = dataNamesOf(id, planning.choices);
     return {
       ...names,
@@ -228,7 +228,7 @@ function linesOf(
   { volumes }: StoredData,
   fills: readonly Fill[],
   reloads: readonly Reload[],
-  unloaded: readonly KubernetesDataChange[],
+  unloaded: readonly ClaimDataChange[],
 ): PlanLine[] {
   const live = volumes
     .filter(({ wasInUse }) => wasInUse)

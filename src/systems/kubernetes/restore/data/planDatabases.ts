@@ -1,6 +1,6 @@
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { RestoreChoices } from '../../../../core/model/model';
-import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import type { PlanLine } from '../../../../core/model/plan';
 import { applicableLines } from '../../../../core/model/planLines';
 import type { Place, StoppedDump } from '../../../../core/ports';
@@ -39,7 +39,7 @@ import { serverOnTarget } from './serverOnTarget';
 
 /** Loads a dump, or single databases in it, into the claim of an existing server. */
 export interface Reload extends DatabaseLoad {
-  changes: KubernetesDataChange[];
+  changes: ClaimDataChange[];
   users: PlaceUser[];
   stoppedDump?: StoppedDump | undefined;
 }
@@ -50,7 +50,7 @@ export async function planReload(
     dump,
     content,
     changes,
-  }: { dump: DatabaseDump; content: DataContent; changes: KubernetesDataChange[] },
+  }: { dump: DatabaseDump; content: DataContent; changes: ClaimDataChange[] },
   { fills, steps }: { fills: readonly Fill[]; steps: readonly Step[] },
   planning: DataPlanning,
 ): Promise<Reload> {
@@ -74,7 +74,7 @@ export async function planReload(
 
 async function decide(
   reload: Reload,
-  changes: readonly KubernetesDataChange[],
+  changes: readonly ClaimDataChange[],
   fills: readonly Fill[],
   planning: DataPlanning,
 ): Promise<void> {

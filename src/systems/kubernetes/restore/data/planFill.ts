@@ -1,5 +1,5 @@
 import { hasCode } from '../../../../core/errors';
-import type { KubernetesDataChange } from '../../../../core/model/changeTypes';
+import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import { unseenPlaces } from '../../../../core/model/restoreRecord';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
@@ -29,7 +29,7 @@ const isProblem = (error: unknown) =>
   error instanceof Refusal ||
   hasCode(error, /^(restic\.|kubernetes\.(helper|command|node))/);
 
-export function block(changes: readonly KubernetesDataChange[], error: unknown): void {
+export function block(changes: readonly ClaimDataChange[], error: unknown): void {
   if (!isProblem(error)) throw error;
   for (const change of changes)
     Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason: problemText(error) });
@@ -71,7 +71,7 @@ export async function planFill(
 /** Writing a folder deletes the files of the databases in it, so they must be loaded. */
 async function chooseDatabases(
   fill: Fill,
-  changes: readonly KubernetesDataChange[],
+  changes: readonly ClaimDataChange[],
   { data, cluster, choices }: DataPlanning,
 ): Promise<void> {
   fill.databases = fill.databases.filter(({ dump }) => {
@@ -88,7 +88,7 @@ async function chooseDatabases(
 /** Only the storage tells whether a claim has files. No mark or record does. */
 async function checkChange(
   fill: Fill,
-  change: KubernetesDataChange,
+  change: ClaimDataChange,
   planning: DataPlanning,
 ): Promise<void> {
   const { live, object, code, action } = fill.step;
@@ -152,9 +152,9 @@ async function isEmpty(fill: Fill, planning: DataPlanning): Promise<boolean> {
 
 async function decide(
   fill: Fill,
-  changes: readonly KubernetesDataChange[],
+  changes: readonly ClaimDataChange[],
   planning: DataPlanning,
-): Promise<Partial<KubernetesDataChange>> {
+): Promise<Partial<ClaimDataChange>> {
   const { choices, run } = planning;
   const { live } = fill.step;
   const { users, ...common } = await planStops(planning, fill);
