@@ -5,13 +5,13 @@ import {
   lossTrial,
   sheetTrial,
   useBusyServer,
+  wholeDumpTrials,
 } from './support/serverTrials';
 
 describe('Dumps and restores of a MongoDB with a login', () => {
   const server = mongoWithLogin();
   const busy = useBusyServer(server);
   killTrials(['mongodump'], busy);
-  sheetTrial(busy);
   dumpTrials(server, busy);
 });
 
@@ -20,5 +20,6 @@ describe('A busy replica set of one MongoDB, without a login', () => {
   const busy = useBusyServer(server);
   lossTrial(server, busy);
   sheetTrial(busy);
-  dumpTrials(server, busy);
+  // Only these differ for a replica set: its dump has an oplog, and a load initiates the set again.
+  wholeDumpTrials(server, busy);
 });

@@ -173,10 +173,10 @@ export function sheetTrial(busy: () => BusyServer): void {
   });
 }
 
-/** Adds the other uses of a dump to the calling suite. Afterwards, the server has a database of each name. */
-export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): void {
+/** Adds the loads of a whole dump to the calling suite. */
+export function wholeDumpTrials(server: ServerUnderTest, busy: () => BusyServer): void {
   const dump = `dump/${DB}/${server.type}`;
-  const [name, otherName] = server.names;
+  const [name] = server.names;
 
   it('loads into a temporary server, which counts, answers and finds damage', async () => {
     const { at, backup, committed } = busy();
@@ -251,6 +251,14 @@ export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): voi
     await assertBack();
     assert.equal(await ask(at, server, server.hasTable), '0');
   });
+}
+
+/** Adds `wholeDumpTrials` and the other uses of a dump. Afterwards, the server has a database of each name. */
+export function dumpTrials(server: ServerUnderTest, busy: () => BusyServer): void {
+  const dump = `dump/${DB}/${server.type}`;
+  const [name, otherName] = server.names;
+
+  wholeDumpTrials(server, busy);
 
   it('is unchanged until it is written to, and then shows the table that differs', async () => {
     const { at } = busy();
