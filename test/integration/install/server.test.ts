@@ -7,7 +7,8 @@ import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
 import { plainEnvironment, run } from '../../programs/processes';
-import { printedBlock } from '../../support/printedCommands';
+import { printedBlock, printedIn } from '../../support/printedCommands';
+import { runNpmQuietly } from './quietNpm';
 
 const PACKED_FILE = './cluster-backup-VERSION.tgz';
 
@@ -26,6 +27,7 @@ describe('The program on a server, with the documented commands', function () {
     clone = join(folder.path, 'clone');
     // Only committed files, as in a user's clone.
     await run('git', ['clone', '--quiet', repositoryRoot, clone]);
+    await runNpmQuietly(printedIn('README.md', 'npm pack --quiet'), clone);
     consul = await startConsul();
     top = join(folder.path, 'top');
     for (const path of ['usr/local/bin', 'etc/cluster-backup', 'srv']) {
@@ -48,7 +50,7 @@ describe('The program on a server, with the documented commands', function () {
   /** Runs a shell with the page's folders below `top`. */
   function sh(script: string, env: Record<string, string> = {}): Promise<string> {
     const own = script
-      .replaceAll(PACKED_FILE, `"${clone}/$(cd ${clone} && npm pack --silent | tail -n 1)"`)
+      .replaceAll(PACKED_FILE, `${clone}/cluster-backup-*.tgz`)
       .replace(/(?<![\w/])\/(srv|etc)\//g, `${top}/$1/`);
     const path = `${top}/usr/local/bin:${process.env['PATH'] ?? ''}`;
     return run('sh', ['-e', '-c', own], {
