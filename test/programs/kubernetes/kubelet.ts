@@ -130,26 +130,34 @@ export async function importImage(
 }
 
 /** By the first node of a cluster. */
-const imports = new WeakMap<Machine['node'], { nodes: Machine['node'][]; images: string[] }>();
+const imports = new WeakMap<
+  Machine['node'],
+  { nodes: Machine['node'][]; images: Map<string, Promise<unknown>> }
+>();
 
 function importsOf(first: Machine['node']) {
-  const known = imports.get(first) ?? { nodes: [first], images: [] };
+  const known = imports.get(first) ?? { nodes: [first], images: new Map() };
   imports.set(first, known);
   return known;
 }
 
-/** Gives all nodes an image, also later ones. @param image a file as `docker save` writes it. It must stay */
+/**
+ * Gives all nodes an image, also later ones. Test files share a cluster, so an image that it has is not read again.
+ *
+ * @param image a file as `docker save` writes it. It must stay
+ */
 export async function importArchive(first: Machine['node'], image: string): Promise<void> {
   const { nodes, images } = importsOf(first);
-  images.push(image);
-  await Promise.all(nodes.map((node) => importInto(node, image)));
+  const imported = images.get(image) ?? Promise.all(nodes.map((node) => importInto(node, image)));
+  images.set(image, imported);
+  await imported;
 }
 
 /** Gives a further node the images of the first, also later ones. */
 export async function shareImages(first: Machine['node'], node: Machine['node']): Promise<void> {
   const { nodes, images } = importsOf(first);
   nodes.push(node);
-  for (const image of [...images]) await importInto(node, image);
+  for (const image of [...images.keys()]) await importInto(node, image);
 }
 
 async function importInto(node: Machine['node'], image: string): Promise<void> {

@@ -8,18 +8,20 @@ import { addDisk, claimOf, importRestic, userOf } from '../support/disks';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from '../support/kubernetesSite';
 import { importDatabase } from '../support/postgres';
 
-const sql = (client: string) => ({
-  folder: '/var/lib/mysql',
-  setUp: `${client} -h 127.0.0.1 -e 'CREATE DATABASE shop; CREATE TABLE shop.moves (n SERIAL)'`,
-  writer: `while echo 'INSERT INTO moves VALUES ();'; do sleep 0.05; done | ${client} shop`,
-  count: `${client} -NB shop -e 'SELECT count(*) FROM moves'`,
-});
+const MYSQL = 'MYSQL_PWD=secret mysql';
 const mongo = (text: string) =>
   `HOME=/tmp mongosh --quiet 'mongodb://127.0.0.1/shop?serverSelectionTimeoutMS=20000' --eval '${text}'`;
 
+/** A pod can't be paused, so these are locked or stopped. databases.test.ts has a server that is copied with its log. */
 const SERVERS = [
-  { name: 'mariadb', image: 'mariadb:11', ...sql('MYSQL_PWD=secret mariadb') },
-  { name: 'mysql', image: 'mysql:8', ...sql('MYSQL_PWD=secret mysql') },
+  {
+    name: 'mysql',
+    image: 'mysql:8',
+    folder: '/var/lib/mysql',
+    setUp: `${MYSQL} -h 127.0.0.1 -e 'CREATE DATABASE shop; CREATE TABLE shop.moves (n SERIAL)'`,
+    writer: `while echo 'INSERT INTO moves VALUES ();'; do sleep 0.05; done | ${MYSQL} shop`,
+    count: `${MYSQL} -NB shop -e 'SELECT count(*) FROM moves'`,
+  },
   {
     name: 'mongo',
     image: 'mongo:8',
@@ -37,7 +39,7 @@ const SERVERS = [
     count: 'etcdctl get moves/ --prefix --keys-only | grep -c .',
   },
 ] as const;
-const STATES = { mariadb: 'logged', mysql: 'paused', mongo: 'paused', etcd: undefined };
+const STATES = { mysql: 'paused', mongo: 'paused', etcd: undefined };
 
 /** Keeps a backup from learning that it has the lock, and so from ending it. */
 const HOLD_LOCK = `printf '%s\\n' '#!/bin/sh' 'case $* in *call=session*) ;; *) exec /bin/sh "$@" ;; esac' \\
