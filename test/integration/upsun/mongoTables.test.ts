@@ -3,8 +3,7 @@ import { ExportedShop } from './tablesSuite';
 
 const CUSTOMERS = 'db.collection("customers")';
 const MONGOSH = `#!/bin/sh
-home=/opt/mongodb/opt/mongosh
-exec $home/node --no-warnings $home/mongosh.cjs "$@"`;
+exec /opt/mongodb/opt/mongosh/mongosh "$@"`;
 
 describe('A collection of an Upsun export', () => {
   const at = new ExportedShop('mongodb', ({ main }) =>

@@ -25,11 +25,11 @@ const NOT_INSTALLED = [
  * its driver are bundled, as in the original: their 10,000 files would be slow to unpack, and to load at each start.
  */
 const SHELL: Layer = {
-  scripts: { 'opt/mongosh/mongosh.cjs': 'mongosh.cjs' },
+  scripts: { 'opt/mongosh/mongosh': 'mongoshStart.sh', 'opt/mongosh/mongosh.cjs': 'mongosh.cjs' },
   build: `
 mkdir -p usr/bin
 echo '#!/bin/sh
-exec /opt/mongosh/node --no-warnings /opt/mongosh/mongosh.cjs "$@"' > usr/bin/mongosh
+exec /opt/mongosh/mongosh "$@"' > usr/bin/mongosh
 chmod +x usr/bin/mongosh
 cd opt/mongosh
 cp "$node" node
@@ -41,7 +41,7 @@ bundle() {
 bundle @mongosh/cli-repl/lib/run.js bundle.js
 bundle mongodb node_modules/mongodb/index.js
 # Without a network, the shell can't report this start to its makers.
-HOME="$from" unshare --net ./node --no-warnings mongosh.cjs --nodb --quiet --eval 'print(1)'
+HOME="$from" unshare --net ./mongosh --nodb --quiet --eval 'print(1)'
 `,
 };
 
