@@ -1,8 +1,14 @@
 import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
+import { defined } from '../../../core/util/defined';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
-import { checkManagersHealth, reachManagers, type ManagersHealth } from '../health/managerHealth';
+import {
+  checkManagersHealth,
+  reachManagers,
+  type ManagersHealth,
+  type PingedManager,
+} from '../health/managerHealth';
 import { pingResultText } from '../health/ping';
 
 const POLL_INTERVAL_MS = 2000;
@@ -47,7 +53,7 @@ export async function waitUntilHealthy(
       const { expected } = health;
       const done = expected.filter(({ answer }) => answer.state === 'healthy').length;
       context.progress({
-        phase: 'Waiting for healthy managers',
+        phase: waitingPhase(expected),
         done,
         total: expected.length,
         unit: 'records',
@@ -68,6 +74,24 @@ export async function waitUntilHealthy(
   }
 }
 
+/** Names a manager that gives no usable answer, because a firewall or a wrong CA would otherwise look like a slow start. */
+export function waitingPhase(managers: readonly PingedManager[]): string {
+  const phase = 'Waiting for healthy managers';
+  const unanswered = managers.find(
+    ({ answer }) => answer.state === 'silent' || answer.state === 'untrusted',
+  );
+  return unanswered ? `${phase}: ${unanswered.name} ${pingResultText(unanswered.answer)}` : phase;
+}
+
+/** Returns the next step if all these managers have the same cause outside of UCP. */
+export function adviceForAll(unhealthy: readonly PingedManager[]): string | undefined {
+  if (unhealthy.every(({ answer }) => answer.state === 'untrusted'))
+    return 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.';
+  if (unhealthy.every(({ answer }) => answer.state === 'silent'))
+    return 'The restore itself has finished. On that manager, run docker ps. If ucp-controller runs, let this machine reach its port: 443, or that of `apiAddress`. If it is still starting, raise `timeouts.healthy`.';
+  return undefined;
+}
+
 function notHealthyError(health: ManagersHealth | { failure: unknown }, seconds: number) {
   if ('failure' in health) {
     const why = health.failure instanceof Error ? ` ${health.failure.message}` : '';
@@ -85,11 +109,8 @@ function notHealthyError(health: ManagersHealth | { failure: unknown }, seconds:
   const details = unhealthy.map(
     ({ name, address, answer }) => `${name} (${address}) ${pingResultText(answer)}`,
   );
-  const untrusted = unhealthy.every(({ answer }) => answer.state === 'untrusted');
   return ucpErrors.notHealthy({
     message: `Not every manager was healthy within ${seconds} seconds: ${details.join('; ')}.`,
-    ...(untrusted && {
-      next: 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.',
-    }),
+    ...defined({ next: adviceForAll(unhealthy) }),
   });
 }
