@@ -46,6 +46,8 @@ export const upsunPlanCodes = {
     retentionGoes: 'Backups will be deleted earlier.',
     retentionLocked: "The retention settings can't be changed.",
     retentionNoSchedule: 'The new settings have no schedule.',
+    retentionPinned: 'The new settings would delete a pinned backup.',
+    retentionPinsUnknown: 'The new settings may delete a pinned backup.',
     retentionPolicy: 'There is a problem in the new settings.',
     retentionSame: 'The settings do not change.',
     retentionUnknown: 'It is not known which backups will be deleted earlier.',

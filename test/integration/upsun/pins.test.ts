@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { RetentionPlan } from '../../../src/core/ports';
 import { UpsunFixture } from './fixture';
 
 describe('Upsun: pins', function () {
@@ -63,6 +64,63 @@ describe('Upsun: pins', function () {
     assert.ok((await countPruned()) > 0);
     failVariables(403);
     assert.equal(await countPruned(), 0);
+  });
+
+  describe('and a change of the platform’s limits', () => {
+    let older: string;
+    let newer: string;
+
+    const setPin = async (id: string, pin: boolean) =>
+      site.operations.pinOnPlatform({ cluster: await site.cluster(), id, pin }, site.context());
+    const planLimit = async (manualCount: number) => {
+      const change = { kind: 'production', policy: { schedules: [], manualCount } };
+      const cluster = await site.cluster();
+      return site.operations.planRetention({ cluster, change }, site.context());
+    };
+    const write = async (plan: RetentionPlan) =>
+      site.operations.writeRetention({ cluster: await site.cluster(), plan }, site.context());
+    const blockers = ({ items }: RetentionPlan) =>
+      items.filter(({ severity }) => severity === 'blocker').map(({ code }) => code);
+
+    beforeEach(async () => {
+      site.mockServer.project().backups.length = 0;
+      limitManualBackups(2);
+      older = (await backUp()).hosted?.id ?? '';
+      newer = (await backUp()).hosted?.id ?? '';
+    });
+
+    it('refuses to delete a pinned backup until it is unpinned', async () => {
+      await setPin(older, true);
+      await setPin(newer, true);
+      const plan = await planLimit(1);
+      assert.deepEqual(blockers(plan), ['upsun.retentionPinned']);
+      const { next } = await site.refused(write(plan), 'core.badRetention');
+      assert.ok(next.includes(`"cluster-backup manage unpin ${older}"`), next);
+      assert.deepEqual(site.sent(/^PATCH .*settings/), []);
+      await setPin(older, false);
+      await write(await planLimit(1));
+      assert.equal(site.sent(/^PATCH .*settings/).length, 1);
+    });
+
+    it('notices a pin that was set after the plan', async () => {
+      const plan = await planLimit(1);
+      await setPin(older, true);
+      await site.refused(write(plan), 'core.planChanged');
+      assert.deepEqual(site.sent(/^PATCH .*settings/), []);
+    });
+
+    it('allows only changes that delete nothing while the pins can’t be read', async () => {
+      failVariables(403);
+      assert.deepEqual(blockers(await planLimit(1)), ['upsun.retentionPinsUnknown']);
+      assert.deepEqual(blockers(await planLimit(3)), []);
+    });
+
+    it('refuses while a backup is pinned and the backups can’t be read', async () => {
+      await setPin(older, true);
+      const fault = { kind: 'answer', status: 403, body: '{"message":"No"}' } as const;
+      site.mockServer.faults.answers(fault, { line: /^GET .*\/main\/backups/ });
+      assert.deepEqual(blockers(await planLimit(1)), ['upsun.retentionPinsUnknown']);
+    });
   });
 
   describe('at the limit, with a role that may not read them', () => {

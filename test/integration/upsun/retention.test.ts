@@ -251,7 +251,7 @@ describe('Upsun: the retention settings', function () {
       assert.deepEqual(codes(planned), [code]);
       assert.match(
         (await expectError(write(planned), 'core.badRetention')).message,
-        /are not valid/,
+        /were not changed/,
       );
     }
     await write(await plan('production', daily(5)));

@@ -6,6 +6,7 @@ import type {
   RetentionSettings,
   ClusterDependencies,
 } from '../../ports';
+import { defined } from '../../util/defined';
 import { withClusterLock } from '../interruptedRuns';
 import { assertPlanUnchanged } from '../planGuards';
 
@@ -42,7 +43,8 @@ export function assertValidRetention({ change, items }: RetentionPlan): void {
   if (blockers.length === 0) return;
   const reasons = blockers.map(({ title }) => title).join('; ');
   throw coreErrors.badRetention({
-    message: `The retention settings for ${change.kind} are not valid: ${reasons}.`,
+    message: `The retention settings for ${change.kind} were not changed: ${reasons}.`,
+    ...defined({ next: blockers[0]?.advice ?? blockers[0]?.detail }),
   });
 }
 

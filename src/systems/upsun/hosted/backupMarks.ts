@@ -72,6 +72,12 @@ export class BackupMarks {
     return this.#variableNames === undefined ? this.error : undefined;
   }
 
+  /** The IDs of the pinned backups. Empty if `pinsError` is set. */
+  get pinnedIds(): string[] {
+    const names = this.#variableNames?.filter((name) => name.startsWith(PIN_PREFIX)) ?? [];
+    return names.map((name) => name.slice(PIN_PREFIX.length));
+  }
+
   mark(backup: HostedBackup): HostedBackup {
     const { id, group, created = '' } = backup;
     const unfinished = this.unfinished.filter(({ environment }) => environment === group);
@@ -81,7 +87,7 @@ export class BackupMarks {
     ].flatMap((restore) => restore.places);
     const marked = withRecord(backup, this.record);
     if (this.#safetyIds.includes(id)) marked.origin = 'safety';
-    if (this.#variableNames?.includes(PIN_PREFIX + id)) marked.pinned = true;
+    if (this.pinnedIds.includes(id)) marked.pinned = true;
     if (places.length > 0) marked.halfRestored = [...new Set(places)];
     else if (marked.origin === 'safety' && unfinished.length > 0) marked.isNeeded = true;
     return marked;

@@ -1,9 +1,11 @@
+import { advise, terminalCommand } from '../../../core/advice';
 import type { PlanLine } from '../../../core/model/plan';
-import { blocker, warning, info } from '../../../core/model/planLines';
+import { applicableLines, blocker, warning, info } from '../../../core/model/planLines';
 import { type EarlierDeletion, earlierDeletions } from '../../../core/retention/forecast';
 import { policyProblems } from '../../../core/config/retentionPolicy';
 import { counted, truncatedListText } from '../../../text/figures';
 import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
+import type { BackupMarks } from '../hosted/backupMarks';
 
 /** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {
@@ -15,6 +17,7 @@ export interface ChangeFacts {
   same: boolean;
   /** Undefined if the backups could not be read. */
   existing: readonly RetainedBackup[] | undefined;
+  pins: Pick<BackupMarks, 'pinnedIds' | 'pinsError'>;
   now: Date;
 }
 
@@ -31,7 +34,7 @@ export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
   }
   for (const { severity, field, text } of policyProblems(after)) {
     const title = text.replace(/\.$/, '');
-    const detail = `In ${fieldText(field)}.`;
+    const detail = `${severity === 'blocker' ? 'Correct' : 'In'} ${fieldText(field)}.`;
     items.push(
       (severity === 'blocker' ? blocker : warning)('upsun.retentionPolicy', title, detail),
     );
@@ -48,15 +51,19 @@ export function retentionPlanLines(facts: ChangeFacts): PlanLine[] {
   return [...items, ...earlierDeletionLines(facts), EXPERIMENTAL_LINE];
 }
 
-function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFacts): PlanLine[] {
+function earlierDeletionLines(facts: ChangeFacts): PlanLine[] {
+  const { kind, before, after, existing, now } = facts;
   if (existing === undefined) {
     const title = `It is not known which backups of ${kind} will be deleted earlier: they could not be read`;
-    return [warning('upsun.retentionUnknown', title, undefined, { destructive: true })];
+    return applicableLines(
+      pinBlocker(facts, undefined),
+      warning('upsun.retentionUnknown', title, undefined, { destructive: true }),
+    );
   }
   const time = { from: now, until: new Date(now.getTime() + YEAR_MS) };
   const sooner = earlierDeletions({ before, after }, existing, time);
   const environments = [...new Set(sooner.map(({ backup }) => backup.group))];
-  return environments.map((environment) => {
+  const deletions = environments.map((environment) => {
     const affected = sooner.filter(({ backup }) => backup.group === environment);
     return warning(
       'upsun.retentionGoes',
@@ -65,6 +72,43 @@ function earlierDeletionLines({ kind, before, after, existing, now }: ChangeFact
       { destructive: true },
     );
   });
+  return applicableLines(sooner.length > 0 && pinBlocker(facts, sooner), ...deletions);
+}
+
+/**
+ * The platform does not read our pins, so only refusing the change keeps a pinned backup.
+ *
+ * @param sooner undefined if the backups could not be read, so that any of them may be deleted earlier
+ */
+function pinBlocker(
+  { kind, pins: { pinnedIds, pinsError } }: ChangeFacts,
+  sooner: readonly EarlierDeletion[] | undefined,
+): PlanLine | undefined {
+  const mayDelete = `This change may delete a pinned backup of ${kind}`;
+  if (pinsError !== undefined) {
+    const next =
+      pinsError.code === 'upsun.denied'
+        ? "Use a token that may read the project's variables."
+        : pinsError.next;
+    const title = `${mayDelete}: the pins could not be read`;
+    return blocker('upsun.retentionPinsUnknown', title, `${pinsError.message} ${next}`);
+  }
+  if (pinnedIds.length === 0) return undefined;
+  if (sooner === undefined) {
+    return blocker(
+      'upsun.retentionPinsUnknown',
+      `${mayDelete}: the backups could not be read`,
+      `Check that the token may list the backups of all environments of type ${kind}, then try again.`,
+    );
+  }
+  const ids = sooner.map(({ backup }) => backup.id).filter((id) => pinnedIds.includes(id));
+  if (ids.length === 0) return undefined;
+  const unpin = { ...terminalCommand('manage', 'unpin', ...ids), editorText: '"Unpin Backup"' };
+  return blocker(
+    'upsun.retentionPinned',
+    `This change would delete ${counted(ids.length, 'pinned backup')}: ${truncatedListText(ids, MAX_NAMES)}`,
+    advise`Keep more backups, or first unpin with ${unpin}. Backups on the platform can’t be downloaded. To keep the data of a backup, restore it to another environment, and make an Upsun export of that environment.`,
+  );
 }
 
 function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {

@@ -15,6 +15,7 @@ import { followActivities } from '../api/activities';
 import type { UpsunApi } from '../api/upsunApi';
 import type { UpsunConnections } from '../api/connections';
 import { upsunErrors } from '../errors';
+import { BackupMarks } from '../hosted/backupMarks';
 import { retentionPlanLines } from './planLines';
 import {
   applyRetentionChange,
@@ -72,6 +73,7 @@ export class UpsunRetention implements HostedRetention {
       editable: known.editable,
       same: findDifferences(after, settings ?? {}).length === 0,
       existing: kind.existing,
+      pins: await BackupMarks.read(this.upsun, context.signal),
       now: context.clock.now(),
     });
     return {
