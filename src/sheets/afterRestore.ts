@@ -26,6 +26,16 @@ export function goBackAdvice(plan: AnyRestorePlan, safetyBackup: string): Advice
   return advise`To go back, run ${command('restore', safetyBackup, ...target, '--go-back')}.`;
 }
 
+/** Without `--on`, the backup would be of the default environment, which pauses it and can replace its backups. */
+function backupCommand(plan: AnyRestorePlan): AdvicePart {
+  const questions = plan.items.flatMap((line) => line.questions ?? []);
+  const environment = isHostedPlan(plan)
+    ? plan.safetyGroup
+    : questions.find(({ answer }) => answer === 'target')?.value;
+  const target = environment === undefined ? [] : ['--on', environment];
+  return command('backup', plan.cluster, ...target);
+}
+
 /** The verdict on a restore in a terminal, with the next step. */
 export function restoredNotice(
   plan: AnyRestorePlan,
@@ -40,7 +50,7 @@ export function restoredNotice(
   const step = nextStep(
     canGoBack && safetyBackup
       ? advise`${first} ${goBackAdvice(plan, safetyBackup)}`
-      : advise`${first} Then run ${command('backup', cluster)}.${saved}`,
+      : advise`${first} Then run ${backupCommand(plan)}.${saved}`,
   );
   if (problem) return { ...problem, title: `${problem.title}.`, ...step };
   const rest = attentionText(changes) || exceptionText(plan, 0);

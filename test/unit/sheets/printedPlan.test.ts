@@ -103,6 +103,13 @@ describe('A large plan in a terminal', () => {
     assert.match(JSON.stringify(restoredNotice(plan, result, false)), /does not test that/);
   });
 
+  it('has a result that advises a backup of the environment that was restored into', () => {
+    const questions = [{ answer: 'target', title: 'Environment', value: 'staging' }];
+    const line: PlanLine = { severity: 'info', code: 'upsun.target', title: 'Target', questions };
+    const notice = restoredNotice({ ...plan, items: [line] }, { checks: [] }, false);
+    assert.match(JSON.stringify(notice), /cluster-backup backup \S+ --on staging/);
+  });
+
   it('has every object in its complete form', () => {
     const text = printed(planForms(plan).complete());
     assert.deepEqual(

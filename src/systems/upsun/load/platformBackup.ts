@@ -56,8 +56,9 @@ export async function withPlatformBackup(
   const isPlanned = (code: string) =>
     changes.some((one) => isActiveChange(one) && one.code === code);
   const cluster = shellWord(upsun.cluster.name);
+  const on = survey.environment.id;
   // The safety backup of that restore has the half-restored data, so the cluster is at risk while it is the newest.
-  const backUp = `"cluster-backup backup ${cluster} --mode ${CONSISTENT_MODE}"`;
+  const backUp = `"cluster-backup backup ${cluster} --mode ${CONSISTENT_MODE} --on ${shellWord(on)}"`;
   const writeOr = (advice: string) =>
     write().catch((error: unknown) => {
       throw rewordError(error, ({ message }) => ({ message: `${message} ${advice}` }));
@@ -71,7 +72,6 @@ export async function withPlatformBackup(
     throw coreErrors.planChanged({
       message: 'A backup on the platform would now push out another one. Nothing was changed.',
     });
-  const on = survey.environment.id;
   const request = { mode: CONSISTENT_MODE, on, purpose: 'safety' } as const;
   const backup = await createUpsunBackup(upsun, request, context).catch((error: unknown) => {
     throw rewordError(error, ({ message }) => ({
