@@ -196,6 +196,10 @@ describe('Upsun: the adapter for backups on the platform', function () {
     const line = plan.items.find(({ severity }) => severity === 'blocker');
     assert.equal(line?.code, 'upsun.inactive');
     assert.equal(line.questions?.[0]?.answer, 'activate');
+    assert.deepEqual(
+      line.questions[0].options?.map(({ value }) => value),
+      ['yes'],
+    );
     const create = (answers?: Record<string, string>) =>
       expectHosted(site.operations.backup({ cluster, mode: 'live', on, answers }, site.context()));
     await site.refused(create(), 'upsun.inactive');

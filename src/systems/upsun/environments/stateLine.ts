@@ -4,11 +4,6 @@ import { ACTIVATIONS } from './activate';
 import { isActive, isBusy, offersOperation } from './environments';
 import type { Environment } from '../api/apiSchemas';
 
-export const YES_NO = [
-  { value: 'yes', label: 'Yes' },
-  { value: 'no', label: 'No' },
-];
-
 /**
  * Returns a plan line unless the environment is active and idle, and the platform allows the operation.
  *
@@ -73,7 +68,8 @@ function inactiveLine(
         {
           answer: operation,
           title: `${verb} ${id} first?`,
-          options: YES_NO,
+          // Any other answer leaves the plan blocked.
+          options: [{ value: 'yes', label: 'Yes' }],
           ...(isAgreed && { value: 'yes' }),
           action: `${verb} ${id} first`,
         },

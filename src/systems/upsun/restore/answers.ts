@@ -2,7 +2,6 @@ import { defined } from '../../../core/util/defined';
 import type { PlanLine, ListedQuestion } from '../../../core/model/plan';
 import { blocker, applicableLines, info } from '../../../core/model/planLines';
 import { describeEnvironment, isActive } from '../environments/environments';
-import { YES_NO } from '../environments/stateLine';
 import type { Environment, UpsunBackup } from '../api/apiSchemas';
 
 /** The length with which git shows a commit. */
@@ -10,6 +9,10 @@ const SHORT_COMMIT = 7;
 
 /** The answer for a new environment. No branch name contains a colon. */
 export const NEW_ENVIRONMENT = ':new';
+const YES_NO = [
+  { value: 'yes', label: 'Yes' },
+  { value: 'no', label: 'No' },
+];
 const RESOURCE_OPTIONS = [
   { value: 'backup', label: 'As in the backup' },
   { value: 'parent', label: 'As in the parent environment' },
