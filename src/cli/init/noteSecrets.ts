@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { secretVariable } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
-import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
+import { keepPassphraseText } from '../../flows/encryption/askNewPassphrase';
 import type { Cli } from '../cli';
 
 /** Says where later commands get each secret, because none is stored. */
@@ -19,7 +19,7 @@ export function noteSecrets(
     if (interactive && (env[variable] || env[`${variable}_FILE`])) continue;
     const source = 'env' in reference ? 'Set' : 'Enter it when asked, or set';
     out.note(`The ${title} is not stored.\n  ${source} ${variable}.`);
-    if (opens !== undefined) out.note(`  ${KEEP_PASSPHRASE}`);
+    if (opens !== undefined) out.note(`  ${keepPassphraseText(system.capabilities)}`);
   }
   const named = needs.flatMap(({ reference }) => ('env' in reference ? reference.env : []));
   for (const variable of system.secretVariables ?? []) {

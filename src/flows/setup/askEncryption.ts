@@ -10,7 +10,8 @@ export async function askEncryption(
   dialog: Dialog,
   system: SystemDefinition,
 ): Promise<EncryptionAnswer> {
-  const noun = system.capabilities.exports?.plural.toLowerCase() ?? 'backups';
+  const plural = system.capabilities.exports?.plural ?? 'Backups';
+  const noun = plural.toLowerCase();
   const choices = [
     {
       kind: 'passphrase',
@@ -35,7 +36,7 @@ export async function askEncryption(
     id: 'encryption',
     title,
     prompt: `Select how to encrypt the ${noun}`,
-    inline: 'Backups contain secrets. Encrypt them with',
+    inline: `${plural} contain secrets. Encrypt them with`,
     step: ROW_STEP,
     choices,
   });

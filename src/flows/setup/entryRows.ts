@@ -38,12 +38,16 @@ export function encryptionRow(
   { encryption, connection }: ClusterConfig,
 ): Row {
   const isOff = encryption === 'none';
+  const { exports } = cluster.system.capabilities;
   return {
     label: 'Encryption',
     icon: 'lock',
     value: encryptionText(encryption),
     details: [
       isOff && leftOutWithoutEncryption(cluster.system),
+      !isOff &&
+        exports !== undefined &&
+        `Only ${exports.plural.toLowerCase()} are encrypted, not the backups on the platform.`,
       !isOff && connection['secretValues'] === true && PERMISSIONS.secretValues.effect,
     ],
     isLacking: isOff,
@@ -77,7 +81,8 @@ export async function withPassphrase(caller: AddingCaller, cluster: NewCluster) 
   const isFlag = entry.encryption === undefined && caller.given?.encrypt === true;
   if (encryption?.kind !== 'passphrase' || isFlag) return cluster;
   const typed =
-    encryption.typed ?? (await askNewPassphrase(caller.dialog, name, system.passphraseRule));
+    encryption.typed ??
+    (await askNewPassphrase(caller.dialog, name, system.passphraseRule, system.capabilities));
   const checked = await caller.checkPassphrase(await readProposed(caller, cluster), system, typed);
   return withEntry(cluster, { encryption: { kind: 'passphrase', typed: checked } });
 }

@@ -78,7 +78,7 @@ export async function turnOnEncryption(
       const need = passphraseNeedOf({ ...entry, config }) ?? dismiss();
       const passphrase = hasPassphraseBackups(entry)
         ? await askPassphrase(setupUiFor(services.ui, entry), need, machine.secrets.tryPassphrase)
-        : await askNewPassphrase(dialog, config.name, need.rule);
+        : await askNewPassphrase(dialog, config.name, need.rule, entry.definition.capabilities);
       await machine.secrets.store(need, passphrase, warn);
     },
     reachesSchedules: entry.server !== undefined,

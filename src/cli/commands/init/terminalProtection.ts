@@ -10,7 +10,7 @@ import { copyNewBackups } from '../../copyNewBackups';
 import { requireSystem } from '../../secrets';
 import { actionCommand, programCall } from '../../terminal/programCall';
 import { isScheduled, noteSchedules } from '../../init/noteSchedules';
-import { KEEP_PASSPHRASE } from '../../../flows/encryption/askNewPassphrase';
+import { keepPassphraseText } from '../../../flows/encryption/askNewPassphrase';
 import { noteSecrets } from '../../init/noteSecrets';
 import { offerAgent } from '../../init/offerAgent';
 import { type Fields } from '../../../flows/setup/caller';
@@ -47,15 +47,16 @@ async function startOrNoteSchedules(
   const { out, interactive } = cli;
   const { name } = config;
   const system = await requireSystem(cli, config);
+  const reminder = keepPassphraseText(system.capabilities);
   if (cli.terminal.laptop !== undefined) {
-    if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(KEEP_PASSPHRASE);
+    if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(reminder);
     return finishOnServer(cli, [config], mayStart);
   }
   const hasCommand = interactive && isScheduled(config);
   if (!hasCommand) {
     noteSecrets(cli, config, system);
     noteSettingVariables(cli, system, config.connection);
-  } else if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(KEEP_PASSPHRASE);
+  } else if (secretNeeds(config, system).some(({ opens }) => opens)) out.note(reminder);
   // A schedule makes its first backup at once.
   if (!hasCommand || !config.policy?.schedules?.length) {
     out.note(

@@ -16,6 +16,7 @@ import type { PlanLine } from '../../../../src/core/model/plan';
 import { blocker, info } from '../../../../src/core/model/planLines';
 import { runInit } from '../../../../src/cli/commands/init/runInit';
 import { consul } from '../../../../src/systems/consul/definition';
+import { dcos } from '../../../../src/systems/dcos/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { cluster, NOW } from '../mocks';
 
@@ -115,6 +116,16 @@ describe('The questions of init', () => {
     const { cli, shown } = typing([], { env: { [`${VARIABLE}_FILE`]: '/secret' } });
     noteSecrets(cli, cluster({ encryption }), consul);
     assert.equal(shown(), '');
+  });
+
+  it('say that the passphrase of DC/OS encrypts only its exports', () => {
+    const { cli, shown } = typing([]);
+    noteSecrets(
+      cli,
+      cluster({ encryption, connection: { address: 'https://dcos.example.com' } }),
+      dcos,
+    );
+    assert.match(shown().replace(/\s+/g, ' '), /open the exports.*not encrypt.*on the platform/);
   });
 
   it('ask for the keys that a bucket lacks, and keep its address', async () => {
