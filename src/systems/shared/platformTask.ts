@@ -21,6 +21,8 @@ export interface Platform extends Pick<PollOptions<unknown>, 'pauses' | 'stallTi
   next: string;
   /** The platform's error codes that may be temporary during a task. Connection errors always count as temporary. */
   transientCodes: RegExp;
+  /** How long the platform may not respond because the task restarts a part of it. Only a longer outage is a warning. */
+  expectedOutageMs?: number;
   /** Whether this error proves that the request started nothing. */
   isRefusal: (error: unknown) => boolean;
   /** How many times to search for a task whose response was lost. With `patient`, failed searches do not count. */
@@ -157,10 +159,11 @@ export class PlatformTask {
       progress: (elapsed: string) => ProgressUpdate;
     },
   ): Promise<T> {
-    const { name, pauses, stallTimeoutMs } = this.platform;
+    const { name, pauses, stallTimeoutMs, expectedOutageMs = 0 } = this.platform;
     const { signal, log, progress } = this.context;
     const what = capitalised(this.what);
     let askedPause = 0;
+    let outageStart: number | undefined;
     return pollUntilDone({
       ...steps,
       poll: () =>
@@ -175,11 +178,14 @@ export class PlatformTask {
         const span = elapsedText(elapsed);
         askedPause = 0;
         if (!(trouble instanceof Error)) {
+          outageStart = undefined;
           progress(steps.progress(span));
           return;
         }
         askedPause = Math.min(stallTimeoutMs, retryOnStatuses([429])(trouble.cause)?.after ?? 0);
-        log.warn(`${what} could not be checked: ${trouble.message}`);
+        outageStart ??= elapsed;
+        const level = elapsed - outageStart < expectedOutageMs ? 'info' : 'warn';
+        log[level](`${what} could not be checked: ${trouble.message}`);
         progress({ phase: `Waiting for ${name} to respond again (${span})` });
       },
       pause: (milliseconds) => sleepUnlessCancelled(Math.max(milliseconds, askedPause), signal),

@@ -248,6 +248,22 @@ describe('DC/OS: with faults of the service', function () {
     });
   }
 
+  it('warns of an outage only if it lasts longer than a restart of Marathon', async () => {
+    const warnings: string[] = [];
+    const context = site.context();
+    context.log.warn = (line) => void warnings.push(line);
+    site.server.settings.away = { requests: 4, milliseconds: 0, service: true };
+    await site.create('made-now', undefined, context);
+    await site.restore(id, undefined, context);
+    assert.ok(site.reported.some((line) => line.startsWith('Waiting for DC/OS to respond again')));
+    assert.deepEqual([...warnings], []);
+    site.server.settings.away = { requests: 0, milliseconds: 0, service: true };
+    site.server.injectFault({ kind: 'html', status: 502 }, { line: POLL });
+    const hasty = await site.withTimeouts({ silence: 3 });
+    await expectError(site.create('unheard-of', hasty, context), 'dcos.silent');
+    assert.match(warnings.join(), /status 50\d/);
+  });
+
   it('create: does not mistake an older backup with the same label for the new one', async () => {
     const { server } = site;
     const older = server.addBackup('made-now');

@@ -23,6 +23,8 @@ const OPEN_EDITION_CODES = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpir
 /** Errors that mean that nothing was started. */
 const REFUSAL_CODES =
   /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile|badProxy|proxyRefused)$/;
+/** How long Admin Router may return errors after a backup or restore has restarted Marathon. Our estimate. */
+const MARATHON_RESTART_MS = 120_000;
 
 /** The version and edition of DC/OS. Reading them needs no login. */
 export interface DcosRelease {
@@ -137,6 +139,7 @@ export class DcosApi {
       next: 'list the backups to see its status',
       // These errors occur while Marathon, Admin Router or a master restarts.
       transientCodes: /^dcos\.(failed|limited|notDcos|noService)$/,
+      expectedOutageMs: Math.min(MARATHON_RESTART_MS, silence / 2),
       isRefusal: (error) => hasCode(error, REFUSAL_CODES),
       search: { attempts: 3, patient: true },
       pauses: { first: Math.min(1000, silence / 50), longest: Math.min(15_000, silence / 10) },
