@@ -11,7 +11,7 @@ import {
 } from '../core/config/secrets';
 import { SETUP_COMMAND } from '../core/schedule/scheduleRunner';
 import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
-import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
+import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { readEnvironmentSecret, readPreviousSecrets } from '../runtime/secrets/environmentSecret';
@@ -35,6 +35,20 @@ export async function resolveClusterSecrets(
     cluster,
     createSecretLookup(cli, options.ask, askEncryptionPassphrase),
   );
+}
+
+/** For work that only reads the cluster, and so needs no passphrase. Asks for nothing. */
+export async function resolveConnectionSecrets(
+  cli: Cli,
+  cluster: ClusterConfig,
+): Promise<ResolvedCluster> {
+  try {
+    return await resolveClusterSecrets(cli, cluster, { ask: false });
+  } catch (error) {
+    if (!hasCode(error, 'config.secretMissing')) throw error;
+    const plain = { ...cluster, encryption: 'none' as const };
+    return { ...(await resolveClusterSecrets(cli, plain, { ask: false })), config: cluster };
+  }
 }
 
 async function resolveWithLookup(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {

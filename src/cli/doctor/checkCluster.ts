@@ -77,9 +77,7 @@ export async function checkCluster(
     await addCheck('schedules', () =>
       checkSchedules(cli, cluster, judged, scheduleBackupsOf(list, isHosted)),
     );
-  await addCheck('leftovers', () =>
-    checkInterruptedRuns(cli, cluster, statusResult.error === undefined),
-  );
+  await addCheck('leftovers', () => checkInterruptedRuns(cli, cluster, statusResult.error));
   await addCheck('leftovers', () => checkUnfinishedFiles(cluster));
   if (!list.unknown.some(({ what }) => what === 'backupFolder')) {
     for (const file of await findIgnoredBackups(cluster))

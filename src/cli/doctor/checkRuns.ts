@@ -12,7 +12,8 @@ import { runByText, scheduleRunnerOf } from '../../core/schedule/scheduleRunner'
 import { counted } from '../../text/figures';
 import type { CheckFinding } from './check';
 import type { Cli } from '../cli';
-import { resolveClusterSecrets } from '../secrets';
+import type { StatusResult } from '../lookup/clusterStatuses';
+import { resolveConnectionSecrets } from '../secrets';
 import { startAgentStep } from '../terminal/laptop';
 import { actionCommand } from '../terminal/programCall';
 import { START_CRON } from '../../host/environment/cronDaemon';
@@ -73,9 +74,13 @@ export async function checkSchedules(
 export async function checkInterruptedRuns(
   cli: Cli,
   cluster: ClusterConfig,
-  isReachable: boolean,
+  statusError: StatusResult['error'],
 ): Promise<CheckFinding> {
-  if (!isReachable) {
+  if (statusError?.code === 'config.secretMissing') {
+    const message = `It is not known whether a crash left something in the cluster. ${statusError.message}`;
+    return { state: 'warning', message, next: statusError.next };
+  }
+  if (statusError !== undefined) {
     const message =
       "It is not known whether a crash left something in the cluster, because the cluster can't be reached.";
     return { state: 'warning', message, next: 'Fix the connection first.' };
@@ -91,7 +96,7 @@ export async function checkInterruptedRuns(
     from: dirname(cluster.file),
     env: terminal.env,
   };
-  const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
+  const resolvedCluster = await resolveConnectionSecrets(cli, cluster);
   const [leftovers, unfinished] = await withClusterDependencies(
     resolvedCluster,
     options,

@@ -2,11 +2,11 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterConfig } from '../../core/config/parse';
-import { type ErrorInfo, hasCode, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { resolveClusterSecrets } from '../secrets';
+import { resolveClusterSecrets, resolveConnectionSecrets } from '../secrets';
 
 /** How many clusters are queried at once, as long as servers respond. */
 const INITIAL_CONCURRENCY = 32;
@@ -33,6 +33,8 @@ export interface StatusResult {
 interface StatusOptions {
   /** Also reports an error if a cluster's credentials do not allow a backup. Default: true. */
   testAccess?: boolean;
+  /** Also reports an error if the passphrase is missing. Default: `testAccess`. */
+  needsPassphrase?: boolean;
   keysMaxAgeMs?: number;
   /** Set by the commands that have `--timeout`, so that only they advise it. */
   hasTimeoutOption?: boolean;
@@ -97,7 +99,12 @@ async function queryClusterStatus(
   cli: Cli,
   cluster: ClusterConfig,
   timeoutSeconds: number,
-  { testAccess = true, keysMaxAgeMs, hasTimeoutOption }: StatusOptions,
+  {
+    testAccess = true,
+    needsPassphrase = testAccess,
+    keysMaxAgeMs,
+    hasTimeoutOption,
+  }: StatusOptions,
 ): Promise<StatusResult> {
   const { context } = cli;
   throwIfCancelled(context.signal);
@@ -112,14 +119,9 @@ async function queryClusterStatus(
   };
   const signal = AbortSignal.any([context.signal, timeout.signal]);
   try {
-    const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false }).catch(
-      async (error: unknown) => {
-        if (testAccess || !hasCode(error, 'config.secretMissing')) throw error;
-        // The health needs no passphrase.
-        const plain = { ...cluster, encryption: 'none' as const };
-        return { ...(await resolveClusterSecrets(cli, plain, { ask: false })), config: cluster };
-      },
-    );
+    const resolvedCluster = needsPassphrase
+      ? await resolveClusterSecrets(cli, cluster, { ask: false })
+      : await resolveConnectionSecrets(cli, cluster);
     const readStatus = await cli.services.statusOperation();
     const request = readStatus(
       { cluster: resolvedCluster, testAccess, keysMaxAgeMs, mode: cluster.policy?.mode },

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import type { Check } from '../../../src/cli/doctor/check';
 import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
@@ -62,6 +63,19 @@ describe('The warnings of plain status', function () {
     assert.match((await at.run(['status'], env)).out, /last backup attempt, .* failed: .*PW/);
     await at.json(['backup', 'prod'], env);
     assert.deepEqual(await codes('problems'), []);
+  });
+
+  it('blame only the encryption for a missing passphrase, with --deep', async () => {
+    await configure({ encryption: { passphrase: { env: 'PW' } } });
+    await at.json(['backup', 'prod'], { PW: 'a long enough passphrase' });
+    const { code, out } = await at.run(['status', '--deep', '--json']);
+    const { checks } = JSON.parse(out) as { checks: Check[] };
+    const checkOf = (name: Check['what']) => checks.find(({ what }) => what === name);
+    assert.notEqual(code, 0);
+    assert.equal(checkOf('connection')?.state, 'ok');
+    assert.equal(checkOf('leftovers')?.state, 'ok');
+    assert.equal(checkOf('encryption')?.state, 'bad');
+    assert.match(checkOf('encryption')?.message ?? '', /PW/);
   });
 
   it('name a failed copy with its cause, until the copy is made', async () => {

@@ -166,7 +166,7 @@ async function leftoverProblem(
   // The ways out of an unfinished restore clean up first.
   if (status === undefined || status.health === 'noLeader' || status.unfinished) return undefined;
   try {
-    const { state, message } = await checkInterruptedRuns(cli, config, true);
+    const { state, message } = await checkInterruptedRuns(cli, config, undefined);
     return state === 'ok' ? undefined : interruptedProblem(cli, config.name, message);
   } catch (error) {
     throwIfCancelled(cli.context.signal);

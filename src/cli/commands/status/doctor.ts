@@ -40,7 +40,11 @@ export async function checkEverything(
   const configuration = await cli.configuration();
   const clusters =
     name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
-  const statusResults = queryClusterStatuses(cli, clusters, timeout, { hasTimeoutOption: true });
+  const statusResults = queryClusterStatuses(cli, clusters, timeout, {
+    hasTimeoutOption: true,
+    // The check of the encryption reports a missing passphrase.
+    needsPassphrase: false,
+  });
   const checks = await checkConfiguration(cli);
   for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
   for (const backupFolder of configuredBackupFolders(configuration)) {
