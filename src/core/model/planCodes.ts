@@ -17,6 +17,7 @@ export const corePlanCodes = {
     rehearsalFailed: 'The last rehearsal of this backup failed.',
     revertKeeps: 'Reverting keeps objects that the restore created.',
     safetyEncrypted: 'The safety backup is encrypted too.',
+    safetyOmits: 'The cluster leaves objects out of its safety backup.',
     safetyUnloadable: 'The cluster would not load its own safety backup.',
     severalFolders: 'Several backup folders may contain the backup that you mean.',
     spaceUnknown: 'The free space was not checked.',

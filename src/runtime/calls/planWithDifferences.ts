@@ -10,6 +10,7 @@ import {
 } from '../../core/operations/restore/unloadableSafety';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { isDamageCode } from '../../core/operations/verifySource';
+import { isOmittedLine, omittedLines } from '../../core/contents/omittedObjects';
 import type { RestorePlan } from '../../core/model/plan';
 import { type ClusterDependencies, isItemised, type RunContext } from '../../core/ports';
 import type { ClusterIndex } from '../indexing/clusterIndex';
@@ -35,7 +36,10 @@ export async function planWithDifferences(
   if (known !== undefined || isItemised(adapter, choices) || format.walker === undefined) {
     const plan = await planRestore(source, deps, options, context);
     const { differences, differingPaths, comparedWith } = known ?? {};
-    const knownLines = plan.changes ? [] : (known?.items.filter(isUnloadableSafetyLine) ?? []);
+    const safetyLines = known?.items.filter(
+      (line) => isUnloadableSafetyLine(line) || isOmittedLine(line),
+    );
+    const knownLines = plan.changes ? [] : (safetyLines ?? []);
     return {
       ...plan,
       items: [...knownLines, ...plan.items],
@@ -55,7 +59,12 @@ export async function planWithDifferences(
   if (newest !== undefined && newest === index?.find(source.backup?.manifest.id)) return plan;
   const differences = await comparison.differencesFrom(index, newest?.id);
   throwIfCancelled(context.signal);
-  const items = [...unloadableSafetyLines(comparison.liveGaps, deps), ...plan.items];
+  const { liveGaps } = comparison;
+  const items = [
+    ...unloadableSafetyLines(liveGaps, deps),
+    ...omittedLines(liveGaps),
+    ...plan.items,
+  ];
   if (differences === undefined) return { ...plan, items };
   return {
     ...plan,

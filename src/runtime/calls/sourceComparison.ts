@@ -3,6 +3,7 @@ import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
+import { withOmitted } from '../../core/contents/omittedObjects';
 import { readLiveListing } from '../../core/operations/liveContents';
 import { entryDifferences } from '../../core/operations/restore/entryDifferences';
 import { type StoredSource, folderSource } from '../../core/operations/storedSource';
@@ -79,8 +80,12 @@ export class SourceComparison {
     let table = index?.table ?? new IndexTable();
     if (!own && listing) table = table.withTemporary('source', listing);
     if (!earlier) table = table.withTemporary('now', await this.#listCluster());
-    return (await table.compare(earlier?.id ?? 'now', own?.id ?? 'source', context.signal))
-      .differences;
+    const { differences } = await table.compare(
+      earlier?.id ?? 'now',
+      own?.id ?? 'source',
+      context.signal,
+    );
+    return withOmitted(differences, earlier ? earlier.gaps : this.liveGaps);
   }
 
   #listCluster() {

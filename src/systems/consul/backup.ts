@@ -7,6 +7,7 @@ import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { dataAgeOf, type DataAge } from './dataAge';
 import { consulErrors } from './errors';
+import { listLoginMethods, loginMethodGaps } from './loginMethods';
 import { isSameCluster, originOf } from './origin';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
@@ -17,6 +18,7 @@ import { advise, terminalCommand } from '../../core/advice';
 interface SnapshotResponse {
   status: ConsulStatus;
   reply: HttpReply;
+  loginMethods: string[];
 }
 
 /** How long the other servers take to notice that the leader is gone. */
@@ -45,9 +47,11 @@ export async function startBackup(
   const storedIndex = previous?.snapshot?.index ?? 0;
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
   const explain = timeTransfer(context);
-  const { status, reply } = await sendRequest(client, context).catch((error: unknown) => {
-    throw explain(error);
-  });
+  const { status, reply, loginMethods } = await sendRequest(client, context).catch(
+    (error: unknown) => {
+      throw explain(error);
+    },
+  );
   try {
     if (!stale) assertKnownLeader(reply, target.where);
     const { notes, incomplete }: DataAge = stale
@@ -77,7 +81,11 @@ export async function startBackup(
       // The core reads the other members once this has returned.
       validate(report) {
         notes.push(...snapshotRemarks(report).map(remarkText));
-        source.gaps = unloadableGaps(report.facts, status.version);
+        const gaps = [
+          ...(unloadableGaps(report.facts, status.version) ?? []),
+          ...loginMethodGaps(report, loginMethods),
+        ];
+        if (gaps.length > 0) source.gaps = gaps;
         // With a leader, a lower index is that of a new cluster.
         if (status.health === 'noLeader' && (report.identity.index ?? 0) < storedIndex)
           incomplete.push('writes that an earlier backup contains');
@@ -98,7 +106,7 @@ async function requestFromAnyServer(
 ): Promise<SnapshotResponse> {
   const status = await readStatus(client, context.signal);
   try {
-    return { status, reply: await requestSnapshot(client, true, context) };
+    return { status, ...(await requestSnapshot(client, true, context)) };
   } catch (error) {
     if (status.health !== 'noLeader' || !hasCode(error, /^consul\./)) throw error;
     throw rewordError(error, () => ({
@@ -115,26 +123,28 @@ function requestFromLeader(client: ConsulClient, context: RunContext): Promise<S
     const status = await readSettledStatus(client, signal);
     assertHasLeader(status, client.target.where);
     hadLeader = true;
-    return { status, reply: await requestSnapshot(client, false, context) };
+    return { status, ...(await requestSnapshot(client, false, context)) };
   };
   const isLeaderLost = (error: unknown) => hadLeader && hasCode(error, 'consul.noLeader');
   const policy = fixedPauses(isLeaderLost, { attempts: 2, pauseMs: LEADER_LOSS_DELAY_MS });
   return retry(request, policy, signal);
 }
 
-function requestSnapshot(
+async function requestSnapshot(
   client: ConsulClient,
   stale: boolean,
   context: RunContext,
-): Promise<HttpReply> {
+): Promise<Omit<SnapshotResponse, 'status'>> {
+  const loginMethods = await listLoginMethods(client, stale, context.signal);
   context.progress({ phase: 'Waiting for the cluster to make a snapshot' });
-  return client.stream('/v1/snapshot', {
+  const reply = await client.stream('/v1/snapshot', {
     purpose: 'make a snapshot',
     needs: 'acl = "write"',
     query: { stale: stale ? '' : undefined },
     headersTimeout: client.target.timeouts.prepare * 1000,
     signal: context.signal,
   });
+  return { reply, loginMethods };
 }
 
 /** A leader has all committed writes, whatever the state of the other servers. */

@@ -10,6 +10,7 @@ import { isFollowUp } from '../../../src/sheets/planLineRoles';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
+import type { RestorePlan } from '../../../src/core/model/plan';
 import {
   MASTER_TOKEN,
   adapterFor,
@@ -228,5 +229,44 @@ describe('Consul: the state after a restore', function () {
     assert.match(err, /ca\s+set-config/);
     const { counts } = (await save(adapter(), 'stale')).report;
     assert.equal(counts['KVS'], undefined);
+  });
+});
+
+describe('Consul: login methods without binding rules', function () {
+  this.timeout(120_000);
+  let consul: RunningConsul;
+  before(async () => {
+    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
+  });
+  after(() => consul.stop());
+
+  it('are in the backup, or else named by the status, the plan and the result', async () => {
+    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const Config = { JWTValidationPubKeys: [publicKey.export({ type: 'spki', format: 'pem' })] };
+    const names = ['m1', 'm2'];
+    for (const Name of names)
+      await requestOk(consul, 'PUT', '/v1/acl/auth-method', { Name, Type: 'jwt', Config });
+    const cli = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });
+    await cli.configure({
+      prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' } },
+    });
+    const backup = await cli.run(['backup', 'prod']);
+    const status = await cli.run(['status']);
+    const { plan } = (await cli.json(['restore', 'prod', '--dry-run'])) as { plan: RestorePlan };
+    const restored = await cli.run(['restore', 'prod', '--yes']);
+
+    // Consul from 1.8.10 on loses none.
+    const left = (await requestOk(consul, 'GET', '/v1/acl/auth-methods')) as { Name: string }[];
+    const lost = names.filter((name) => !left.some(({ Name }) => Name === name));
+    const paths = lost.map((name) => `acl/method/${name}`);
+    assert.deepEqual(plan.differingPaths?.removed, paths);
+    const line = plan.items.find(({ code }) => code === 'core.safetyOmits');
+    assert.deepEqual(line?.title.match(/acl\/\S+/g) ?? [], paths);
+    assert.equal(status.out.startsWith('Restorable'), lost.length === 0, status.out);
+    assert.equal(backup.code, lost.length === 0 ? 0 : 4, backup.err);
+    assert.equal(restored.code, 0, restored.err);
+    for (const path of paths) assert.ok(status.out.includes(path), status.out);
+    const result = restored.out.slice(restored.out.indexOf('Restored "prod"'));
+    for (const path of paths) assert.ok(result.includes(path), restored.out);
   });
 });

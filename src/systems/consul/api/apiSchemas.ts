@@ -71,6 +71,9 @@ export const caRootsSchema = z.object({
 /** `GET /v1/acl/tokens`. The secrets in the response are dropped. */
 export const tokensSchema = list(z.object({ AccessorID: z.string() }));
 
+/** `GET /v1/acl/auth-methods`. */
+export const authMethodsSchema = list(z.object({ Name: z.string() }));
+
 /** `GET /v1/acl/token/self`. The secret in the response is dropped. */
 export const tokenSelfSchema = z.object({
   AccessorID: z.string(),

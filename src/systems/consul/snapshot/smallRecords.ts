@@ -113,6 +113,7 @@ export class SmallRecords {
       ...(this.activeRoot !== '' && { caActiveRoot: this.activeRoot }),
       ...(this.accessors.length > 0 && { aclTokenAccessors: this.accessors }),
       ...(this.withoutAccessor > 0 && { aclTokensWithoutAccessor: this.withoutAccessor }),
+      ...(this.methods.size > 0 && { authMethods: [...this.methods] }),
       ...(this.methodTypes.size > 0 && { authMethodTypes: [...this.methodTypes] }),
       ...(missing.length > 0 && { missingAuthMethods: missing.sort() }),
     };
