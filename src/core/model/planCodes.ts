@@ -22,6 +22,7 @@ export const corePlanCodes = {
     severalFolders: 'Several backup folders may contain the backup that you mean.',
     spaceUnknown: 'The free space was not checked.',
     undoDataBackup: 'The data that is deleted with an object is backed up first.',
+    undoNewer: 'Going back discards changes that are newer than the restore.',
     undoNotCompared: 'Some objects, such as files, are not compared with the cluster.',
     undoNotCovered: 'The earlier backup does not cover some objects.',
     undoOrder: 'The later backup was given first.',

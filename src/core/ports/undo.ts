@@ -7,6 +7,8 @@ import type { PlannedData } from './places';
 
 /** A cluster type's part of an undo. The core compares the versions, and decides what is a conflict. */
 export interface Undoer {
+  /** A restored object is `same` as in its backup, so a difference proves a later write. */
+  restoresExactly?: boolean;
   /**
    * Identifies the state of an object in the cluster, e.g. its index. It is printed with the plan, so it must not be
    * derived from a secret. An object is written only if it still has the version of the confirmed plan.

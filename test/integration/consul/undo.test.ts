@@ -503,6 +503,24 @@ describe('Consul: undo', function () {
     assert.deepEqual(await valuesBelow('private/'), { 'private/later': 'kept' });
   });
 
+  it('names the keys that were written after a restore, before it goes back', async () => {
+    const at = new CliWorkspace(join(folders.folder, 'written-later'), cli.env);
+    await at.configure({ prod });
+    for (const key of ['later/a', 'later/b']) await set(key, 'old');
+    await at.json(['create', 'prod']);
+    await send('DELETE', '/v1/kv/later/?recurse');
+    const restored = await at.json(['restore', 'prod', '--only', 'kv/later/', '--yes']);
+    const { safetyBackup } = restored as { safetyBackup: string };
+    const namedKeys = async () => {
+      const shown = await at.json(['restore', safetyBackup, '--go-back', '--dry-run']);
+      const { items } = (shown as { plan: { items: { code: string; detail?: string }[] } }).plan;
+      return items.find(({ code }) => code === 'core.undoNewer')?.detail?.match(/kv\/later\/\w/g);
+    };
+    assert.equal(await namedKeys(), undefined);
+    await set('later/a', 'written later');
+    assert.deepEqual(await namedKeys(), ['kv/later/a']);
+  });
+
   it('encrypts its safety backups on a machine without encryption, as a restore does', async () => {
     const at = new CliWorkspace(join(folders.folder, 'new-machine'), cli.env);
     await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'TOKEN' } } } });

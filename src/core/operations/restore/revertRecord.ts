@@ -19,6 +19,8 @@ const recordSchema = z.object({
   paths: z.array(z.string()).optional(),
   choices: choicesSchema.pick({ only: true, conflict: true, conflicts: true }).optional(),
   stays: z.array(z.string()),
+  /** The ID of the backup that was restored. It shows which objects were changed afterwards. */
+  restored: z.string().optional(),
 });
 
 /** The record names objects, so it is encrypted like the backup. A failure does not fail the restore. */
@@ -30,7 +32,8 @@ export async function recordRevert(
 ): Promise<void> {
   try {
     const { encryption, encryptor } = await withSafetyEncryption(deps, restored);
-    let stream = Readable.from([Buffer.from(JSON.stringify(record))]);
+    const text = JSON.stringify({ ...record, restored: restored.backup?.manifest.id });
+    let stream = Readable.from([Buffer.from(text)]);
     if (encryption.kind !== 'none') ({ stream } = await encryptor.encrypt(stream, encryption));
     const revert = (await limitedBytes(stream)).toString('base64');
     await deps.backupFolder.update(safetyBackup, (manifest) => ({ ...manifest, revert }));

@@ -20,6 +20,7 @@ import { defined } from '../../util/defined';
 import { isPossible } from '../planGuards';
 import { otherClusterWarning } from '../restore/planRestore';
 import { unwritableBackupFolderWarning } from '../restore/safetyPlan';
+import { newerThanRestoreLine } from './newerThanRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { type Comparison, decideChanges, versionsOf } from './threeVersions';
@@ -39,7 +40,7 @@ export interface UndoSources {
   /** In either order. With only one, the later side is the cluster as it is now. */
   backups: readonly [OpenedBackup, OpenedBackup?];
   readCluster(context: RunContext): Promise<Contents>;
-  /** Opens a backup that the undo has made. */
+  /** Opens another backup of the cluster, such as one that the undo has made. */
   openBackup(id: string, context: RunContext): Promise<Contents>;
 }
 
@@ -82,7 +83,10 @@ export async function planUndo(
   });
   const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== deps.name);
   const noRoom = safetyBackup ? await unwritableBackupFolderWarning(deps) : undefined;
+  const openBackup = (id: string) => sources.openBackup(id, context);
+  const goingBack = { manifest: from.manifest, changes, comparison, openBackup };
   const items = applicableLines(
+    to === undefined && (await newerThanRestoreLine(goingBack, deps, context)),
     swapped &&
       info(
         'core.undoOrder',

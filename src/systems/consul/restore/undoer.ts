@@ -38,6 +38,7 @@ const CONFIG_ORDER = [
 /** Undoes changes to keys, configuration entries and intentions. */
 export function createConsulUndoer({ client: openClient }: ConsulConnections): Undoer {
   return {
+    restoresExactly: true,
     version: (now) => String(indexOf(now)),
     same: async (one, other) =>
       (await areWrittenAlike(one, other)) && !(await differInLegacyMetadata(one, other)),
