@@ -107,6 +107,10 @@ export interface LiveVolume {
 export interface TargetFacts {
   /** `stored`: no engine has the image, but the backup does. */
   images: ReadonlyMap<string, 'found' | 'missing' | 'stored' | 'unknown'>;
+  /** The nodes that get an image of services from the backup, by the image's name. */
+  imageLoads?: ReadonlyMap<string, readonly string[]>;
+  /** Why the tasks of services that match the backup are rejected, by the services' IDs in the backup. */
+  rejections?: ReadonlyMap<string, string>;
   /** Where the images of containers come from, by the containers' IDs. `images` is about those of services. */
   containerImages?: ReadonlyMap<string, ImageLocation>;
   /**

@@ -43,6 +43,8 @@ import { readTarget, type LiveTarget, ownPortsOf } from '../changes/target';
 import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
 import { findImages } from '../changes/images/findImages';
+import { nodesToLoad } from '../changes/images/nodesToLoad';
+import { findRejections } from '../swarm/restore/rejectedServices';
 import { locateImages } from '../changes/images/locateImage';
 import { assertDataPresent, withRefusedDevices } from './plan/neededData';
 import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
@@ -183,7 +185,11 @@ async function buildPlan(
   input = withNamedVolumes(input, contents);
   const second = planObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
-  const images = second.filter(isActiveChange).flatMap(({ id, kind }) => {
+  const rejections = await findRejections(second, live, context.signal);
+  const needingImages = second.filter(
+    (change) => isActiveChange(change) || rejections.has(change.id),
+  );
+  const images = needingImages.flatMap(({ id, kind }) => {
     const definition = definitions.get(id);
     if (definition === undefined) return [];
     return (kind === 'service' ? serviceImage(definition, input) : undefined) ?? [];
@@ -196,8 +202,15 @@ async function buildPlan(
     compareMountedFiles(input, { connections: swarm, live, helpers, safetyBackup }, context),
   ]);
   const loaded = images.filter((name) => found.get(name) === 'missing' && stored.has(name));
+  const imageLoads = new Map<string, string[]>();
+  for (const name of new Set(images.filter((image) => stored.has(image)))) {
+    const nodes = await nodesToLoad(name, live, context.signal);
+    if (nodes.size > 0) imageLoads.set(name, [...nodes.keys()]);
+  }
   const facts = {
     images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
+    imageLoads,
+    rejections,
     containerImages,
     contents,
     folders,

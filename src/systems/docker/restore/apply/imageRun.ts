@@ -9,7 +9,7 @@ import type { PlanInput } from '../../changes/model';
 import { serviceImage } from '../../swarm/restore/decideService';
 import { findImage, inspectImage } from '../../images/engineImages';
 import { pullImage } from '../../engine/pullImage';
-import { findImages } from '../../changes/images/findImages';
+import { nodesToLoad } from '../../changes/images/nodesToLoad';
 import { mountedImages, recordedImage, type RecordedImage } from '../../images/imageRecord';
 import { loadImage } from '../../images/loadImage';
 import { allowsTag, locateImages, nameToRun } from '../../changes/images/locateImage';
@@ -57,11 +57,11 @@ export class ImageRun {
       return source?.from === 'backup' && source.folder === folder ? run.engineOf(container) : [];
     });
     engines.push(...forLoads, ...(await this.enginesLackingMount(name)));
-    const isForService =
-      this.definitionsOf('service').some((one) => serviceImage(one, request) === name) &&
-      (await findImages([name], live.reached, context)).get(name) !== 'found';
-    // Each node may get tasks that need it.
-    const targets = isForService ? live.reached.all : [...new Set(engines)];
+    if (this.definitionsOf('service').some((service) => serviceImage(service, request) === name)) {
+      const nodes = await nodesToLoad(name, live, context.signal);
+      engines.push(...nodes.values());
+    }
+    const targets = [...new Set(engines)];
     return targets.length === 0 ? undefined : loadImage(name, targets, context);
   }
 

@@ -61,7 +61,15 @@ function mountBlocker(source: string, planning: Planning): ObjectBlocker | undef
 export function decideService(definition: Definition, planning: Planning): ObjectDecision {
   const { placed, unpinned, obstacle, note } = placeService(definition, planning);
   const rules = serviceRules(placed, planning);
-  return decideByRules(placed, planning, {
+  const loadNote = imageLoadNote(definition, planning);
+  const create = (target: string) => {
+    const blockers = serviceBlockers(placed, target, planning);
+    if (obstacle !== undefined)
+      blockers.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason: obstacle });
+    const notes = [note, loadNote].filter((text) => text !== undefined);
+    return createUnlessBlocked(blockers, planning, notes.join(' ') || undefined);
+  };
+  const decision = decideByRules(placed, planning, {
     ...rules,
     differences(live, isRenamed) {
       const found = rules.differences(live, isRenamed);
@@ -77,13 +85,21 @@ export function decideService(definition: Definition, planning: Planning): Objec
       getsDataOnReplacement(definition, planning) &&
       (isDeepStrictEqual(live.value.Spec, definition.value.Spec) ||
         serviceRules(definition, planning).differences(live, false).length === 0),
-    create(target) {
-      const blockers = serviceBlockers(placed, target, planning);
-      if (obstacle !== undefined)
-        blockers.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason: obstacle });
-      return createUnlessBlocked(blockers, planning, note);
-    },
+    create,
   });
+  const isRejected = decision.action === 'leave' && planning.facts.rejections?.has(definition.id);
+  if (!isRejected || loadNote === undefined) return decision;
+  // Images are loaded only for services that are written. Its settings already match, so nothing is lost.
+  const creation = create(decision.target ?? definition.name);
+  if (creation.action !== 'create') return { ...decision, ...creation };
+  const reason = `Its tasks are rejected. ${creation.reason ?? ''}`;
+  return { ...decision, ...creation, action: 'update', reason };
+}
+
+function imageLoadNote(definition: Definition, planning: Planning): string | undefined {
+  const image = serviceImage(definition, planning) ?? '';
+  const nodes = planning.facts.imageLoads?.get(image);
+  return nodes && `The image ${image} is loaded from the backup on ${shortListText([...nodes])}.`;
 }
 
 /** Returns the rules for writing a service. An undo follows them too. */
