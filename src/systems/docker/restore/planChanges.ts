@@ -44,7 +44,7 @@ import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
 import { findImages } from '../changes/images/findImages';
 import { nodesToLoad } from '../changes/images/nodesToLoad';
-import { findRejections } from '../swarm/restore/rejectedServices';
+import { findRejections, rejectionNotices } from '../swarm/restore/rejectedServices';
 import { locateImages } from '../changes/images/locateImage';
 import { assertDataPresent, withRefusedDevices } from './plan/neededData';
 import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
@@ -131,6 +131,7 @@ async function planSelection(
     ...projectNotices(changes, emptyPlanning(input)),
     ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
+    ...rejectionNotices(changes, input.facts),
     ...readerNotices(changes, input),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),

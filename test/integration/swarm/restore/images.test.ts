@@ -5,6 +5,7 @@ import { type RunningSwarm, startSwarm } from '../../../programs/docker/swarm';
 import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { outputSchemas } from '../../cli/support/outputSchemas';
 import { createService } from '../support/adapterFixture';
 
 const IMAGE = 'shell:1';
@@ -97,5 +98,14 @@ describe('Docker Swarm: a restore of an image that only some nodes lack @repeata
     const { code, out, err } = await restore();
     assert.equal(code, 0, out + err);
     assert.equal(await manager.docker('images', '-q', IMAGE), '');
+  });
+
+  it('exits with 4 if the tasks are rejected, and the backup lacks the image', async () => {
+    const made = await at.run(['backup', 'prod', '--no-part', 'images', '--json']);
+    const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
+    await rejectTasksOnWorker();
+    const { code, out, err } = await at.run(['restore', id, '--yes', '--json']);
+    assert.equal(code, 4, out + err);
+    assert.match(out, /"core\.notWorking"/);
   });
 });

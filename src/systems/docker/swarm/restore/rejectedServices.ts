@@ -1,7 +1,9 @@
 // A service can match the backup and still not run, because its nodes reject its tasks.
-import type { PlannedChange } from '../../../../core/model/plan';
+import type { PlanLine, PlannedChange } from '../../../../core/model/plan';
+import { NOT_WORKING_CODE, warning } from '../../../../core/model/planLines';
 import { textAt, valueAt } from '../../../shared/jsonValues';
 import { findDefinition } from '../../archive/layout';
+import type { TargetFacts } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
 import { listTasks } from '../../inventory/volumes';
 import { replicasOf } from './localData';
@@ -29,6 +31,17 @@ export async function findRejections(
     if (problem !== undefined) rejections.set(change.id, problem);
   }
   return rejections;
+}
+
+/** Warns of the rejected services that the restore does not repair. Otherwise a second run would look successful. */
+export function rejectionNotices(
+  changes: readonly PlannedChange[],
+  { rejections }: TargetFacts,
+): PlanLine[] {
+  return changes.flatMap(({ id, action }) => {
+    const problem = action === 'leave' ? rejections?.get(id) : undefined;
+    return problem === undefined ? [] : warning(NOT_WORKING_CODE, `${id} is not working`, problem);
+  });
 }
 
 /** The swarm keeps old tasks, so a rejection counts only while the service still lacks a task in that slot. */
