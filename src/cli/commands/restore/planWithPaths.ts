@@ -51,6 +51,17 @@ export async function planWithPaths(
     });
   const asTyped = typed.only?.[choices.only?.map(pathOf).indexOf(unknown) ?? -1];
   const path = asTyped === undefined ? unknown : pathOf(asTyped);
+  assertNoImagePath(path, plan);
   const next = `Check the path with "${actionCommand('browse')}"${typed.only && !asTyped ? ', and that --only selects it' : ''}.`;
   throw await explain(path, unknownItemError(path, next));
+}
+
+/** A backup may contain an image although no plan lists it, so "does not contain" could be wrong. */
+function assertNoImagePath(path: string, { changes = [] }: AnyRestorePlan): void {
+  const user = changes.find(({ kind }) => kind === 'service' || kind === 'container');
+  if (user === undefined || !path.startsWith('image/')) return;
+  throw cliErrors.unknownItem({
+    message: `"${path}" is an image, which can't be selected on its own.`,
+    next: `Select the ${user.kind} that uses the image. If the backup contains the image, it is loaded where the ${user.kind} needs it.`,
+  });
 }

@@ -100,6 +100,12 @@ describe('Docker Swarm: a restore of an image that only some nodes lack @repeata
     assert.equal(await manager.docker('images', '-q', IMAGE), '');
   });
 
+  it('names the next step if only the image is selected', async () => {
+    const selected = await restore('--only', `image/${IMAGE}`);
+    assert.match(selected.err, /cli\.unknownItem/);
+    assert.match(selected.err, /Next: Select the service/);
+  });
+
   it('exits with 4 if the tasks are rejected, and the backup lacks the image', async () => {
     const made = await at.run(['backup', 'prod', '--no-part', 'images', '--json']);
     const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
