@@ -10,7 +10,7 @@ import {
   describeEnvironment,
   selectEnvironments,
 } from '../environments/environments';
-import { platformScheduleOf } from '../retention/platformSchedule';
+import { platformScheduleOf } from '../policy/platformSchedule';
 import type { Environment, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 import { BACKUP_ACTIVITY, RESTORE_ACTIVITY, RUNNING_STATES } from '../api/activityTypes';
 import { limitsOf, withLifetimes } from './limits';

@@ -26,7 +26,7 @@ import {
   retentionSchema,
   retentionText,
   sortKeysDeep,
-} from './dataRetention';
+} from '../policy/dataRetention';
 import type { Environment } from '../api/apiSchemas';
 
 /** How long to wait for sent settings to appear, and the polling interval, in milliseconds. */

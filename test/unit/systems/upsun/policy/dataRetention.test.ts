@@ -3,7 +3,7 @@ import {
   applyRetentionChange,
   policyOf,
   retentionSchema,
-} from '../../../../../src/systems/upsun/retention/dataRetention';
+} from '../../../../../src/systems/upsun/policy/dataRetention';
 
 const settingsOf = (stored: object | null) =>
   retentionSchema.parse({ data_retention: stored }).data_retention;
