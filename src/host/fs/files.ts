@@ -129,7 +129,7 @@ export async function renameSynced(from: string, to: string): Promise<void> {
   await syncFolder(dirname(to));
 }
 
-/** As `mapTogether`, but it throws at once, because a call to a disconnected share may never end. */
+/** As `mapConcurrently`, but it throws at once, because a call to a disconnected share may never end. */
 export async function mapLimited<T, R>(
   items: readonly T[],
   limit: number,

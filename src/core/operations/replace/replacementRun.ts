@@ -283,7 +283,7 @@ export class ReplacementRun implements Replacement {
       const states = group.map(({ id }) => this.states.get(id));
       const isWritten = states.every((state) => state === 'complete');
       const isUntouched = states.every((state) => state === undefined);
-      // This run has only filled an empty place, beside others that an earlier restore has left half restored.
+      // This run has only filled an empty place, while an earlier restore has left others of its group half restored.
       const isPartOfEarlierMix = group.some((place) => filled.includes(place));
       if (isWritten && !isPartOfEarlierMix) sorted.complete.push(...group);
       else if (isUntouched) sorted.untouched.push(...group);
