@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { coreErrors } from '../core/errors';
 
 /** The signals that the command line handles itself. */
 export const HANDLED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -26,6 +28,19 @@ export async function exitProcess(
     process.kill(process.pid, 'SIGKILL');
   }
   forceExit(code);
+}
+
+/**
+ * Rejects if the work waits for something that can no longer happen. Node.js would then exit with 0 and print nothing,
+ * and cron would take that for a backup.
+ *
+ * @throws `core.unexpected`, and the errors of `work`
+ */
+export async function unlessAbandoned<T>(work: Promise<T>): Promise<T> {
+  const abandoned = once(process, 'beforeExit').then(() => {
+    throw coreErrors.unexpected({ message: 'The command has stopped before its work was done.' });
+  });
+  return Promise.race([work, abandoned]);
 }
 
 /** Exits immediately. This hangs if a file operation hangs, but one more signal then ends the process. */

@@ -1,7 +1,7 @@
 import { isatty } from 'node:tty';
 import { toErrorInfo } from '../core/errors';
 import { EXIT } from './cliErrors';
-import { exitProcess, forceExit, HANDLED_SIGNALS } from './exit';
+import { exitProcess, forceExit, HANDLED_SIGNALS, unlessAbandoned } from './exit';
 import { followUpdate } from './followUpdate';
 import { runCli } from './runCli';
 import { createServices, type HangUpHandler } from './services';
@@ -42,12 +42,14 @@ for (const signal of HANDLED_SIGNALS) {
 }
 
 const argv = process.argv.slice(2);
-void followUpdate(argv, terminal.env)
+const command = followUpdate(argv, terminal.env)
   // `status` reports schedules that stay on an earlier release.
   .catch(() => undefined)
-  .then(() => runCli(argv, terminal, createServices(terminal, hangUp), controller.signal))
+  .then(() => runCli(argv, terminal, createServices(terminal, hangUp), controller.signal));
+void unlessAbandoned(command)
   .catch((error: unknown) => {
-    terminal.stderr.write(`Error: ${toErrorInfo(error).message}\n`);
+    const { message, next } = toErrorInfo(error);
+    terminal.stderr.write(`Error: ${message}\nNext: ${next}\n`);
     return EXIT.failed;
   })
   .then(async (code) => {

@@ -57,6 +57,8 @@ export async function runHookCommand(
   );
   const timeoutSignal = AbortSignal.timeout(hook.timeoutMs);
   const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
+  // If the output has ended first, `close` follows `exit` at once, and a later listener would miss it.
+  const closed = new Promise((resolve) => child.once('close', resolve));
   const stop = killOnAbort(
     child,
     AbortSignal.any([signal, timeoutSignal]),
@@ -64,7 +66,7 @@ export async function runHookCommand(
   );
   try {
     const [code, killedBy] = await ended;
-    await Promise.race([once(child, 'close'), delay(DRAIN_MS, undefined, { ref: false })]);
+    await Promise.race([closed, delay(DRAIN_MS, undefined, { ref: false })]);
     throwIfCancelled(signal);
     if (timeoutSignal.aborted) {
       const message = `The hook "${name}" was stopped: it took longer than ${hook.timeoutMs / 1000} seconds.`;

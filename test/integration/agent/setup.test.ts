@@ -201,7 +201,9 @@ describe('"agent setup" with a stand-in for crontab', function () {
       const command = ['sh', '-c', 'echo $CLUSTER_BACKUP_EVENT >> ~/third'];
       await configure('unreached', { notices: [{ command }] });
       await reader.type(`cluster-backup agent start ${OPTION}`);
-      await configure('unreached', { notices: [{ command }, { command: ['false'] }] });
+      // Its output ends before it exits, as in a script that writes to a log of its own.
+      const failing = ['sh', '-c', 'exec >/dev/null 2>&1; sleep 0.2; exit 1'];
+      await configure('unreached', { notices: [{ command }, { command: failing }] });
       await runCron();
       assert.equal(await readFile(inHome('third'), 'utf8'), 'test\nverdictWorse\n');
     });

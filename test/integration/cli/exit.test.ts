@@ -28,4 +28,12 @@ describe('The command line process', function () {
       await folder.remove();
     }
   });
+
+  it('fails if its work waits for something that can no longer happen', async () => {
+    const script = `
+      const { unlessAbandoned } = require(${JSON.stringify(LEAVE)});
+      unlessAbandoned(new Promise(() => {}));`;
+    const ended = promisify(execFile)(process.execPath, ['-e', script]);
+    await assert.rejects(ended, { code: 1, stderr: /core\.unexpected/ });
+  });
 });
