@@ -45,6 +45,9 @@ export const upsunPlanCodes = {
     retentionExperimental: 'The new settings are read again afterwards and compared.',
     retentionGoes: 'Backups will be deleted earlier.',
     retentionLocked: "The retention settings can't be changed.",
+    retentionNeeded: 'The new settings would delete a backup that an unfinished restore needs.',
+    retentionNeededUnknown:
+      'The new settings may delete a backup that an unfinished restore needs.',
     retentionNoSchedule: 'The new settings have no schedule.',
     retentionPinned: 'The new settings would delete a pinned backup.',
     retentionPinsUnknown: 'The new settings may delete a pinned backup.',

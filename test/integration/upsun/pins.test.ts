@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import type { RetentionPlan } from '../../../src/core/ports';
+import { SAFETY_VARIABLE } from '../../../src/systems/upsun/hosted/backupMarks';
+import { recordFailedRestore } from '../../mocks/upsun/failedRestore';
+import { storeVariable } from '../../mocks/upsun/variables';
 import { UpsunFixture } from './fixture';
 
 describe('Upsun: pins', function () {
@@ -120,6 +123,43 @@ describe('Upsun: pins', function () {
       const fault = { kind: 'answer', status: 403, body: '{"message":"No"}' } as const;
       site.mockServer.faults.answers(fault, { line: /^GET .*\/main\/backups/ });
       assert.deepEqual(blockers(await planLimit(1)), ['upsun.retentionPinsUnknown']);
+    });
+
+    describe('with a safety backup', () => {
+      const project = () => site.mockServer.project();
+      const failRestore = () => recordFailedRestore(project(), Date.now() + 600_000);
+
+      beforeEach(() => {
+        const value = JSON.stringify([older]);
+        storeVariable(project(), undefined, { name: SAFETY_VARIABLE, value });
+      });
+
+      it('refuses to delete it only while a restore is unfinished', async () => {
+        assert.deepEqual(blockers(await planLimit(1)), []);
+        failRestore();
+        assert.deepEqual(blockers(await planLimit(3)), []);
+        const plan = await planLimit(1);
+        assert.deepEqual(blockers(plan), ['upsun.retentionNeeded']);
+        const { next } = await site.refused(write(plan), 'core.badRetention');
+        assert.ok(
+          next.includes(`"cluster-backup repair ${(await site.cluster()).connected.name}"`),
+          next,
+        );
+        assert.deepEqual(site.sent(/^PATCH .*settings/), []);
+      });
+
+      it('refuses while a restore is unfinished and the backups can’t be read', async () => {
+        failRestore();
+        const fault = { kind: 'answer', status: 403, body: '{"message":"No"}' } as const;
+        site.mockServer.faults.answers(fault, { line: /^GET .*\/main\/backups/ });
+        assert.deepEqual(blockers(await planLimit(1)), ['upsun.retentionNeededUnknown']);
+      });
+
+      it('refuses to delete it while the record of a restore is damaged', async () => {
+        storeVariable(project(), undefined, { name: 'cluster-backup:restore-1', value: '{' });
+        assert.deepEqual(blockers(await planLimit(1)), ['upsun.retentionNeededUnknown']);
+        assert.deepEqual(blockers(await planLimit(3)), []);
+      });
     });
   });
 

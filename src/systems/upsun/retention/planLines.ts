@@ -1,4 +1,6 @@
 import { advise, terminalCommand } from '../../../core/advice';
+import { resumeAdvice } from '../../../core/backups/halfRestored';
+import type { HostedBackup } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, blocker, warning, info } from '../../../core/model/planLines';
 import { type EarlierDeletion, earlierDeletions } from '../../../core/retention/forecast';
@@ -6,9 +8,11 @@ import { policyProblems } from '../../../core/config/retentionPolicy';
 import { counted, truncatedListText } from '../../../text/figures';
 import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
 import type { BackupMarks } from '../hosted/backupMarks';
+import { isProtected } from '../hosted/limits';
 
 /** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {
+  cluster: string;
   kind: string;
   before: RetentionPolicy;
   after: RetentionPolicy;
@@ -17,7 +21,9 @@ export interface ChangeFacts {
   same: boolean;
   /** Undefined if the backups could not be read. */
   existing: readonly RetainedBackup[] | undefined;
-  pins: Pick<BackupMarks, 'pinnedIds' | 'pinsError'>;
+  /** The project's backups with their marks, which decide whether a backup must stay. */
+  marked: readonly HostedBackup[];
+  marks: Pick<BackupMarks, 'pinnedIds' | 'pinsError' | 'unfinished' | 'error'>;
   now: Date;
 }
 
@@ -56,7 +62,7 @@ function earlierDeletionLines(facts: ChangeFacts): PlanLine[] {
   if (existing === undefined) {
     const title = `It is not known which backups of ${kind} will be deleted earlier: they could not be read`;
     return applicableLines(
-      pinBlocker(facts, undefined),
+      unreadPinsBlocker(facts) ?? unreadBackupsBlocker(facts),
       warning('upsun.retentionUnknown', title, undefined, { destructive: true }),
     );
   }
@@ -72,43 +78,76 @@ function earlierDeletionLines(facts: ChangeFacts): PlanLine[] {
       { destructive: true },
     );
   });
-  return applicableLines(sooner.length > 0 && pinBlocker(facts, sooner), ...deletions);
+  return [...protectionBlockers(facts, sooner), ...deletions];
 }
 
-/**
- * The platform does not read our pins, so only refusing the change keeps a pinned backup.
- *
- * @param sooner undefined if the backups could not be read, so that any of them may be deleted earlier
- */
-function pinBlocker(
-  { kind, pins: { pinnedIds, pinsError } }: ChangeFacts,
-  sooner: readonly EarlierDeletion[] | undefined,
-): PlanLine | undefined {
-  const mayDelete = `This change may delete a pinned backup of ${kind}`;
-  if (pinsError !== undefined) {
-    const next =
-      pinsError.code === 'upsun.denied'
-        ? "Use a token that may read the project's variables."
-        : pinsError.next;
-    const title = `${mayDelete}: the pins could not be read`;
-    return blocker('upsun.retentionPinsUnknown', title, `${pinsError.message} ${next}`);
-  }
-  if (pinnedIds.length === 0) return undefined;
-  if (sooner === undefined) {
-    return blocker(
-      'upsun.retentionPinsUnknown',
-      `${mayDelete}: the backups could not be read`,
-      `Check that the token may list the backups of all environments of type ${kind}, then try again.`,
-    );
-  }
-  const ids = sooner.map(({ backup }) => backup.id).filter((id) => pinnedIds.includes(id));
-  if (ids.length === 0) return undefined;
+/** The platform does not read our marks, so only refusing the change keeps a backup that `isProtected`. */
+function protectionBlockers(facts: ChangeFacts, sooner: readonly EarlierDeletion[]): PlanLine[] {
+  if (sooner.length === 0) return [];
+  const unreadPins = unreadPinsBlocker(facts);
+  if (unreadPins !== undefined) return [unreadPins];
+  const soonerIds = new Set(sooner.map(({ backup }) => backup.id));
+  const deleted = facts.marked.filter(({ id }) => soonerIds.has(id));
+  const mustStay = deleted.filter(isProtected);
+  const pinnedIds = mustStay.filter(({ pinned }) => pinned).map(({ id }) => id);
+  const neededIds = mustStay.filter(({ isNeeded }) => isNeeded).map(({ id }) => id);
+  return applicableLines(
+    pinnedIds.length > 0 && pinnedBlocker(pinnedIds),
+    neededIds.length > 0 && neededBlocker(neededIds, facts.cluster),
+    deleted.some(({ origin }) => origin === 'safety') && unreadRestoresBlocker(facts),
+  );
+}
+
+function pinnedBlocker(ids: readonly string[]): PlanLine {
   const unpin = { ...terminalCommand('manage', 'unpin', ...ids), editorText: '"Unpin Backup"' };
   return blocker(
     'upsun.retentionPinned',
     `This change would delete ${counted(ids.length, 'pinned backup')}: ${truncatedListText(ids, MAX_NAMES)}`,
     advise`Keep more backups, or first unpin with ${unpin}. Backups on the platform can’t be downloaded. To keep the data of a backup, restore it to another environment, and make an Upsun export of that environment.`,
   );
+}
+
+function neededBlocker(ids: readonly string[], cluster: string): PlanLine {
+  return blocker(
+    'upsun.retentionNeeded',
+    `This change would delete ${counted(ids.length, 'safety backup')} that an unfinished restore needs: ${truncatedListText(ids, MAX_NAMES)}`,
+    advise`Keep more backups, or first end that restore. ${resumeAdvice(cluster)}`,
+  );
+}
+
+function unreadPinsBlocker({ kind, marks: { pinsError } }: ChangeFacts): PlanLine | undefined {
+  if (pinsError === undefined) return undefined;
+  const next =
+    pinsError.code === 'upsun.denied'
+      ? "Use a token that may read the project's variables."
+      : pinsError.next;
+  return blocker(
+    'upsun.retentionPinsUnknown',
+    `This change may delete a pinned backup of ${kind}: the pins could not be read`,
+    `${pinsError.message} ${next}`,
+  );
+}
+
+/** Without the records of restores, no safety backup has `isNeeded`, although a restore may need it. */
+function unreadRestoresBlocker({ kind, marks: { error } }: ChangeFacts): PlanLine | undefined {
+  if (error === undefined) return undefined;
+  return blocker(
+    'upsun.retentionNeededUnknown',
+    `This change would delete a safety backup of ${kind}, and it is not known whether an unfinished restore needs it`,
+    `${error.message} ${error.next}`,
+  );
+}
+
+/** If the backups could not be read, any of them may be deleted earlier. */
+function unreadBackupsBlocker({ kind, marks }: ChangeFacts): PlanLine | undefined {
+  const next = `Check that the token may list the backups of all environments of type ${kind}, then try again.`;
+  if (marks.pinnedIds.length > 0) {
+    const title = `This change may delete a pinned backup of ${kind}: the backups could not be read`;
+    return blocker('upsun.retentionPinsUnknown', title, next);
+  }
+  if (marks.unfinished.length === 0 && marks.error === undefined) return undefined;
+  const title = `This change may delete a safety backup of ${kind} that an unfinished restore needs: the backups could not be read`;
+  return blocker('upsun.retentionNeededUnknown', title, next);
 }
 
 function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {

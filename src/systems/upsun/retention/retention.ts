@@ -27,7 +27,12 @@ import {
   retentionText,
   sortKeysDeep,
 } from '../policy/dataRetention';
-import type { Environment } from '../api/apiSchemas';
+import type { UpsunBackup } from '../api/apiSchemas';
+
+interface EnvironmentBackups {
+  environment: string;
+  backups: readonly UpsunBackup[];
+}
 
 /** How long to wait for sent settings to appear, and the polling interval, in milliseconds. */
 export interface ReadBack {
@@ -57,7 +62,7 @@ export class UpsunRetention implements HostedRetention {
 
   async plan(change: RetentionChange, context: RunContext): Promise<RetentionPlan> {
     const api = await this.upsun.api();
-    const { settings, known } = await this.#read(api, context);
+    const { settings, known, listings } = await this.#read(api, context);
     const kind = known.kinds.find(({ id }) => id === change.kind);
     if (kind === undefined) {
       throw coreErrors.unsupported({
@@ -66,14 +71,17 @@ export class UpsunRetention implements HostedRetention {
       });
     }
     const after = applyRetentionChange(settings, change);
+    const marks = await BackupMarks.read(this.upsun, context.signal);
     const items = retentionPlanLines({
+      cluster: this.upsun.cluster.name,
       kind: change.kind,
       before: kind.policy,
       after: policyOf(after, change.kind).policy,
       editable: known.editable,
       same: findDifferences(after, settings ?? {}).length === 0,
       existing: kind.existing,
-      pins: await BackupMarks.read(this.upsun, context.signal),
+      marked: listings.flatMap(({ backups, environment }) => marks.markAll(backups, environment)),
+      marks,
       now: context.clock.now(),
     });
     return {
@@ -127,18 +135,24 @@ export class UpsunRetention implements HostedRetention {
   async #read(
     api: UpsunApi,
     { signal, log }: RunContext,
-  ): Promise<{ settings: DataRetention; known: RetentionSettings }> {
+  ): Promise<{
+    settings: DataRetention;
+    known: RetentionSettings;
+    listings: EnvironmentBackups[];
+  }> {
     const [settings, editable, environments] = await Promise.all([
       readDataRetention(api, signal),
       readRetentionEditability(api, signal),
       api.environments(signal),
     ]);
     const limit = pLimit(this.upsun.connection.parallel);
-    const kinds = environmentTypesOf(settings).map(async (kind) => {
-      const existing = await Promise.all(
-        environments
-          .filter(({ type }) => type === kind.id)
-          .map((environment) => limit(() => listRetainedBackups(api, environment, signal))),
+    const listBackups = async (environment: string): Promise<EnvironmentBackups> => ({
+      environment,
+      backups: await api.backups(environment, signal),
+    });
+    const reading = environmentTypesOf(settings).map(async (kind) => {
+      const listings = await Promise.all(
+        environments.filter(({ type }) => type === kind.id).map(({ id }) => limit(listBackups, id)),
       ).catch((error: unknown) => {
         throwIfCancelled(signal);
         log.warn(`Backups of ${kind.id} could not be read: ${String(error)}`);
@@ -147,15 +161,21 @@ export class UpsunRetention implements HostedRetention {
       const { policy, isDefault } = policyOf(settings, kind.id);
       // A fixed plan has no settings, and the API does not report which of its schedules was bought.
       const isUnknown = isDefault && editable !== true;
-      return {
+      const known = {
         ...kind,
         policy,
         isDefault,
         ...(isUnknown && { policy: { schedules: [] }, isUnknown }),
-        ...(existing && { existing: newestFirst(existing) }),
+        ...(listings && { existing: newestFirst(listings.map(retainedBackups)) }),
       };
+      return { known, listings };
     });
-    return { settings, known: { kinds: await Promise.all(kinds), editable } };
+    const kinds = await Promise.all(reading);
+    return {
+      settings,
+      known: { kinds: kinds.map(({ known }) => known), editable },
+      listings: kinds.flatMap(({ listings }) => listings ?? []),
+    };
   }
 
   /** Waits until the platform returns the sent settings. Its response only confirms that it accepted them. */
@@ -209,12 +229,7 @@ async function readRetentionEditability(
   return retention?.enabled === true ? true : LOCKED_MESSAGE;
 }
 
-async function listRetainedBackups(
-  api: UpsunApi,
-  { id: group }: Environment,
-  signal: AbortSignal,
-): Promise<RetainedBackup[]> {
-  const backups = await api.backups(group, signal);
+function retainedBackups({ environment: group, backups }: EnvironmentBackups): RetainedBackup[] {
   return backups.flatMap(({ id, created_at: created, status, automated, expires_at: expires }) => {
     if (created === undefined || status === 'DELETING' || status === 'DELETED') return [];
     const isAutomated = automated ?? expires !== undefined;
