@@ -7,7 +7,7 @@ import { readLiveText } from '../../core/model/model';
 import { verdictNotice } from '../../sheets/verdict';
 import { ageText, counted, truncatedListText } from '../../text/figures';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
-import type { CheckFinding } from './check';
+import type { Check, CheckFinding } from './check';
 import { actionCommand } from '../terminal/programCall';
 
 const STATES = {
@@ -26,6 +26,23 @@ export function checkVerdict({ verdict }: JudgedBackups, now: Date): CheckFindin
     next,
     backup: verdict.backup?.id,
     verdict: verdictReport(verdict, now),
+  };
+}
+
+/**
+ * A verdict ignores a passphrase that is not set, because another machine may have it. The check `restore` then fails,
+ * so the verdict's line must not read as if this machine could restore. Its `verdict` stays that of `status`.
+ */
+export function withFailedRestore(finding: CheckFinding, checks: readonly Check[]): CheckFinding {
+  const failed = checks.find(({ what, state }) => what === 'restore' && state === 'bad');
+  if (failed === undefined || finding.state === 'bad') return finding;
+  const isExplained = finding.verdict?.reasons.some(({ code }) => code === 'notOpened');
+  if (isExplained) return finding;
+  return {
+    ...finding,
+    state: 'warning',
+    message: `${finding.message} This machine can't restore that backup now, because it does not open here.`,
+    next: failed.next ?? finding.next,
   };
 }
 

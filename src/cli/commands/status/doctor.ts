@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { counted } from '../../../text/figures';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
 import { judgeCluster } from '../../lookup/clusterVerdict';
-import { checkVerdict } from '../../doctor/checkBackups';
+import { checkVerdict, withFailedRestore } from '../../doctor/checkBackups';
 import { isCronStoppedFor, withLiveFindings } from '../../doctor/liveVerdict';
 import { lookForCopies } from '../../doctor/lookForCopies';
 import { checkCluster } from '../../doctor/checkCluster';
@@ -59,8 +59,9 @@ export async function checkEverything(
     const findings = { status: result.status, seenCopies, isCronStopped };
     const current = await withLiveFindings(cli, cluster, judged, findings);
     const verdictFinding = checkVerdict(current, cli.services.clock.now());
-    checks.push({ of: cluster.name, what: 'verdict', ...verdictFinding });
-    checks.push(...(await checkCluster(cli, cluster, result, judged)));
+    const clusterChecks = await checkCluster(cli, cluster, result, judged);
+    const shownVerdict = withFailedRestore(verdictFinding, clusterChecks);
+    checks.push({ of: cluster.name, what: 'verdict', ...shownVerdict }, ...clusterChecks);
   }
   cli.out.document({ checks });
   cli.out.text(checks.map(checkText).join(''));

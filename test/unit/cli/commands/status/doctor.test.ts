@@ -145,6 +145,21 @@ describe('doctor, on whether a cluster could be restored today', () => {
     assert.match(lineOf(out, 'encryption'), /^BAD .*does not open the newest encrypted backup/);
   });
 
+  it('warns in the verdict if its backup does not open without the passphrase', async () => {
+    const { out, code } = await run(['status', '--deep', '--json'], {
+      config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
+      backups: [backup({ encryption: { kind: 'passphrase' } })],
+    });
+    const { checks } = JSON.parse(out) as { checks: Check[] };
+    const checkOf = (subject: Check['what']) =>
+      checks.find(({ what }) => what === subject) ?? assert.fail(subject);
+    assert.equal(code, 1);
+    assert.equal(checkOf('restore').state, 'bad');
+    assert.equal(checkOf('verdict').verdict?.state, 'restorable');
+    assert.equal(checkOf('verdict').state, 'warning', out);
+    assert.equal(checkOf('verdict').next, checkOf('restore').next ?? assert.fail(out));
+  });
+
   it('says how long the last rehearsal took, or why it failed', async () => {
     const drill = { at: now, by: '1', result: 'ok' as const, seconds: 12 };
     const done = await run(['doctor'], { backups: [backup({ drill })] });
