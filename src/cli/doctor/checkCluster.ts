@@ -1,9 +1,10 @@
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { filesInFolder, isStored } from '../../core/backups/backup';
+import { encryptedNoun } from '../../core/config/encryptedFiles';
 import type { ClusterConfig } from '../../core/config/parse';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
-import { ageText, spanText } from '../../text/figures';
+import { ageText, capitalised, spanText } from '../../text/figures';
 import { checkBackups, checkDamagedBackups } from './checkBackups';
 import { checkCopies } from './checkCopies';
 import { checkCopyVerification } from './checkCopyVerification';
@@ -13,7 +14,7 @@ import { dependsOnPlatform } from '../../runtime/cluster/verdictSources';
 import type { Cli } from '../cli';
 import { findIgnoredBackups } from '../../runtime/storage/ignoredBackups';
 import { gpgNotes } from '../passphraseAdvice';
-import { resolveClusterSecrets } from '../secrets';
+import { requireSystem, resolveClusterSecrets } from '../secrets';
 import { loadRecoverySheetCluster } from '../lookup/recoverySheetCluster';
 import type { SystemDefinition } from '../../core/ports';
 import type { StatusResult } from '../lookup/clusterStatuses';
@@ -110,10 +111,12 @@ export async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise
   const check = { of: cluster.name, what: 'encryption' as const };
   try {
     const { encryption, decryption } = await resolveClusterSecrets(cli, cluster, { ask: false });
+    const { capabilities } = await requireSystem(cli, cluster);
+    const subject = capitalised(encryptedNoun(capabilities));
     if (encryption.kind === 'none') {
       const next =
         'Add "encryption" to the configuration, or make sure that only you can read the backup folder.';
-      return { ...check, state: 'warning', message: 'Backups are not encrypted.', next };
+      return { ...check, state: 'warning', message: `${subject} are not encrypted.`, next };
     }
     if (encryption.kind === 'passphrase') {
       const request = {
@@ -124,7 +127,7 @@ export async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise
       };
       const [newest] = await (await cli.operations()).tryPassphrases(request, cli.context);
       cli.out.clearProgress();
-      const message = 'Backups are encrypted with a passphrase, and the passphrase is available.';
+      const message = `${subject} are encrypted with a passphrase, and the passphrase is available.`;
       if (newest?.opens !== 'neither') return { ...check, state: 'ok', message };
       const correct = (await replacePassphraseStep(cli, cluster)) ?? 'Correct the passphrase.';
       return {
@@ -140,7 +143,7 @@ export async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise
       ? {
           ...check,
           state: 'ok',
-          message: 'Backups are encrypted for OpenPGP keys, and the keys are valid.',
+          message: `${subject} are encrypted for OpenPGP keys, and the keys are valid.`,
         }
       : { ...check, state: 'warning', message: warning.message, next: warning.next };
   } catch (error) {

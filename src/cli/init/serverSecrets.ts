@@ -27,7 +27,7 @@ import {
   requireSystem,
   variableOf,
 } from '../secrets';
-import { KEEP_PASSPHRASE } from '../../flows/encryption/askNewPassphrase';
+import { keepPassphraseText } from '../../flows/encryption/askNewPassphrase';
 import { isAgentPod } from '../agent/startSchedules';
 import { capitalised } from '../../text/figures';
 import { actionCommand, programCall } from '../terminal/programCall';
@@ -139,10 +139,13 @@ async function problemOf(cli: Cli, secret: Secret, typed: string, known: string[
   if (await opensNewestBackup(cli, secret.opens, typed)) return undefined;
   const weakness = newPassphraseProblem(typed, secret.rule);
   if (weakness !== undefined) return `This can't be a new passphrase. ${weakness}`;
-  if (known.length > 0)
+  if (known.length > 0) {
+    const systems = await Promise.all(secret.encrypts.map((config) => requireSystem(cli, config)));
+    const reminder = keepPassphraseText(...systems.map(({ capabilities }) => capabilities));
     cli.out.note(
-      `This changes the passphrase. The server keeps the previous one for older backups. ${KEEP_PASSPHRASE}`,
+      `This changes the passphrase. The server keeps the previous one for older backups. ${reminder}`,
     );
+  }
   const repeated = await promptHidden(cli, 'Enter the new passphrase again: ');
   return repeated === typed ? undefined : 'The passphrases did not match. Try again.';
 }

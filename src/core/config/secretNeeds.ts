@@ -1,6 +1,7 @@
 import { locationsOf } from '../copies/copyAddress';
 import type { SystemDefinition } from '../ports';
 import { defined } from '../util/defined';
+import { encryptedNoun } from './encryptedFiles';
 import type { ClusterConfig } from './parse';
 import { addressOf, hookName } from './hookName';
 import type { Hook } from './hooks';
@@ -52,7 +53,7 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
         'encryption.passphrase',
         encryption.passphrase,
         ENCRYPTION_BINDING,
-        `passphrase for backups of cluster "${cluster.name}"`,
+        `passphrase for ${encryptedNoun(system.capabilities)} of cluster "${cluster.name}"`,
         {
           opens: {
             backupFolder: cluster.backupFolder,
@@ -67,7 +68,7 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
         'encryption.privateKeyPassphrase',
         encryption.privateKeyPassphrase,
         ENCRYPTION_BINDING,
-        `passphrase of the private key for backups of cluster "${cluster.name}"`,
+        `passphrase of the private key for ${encryptedNoun(system.capabilities)} of cluster "${cluster.name}"`,
       );
     }
   }

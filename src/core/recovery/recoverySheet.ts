@@ -5,6 +5,7 @@ import { restoresOnPlatform } from '../backups/hostedPolicy';
 import { newestRestorable } from '../backups/restorable';
 import type { Verdict } from '../verdict/verdict';
 import { verdictHeadline, verdictReport, type VerdictReport } from '../verdict/verdictReport';
+import { encryptsOnlyExports } from '../config/encryptedFiles';
 import type { ClusterConfig } from '../config/parse';
 import type { EncryptionConfig } from '../config/schema';
 import { readLiveText, type BackupFile } from '../model/model';
@@ -24,6 +25,7 @@ export interface RecoverySheetCluster {
   /** Absolute folder. */
   backupFolder: string;
   encryption: EncryptionConfig;
+  encryptsOnlyExports?: boolean;
   /** Addresses of the locations that have copies. */
   copies: readonly string[];
   verdict?: VerdictReport;
@@ -114,6 +116,7 @@ export function recoverySheetCluster(
   });
   return {
     ...locations,
+    encryptsOnlyExports: definition !== undefined && encryptsOnlyExports(definition.capabilities),
     verdict: verdictReport(verdict, now),
     newest: backup?.files.find(isUsableFile),
     passphrase,
@@ -208,7 +211,9 @@ export function recoverySheet(
     needsText(clusters),
   ];
   const steps = clusters.flatMap((cluster) => cluster.steps);
-  const parts = clusters.map((one) => clusterText(one, verdictFacts(one)));
+  const parts = clusters.map((cluster) =>
+    clusterText(cluster, [...encryptionScopeFacts(cluster), ...verdictFacts(cluster)]),
+  );
   return `${[...head, ...parts, ...failuresText(steps)].join('\n\n')}\n`;
 }
 
@@ -243,6 +248,12 @@ function clusterText(cluster: RecoverySheetCluster, backupFacts: [string, string
     lines.push(`${title}:`, markdownBlock(commands, 'sh'), ...(note === undefined ? [] : [note]));
   }
   return lines.join('\n\n');
+}
+
+/** It is not part of `stableSheetText`, because a printed page without it restores just as well. */
+function encryptionScopeFacts(cluster: RecoverySheetCluster): [string, string][] {
+  if (cluster.encryption === 'none' || cluster.encryptsOnlyExports !== true) return [];
+  return [['It encrypts', 'only the exports, not the backups on the platform']];
 }
 
 function verdictFacts({ verdict, newest, steps }: RecoverySheetCluster): [string, string][] {

@@ -1,15 +1,20 @@
+import { encryptedNoun, encryptsOnlyExports } from '../../core/config/encryptedFiles';
 import { newPassphraseProblem } from '../../core/config/secrets';
 import { applicableEntries } from '../../core/model/sheet';
 import type { Capabilities, PassphraseRule } from '../../core/ports';
+import { listText } from '../../text/figures';
 import type { Dialog } from '../dialog';
 
-export const KEEP_PASSPHRASE =
-  'Keep the passphrase in a safe place: without it, nobody can open the backups.';
+/** Names what a passphrase encrypts. @param types those of all clusters that share it */
+export function encryptedText(...types: Capabilities[]): string {
+  return listText([...new Set(types.map(encryptedNoun))]);
+}
 
-/** A cluster type with `exports` has its backups on the platform, where the passphrase protects nothing. */
-export function keepPassphraseText({ exports }: Capabilities): string {
-  if (exports === undefined) return KEEP_PASSPHRASE;
-  return `Keep the passphrase in a safe place: without it, nobody can open the ${exports.plural.toLowerCase()}. It does not encrypt the backups on the platform.`;
+/** @param types those of all clusters that share the passphrase */
+export function keepPassphraseText(...types: Capabilities[]): string {
+  const keep = `Keep the passphrase in a safe place: without it, nobody can open the ${encryptedText(...types)}.`;
+  if (!types.every(encryptsOnlyExports)) return keep;
+  return `${keep} It does not encrypt the backups on the platform.`;
 }
 
 /** Asks twice, because nobody would know a mistyped passphrase. */
@@ -17,10 +22,10 @@ export async function askNewPassphrase(
   dialog: Dialog,
   clusterNames: string,
   rule: PassphraseRule | undefined,
-  capabilities?: Capabilities,
+  ...types: Capabilities[]
 ): Promise<string> {
-  const noun = capabilities?.exports?.plural.toLowerCase() ?? 'backups';
-  const reminder = capabilities ? keepPassphraseText(capabilities) : KEEP_PASSPHRASE;
+  const noun = encryptedText(...types);
+  const reminder = keepPassphraseText(...types);
   // It is part of the question, because a user who is typing does not see notifications.
   let mismatch: string | undefined;
   for (;;) {

@@ -2,15 +2,16 @@ import { advise, commandPart, perCaller } from '../../core/advice';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
 import { newPassphraseProblem } from '../../core/config/secrets';
-import type { PassphraseRule } from '../../core/ports';
+import type { Capabilities, PassphraseRule } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { Dialog } from '../dialog';
-import { askNewPassphrase, KEEP_PASSPHRASE } from './askNewPassphrase';
+import { askNewPassphrase, encryptedText, keepPassphraseText } from './askNewPassphrase';
 
 /** A cluster that gets the new passphrase, because it refers to the same secret. */
 export interface SharingCluster {
   config: ClusterConfig;
   rule: PassphraseRule | undefined;
+  capabilities: Capabilities;
   /** It is named with its file, and its backups are not tested. */
   isInOtherFile?: boolean;
 }
@@ -43,7 +44,8 @@ export async function changePassphrase(
     ),
   );
   const rule = sharing.find((cluster) => cluster.rule)?.rule;
-  const passphrase = given ?? (await askNewPassphrase(dialog, names, rule));
+  const types = sharing.map(({ capabilities }) => capabilities);
+  const passphrase = given ?? (await askNewPassphrase(dialog, names, rule, ...types));
   const problem = newPassphraseProblem(passphrase, rule);
   if (problem !== undefined)
     throw configErrors.weakPassphrase({ message: `The new passphrase can't be used. ${problem}` });
@@ -53,7 +55,9 @@ export async function changePassphrase(
       entered.push(await askPassphraseOfNewest(caller, config));
   }
   await caller.store(passphrase, entered);
-  dialog.note(`New backups of ${names} use the new passphrase. ${KEEP_PASSPHRASE}`);
+  dialog.note(
+    `New ${encryptedText(...types)} of ${names} use the new passphrase. ${keepPassphraseText(...types)}`,
+  );
 }
 
 /** The next scheduled backup is refused unless a known passphrase opens the newest one. */

@@ -14,6 +14,8 @@ export interface TurningOnCaller extends ConfigWriter {
   publicKeys?: {
     /** Who would store a passphrase instead. */
     secretStore: string;
+    /** What would be encrypted: see `encryptedNoun`. */
+    noun: string;
     askFiles(): Promise<string[]>;
   };
 }
@@ -43,19 +45,20 @@ export async function turnOnEncryption(
 /** Returns undefined for a passphrase. */
 async function askPublicKeys({ dialog, publicKeys }: TurningOnCaller, name: string) {
   if (publicKeys === undefined) return undefined;
+  const { noun } = publicKeys;
   const withPassphrase = {
     icon: 'lock',
     label: 'Passphrase',
-    detail: `${publicKeys.secretStore} stores it after you enter it. gpg --decrypt can also open the backups`,
+    detail: `${publicKeys.secretStore} stores it after you enter it. gpg --decrypt can also open the ${noun}`,
   };
   const withKeys = {
     icon: 'key',
     label: 'OpenPGP public keys',
-    detail: 'Only the owners of the private keys can open the backups',
+    detail: `Only the owners of the private keys can open the ${noun}`,
   };
   const method = await dialog.pick({
     id: 'encryption',
-    prompt: `Select how to encrypt the backups of ${name}`,
+    prompt: `Select how to encrypt the ${noun} of ${name}`,
     choices: [withPassphrase, withKeys],
   });
   return method === withKeys ? publicKeys.askFiles() : undefined;

@@ -77,7 +77,11 @@ async function changeStoredPassphrase(services: Services, entry: ClusterEntry, n
       }
     },
   };
-  const clusters = sharing.map((one) => ({ config: one.entry.config, rule: one.need.rule }));
+  const clusters = sharing.map((one) => ({
+    config: one.entry.config,
+    rule: one.need.rule,
+    capabilities: one.entry.definition.capabilities,
+  }));
   await journey.changePassphrase(caller, clusters);
 }
 

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { encryptedNoun } from '../../core/config/encryptedFiles';
 import { askNewPassphrase } from '../../flows/encryption/askNewPassphrase';
 import * as journey from '../../flows/encryption/turnOnEncryption';
 import { commands } from '../../ids';
@@ -40,13 +41,14 @@ export async function encryptBackups(
     void ui.info(`The platform stores all backups of ${name}, so they can't be encrypted here.`);
     return;
   }
+  const noun = encryptedNoun(entry.definition.capabilities);
   const wasOff = entry.config.encryption === 'none';
   // Collected, so that they don't appear as notifications behind the question about existing backups.
   const warnings: string[] = [];
   if (wasOff) entry = await turnOnEncryption(services, entry, (text) => warnings.push(text));
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
-    const text = `New backups of ${name} will be encrypted.`;
+    const text = `New ${noun} of ${name} will be encrypted.`;
     const backUp = ['Back Up Now', commands.createBackup, { entry }] as const;
     notify(
       warnings.length === 0 ? ui.info : ui.warn,
@@ -58,7 +60,7 @@ export async function encryptBackups(
   }
   notify(
     ui.info,
-    `All backups and copies of ${name} have the configured encryption.`,
+    `All ${noun} and copies of ${name} have the configured encryption.`,
     passphraseNeedOf(entry) && ['Change Passphrase…', commands.changePassphrase, { entry }],
   );
 }
@@ -84,6 +86,7 @@ export async function turnOnEncryption(
     reachesSchedules: entry.server !== undefined,
     publicKeys: {
       secretStore: entry.server ?? 'VS Code',
+      noun: encryptedNoun(entry.definition.capabilities),
       askFiles: () => askPublicKeys(services, machine),
     },
   };

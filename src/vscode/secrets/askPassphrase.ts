@@ -77,7 +77,8 @@ function anyPassphraseProblem(value: string): string | undefined {
 async function askConfirmation(ui: Ui, typed: string): Promise<string | typeof MISMATCH> {
   const confirmed = await ui.input({
     title: TITLE,
-    prompt: 'Enter the new passphrase again. Keep a copy: without it, nobody can open the backups.',
+    prompt:
+      'Enter the new passphrase again. Keep a copy: without it, nobody can open what it encrypts.',
     password: true,
   });
   return confirmed === typed ? confirmed : MISMATCH;

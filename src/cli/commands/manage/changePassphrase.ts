@@ -73,8 +73,13 @@ export async function changePassphrase(
   };
   const sharing: journey.SharingCluster[] = [];
   for (const cluster of [...clusters, ...elsewhere]) {
-    const { passphraseRule: rule } = await requireSystem(cli, cluster);
-    sharing.push({ config: cluster, rule, isInOtherFile: elsewhere.includes(cluster) });
+    const { passphraseRule: rule, capabilities } = await requireSystem(cli, cluster);
+    sharing.push({
+      config: cluster,
+      rule,
+      capabilities,
+      isInOtherFile: elsewhere.includes(cluster),
+    });
   }
   await journey.changePassphrase(caller, sharing);
   cli.out.note(

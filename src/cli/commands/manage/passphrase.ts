@@ -7,6 +7,7 @@ import {
   previousValuesVariable,
   secretVariable,
 } from '../../../core/config/secrets';
+import { encryptedNoun } from '../../../core/config/encryptedFiles';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { coreErrors } from '../../../core/errors';
 import type { Cli, WithCli } from '../../cli';
@@ -20,10 +21,10 @@ import { configOption, requireCluster } from '../../configuration';
 import { programCall } from '../../terminal/programCall';
 import { gpgNotes, passphraseVariable } from '../../passphraseAdvice';
 import { assertCanConfirm } from '../../terminal/prompt';
-import { resolveClusterSecrets } from '../../secrets';
+import { requireSystem, resolveClusterSecrets } from '../../secrets';
 import type { Table } from '../../../core/model/sheet';
 import { ageText, counted } from '../../../text/figures';
-import { KEEP_PASSPHRASE } from '../../../flows/encryption/askNewPassphrase';
+import { keepPassphraseText } from '../../../flows/encryption/askNewPassphrase';
 import { offerNewRepository, startNewRepository } from '../../../flows/encryption/newRepository';
 import { turnOnEncryption } from '../../../flows/encryption/turnOnEncryption';
 import { terminalCaller } from '../../init/terminalCaller';
@@ -193,8 +194,11 @@ function passphraseTable(tried: readonly PassphraseTestResult[], now: Date): Tab
 /** Prints where the passphrase is read from, because the configuration never contains it. */
 async function turnOnPassphrase(cli: Cli, config: ClusterConfig): Promise<ClusterConfig> {
   const { name, file, encryption } = config;
+  const { capabilities } = await requireSystem(cli, config);
+  const noun = encryptedNoun(capabilities);
+  const reminder = keepPassphraseText(capabilities);
   if (encryption !== 'none') {
-    cli.out.note(`Backups of "${name}" are encrypted already.`);
+    cli.out.note(`The ${noun} of "${name}" are encrypted already.`);
     return config;
   }
   const variable = secretVariable(passphraseSecretName(name));
@@ -208,13 +212,13 @@ async function turnOnPassphrase(cli: Cli, config: ClusterConfig): Promise<Cluste
     config,
   );
   if (server !== undefined) {
-    cli.out.note(`New backups of "${name}" are encrypted. ${KEEP_PASSPHRASE}`);
+    cli.out.note(`New ${noun} of "${name}" are encrypted. ${reminder}`);
     await server.renewServerSchedules(cli);
     return encrypted;
   }
   cli.out.note(
-    `New backups of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
-      'names. On a terminal, you are asked for it. Keep a copy in a safe place: without it, nobody can open the backups.',
+    `New ${noun} of "${name}" are encrypted with the passphrase in ${variable}, or in the file that ${variable}_FILE ` +
+      `names. On a terminal, you are asked for it. ${reminder}`,
   );
   return encrypted;
 }

@@ -7,7 +7,11 @@ import { toErrorInfo } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model/model';
 import { downloadSteps } from '../../../../src/core/recovery/downloadSteps';
 import type { LocationAccess } from '../../../../src/core/recovery/locationAccess';
-import { recoverySheet, recoverySheetCluster } from '../../../../src/core/recovery/recoverySheet';
+import {
+  recoverySheet,
+  recoverySheetCluster,
+  stableSheetText,
+} from '../../../../src/core/recovery/recoverySheet';
 import { parseConfig } from '../../../../src/core/config/parse';
 import { systemById, systems } from '../../../../src/systems/registry';
 import { listOf } from '../../../support/backupList';
@@ -56,6 +60,14 @@ describe('The recovery sheet', () => {
         ending: '.snap',
       },
     );
+
+  it('says if only exports are encrypted, which makes no printed page outdated', () => {
+    const encrypted = { ...sheetCluster([]), encryption: { passphrase: { env: 'PP' } } };
+    const onPlatform = { ...encrypted, encryptsOnlyExports: true };
+    assert.doesNotMatch(recoverySheet([encrypted], NOW), /only the exports/);
+    assert.match(recoverySheet([onPlatform], NOW), /only the exports/);
+    assert.equal(stableSheetText(onPlatform), stableSheetText(encrypted));
+  });
 
   it('names what a restore needs besides the backup, without its links or HTML', () => {
     const need = { code: 'a', title: 'The service <b>[x](y)', detail: 'Set `a<b`.' };

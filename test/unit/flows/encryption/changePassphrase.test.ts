@@ -4,11 +4,11 @@ import {
   type PassphraseCaller,
   type SharingCluster,
 } from '../../../../src/flows/encryption/changePassphrase';
-import { cluster } from '../../cli/mocks';
+import { cluster, platform } from '../../cli/mocks';
 import { type Answer, scriptedDialog } from '../scriptedDialog';
 
 const NEW = 'a new passphrase';
-const PROD: SharingCluster = { config: cluster(), rule: undefined };
+const PROD: SharingCluster = { config: cluster(), rule: undefined, capabilities: { modes: [] } };
 
 /** The newest backup of each cluster has the passphrase "right". */
 function mockCaller(script: Answer[] | undefined, changes: Partial<PassphraseCaller> = {}) {
@@ -27,13 +27,31 @@ function mockCaller(script: Answer[] | undefined, changes: Partial<PassphraseCal
 describe('Changing the passphrase', () => {
   it('asks until it follows the rule of all its clusters, and is entered twice', async () => {
     const rule = { minLength: 12, advice: 'It needs 12.' };
-    const other = { config: cluster({ name: 'ucp', file: '/other' }), rule, isInOtherFile: true };
+    const other = {
+      ...PROD,
+      config: cluster({ name: 'ucp', file: '/other' }),
+      rule,
+      isInOtherFile: true,
+    };
     const { caller, shown, stored } = mockCaller(['only eleven', NEW, 'a typo', NEW, NEW]);
     await changePassphrase(caller, [PROD, other]);
     assert.deepEqual(stored, [[NEW, []]]);
     assert.equal(shown[1], 'It needs 12.');
     assert.match(shown[4] ?? '', /^The passphrases did not match\. .* Enter a new passphrase/);
     assert.match(shown.at(-1) ?? '', /New backups of "prod" and "ucp" in \/other use the new/);
+  });
+
+  it('names the exports for a cluster whose backups stay on its platform', async () => {
+    const shop = { ...PROD, capabilities: platform.capabilities };
+    const nounsFor = async (...sharing: SharingCluster[]) => {
+      const { caller, shown } = mockCaller([NEW, NEW]);
+      await changePassphrase(caller, sharing);
+      const nouns = shown.join().matchAll(/(?:passphrase for|New|open the) (.+?)(?: of |\.)/g);
+      return [...new Set([...nouns].map(([, noun]) => noun))];
+    };
+    assert.deepEqual(await nounsFor(PROD), ['backups']);
+    assert.deepEqual(await nounsFor(shop), ['exports']);
+    assert.deepEqual(await nounsFor(PROD, shop), ['backups and exports']);
   });
 
   it('asks once for an unknown passphrase of the newest backups, and keeps it', async () => {

@@ -47,7 +47,7 @@ describe('Turning encryption on', () => {
   it('needs no passphrase for public keys', async () => {
     const { caller, shown, saved } = mockCaller(['OpenPGP public keys'], {
       providePassphrase: () => assert.fail(),
-      publicKeys: { secretStore: 'VS Code', askFiles: async () => ['/alice.asc'] },
+      publicKeys: { secretStore: 'VS Code', noun: 'backups', askFiles: async () => ['/alice.asc'] },
     });
     await turnOnEncryption(caller, scheduled);
     assert.deepEqual(saved(), { encryption: { publicKeys: ['/alice.asc'] } });
