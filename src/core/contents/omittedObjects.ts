@@ -6,7 +6,7 @@ import type { Manifest } from '../model/manifest';
 import type { PlanLine } from '../model/plan';
 import { warning } from '../model/planLines';
 
-/** The cause of a gap whose `ids` are the paths of such objects. */
+/** The cause of a gap whose `ids` are the paths of such objects. Without `ids`, it is not known whether there are any. */
 export const OMITTED_CAUSE = 'omittedObjects';
 const CODE = 'core.safetyOmits';
 
@@ -17,11 +17,13 @@ const omittedGaps = (gaps: Manifest['gaps'] = []) =>
 
 /** @param gaps of a snapshot of the cluster as it is now */
 export function omittedLines(gaps: Manifest['gaps']): PlanLine[] {
-  return omittedGaps(gaps).map(({ ids = [], text, next }) =>
-    warning(CODE, `A safety backup can't bring back ${truncatedListText(ids)}`, `${text} ${next}`, {
-      prominent: true,
-    }),
-  );
+  return omittedGaps(gaps).map(({ ids, text, next }) => {
+    const title =
+      ids === undefined
+        ? 'A safety backup may not bring all objects back'
+        : `A safety backup can't bring back ${truncatedListText(ids)}`;
+    return warning(CODE, title, `${text} ${next}`, { prominent: true });
+  });
 }
 
 /**

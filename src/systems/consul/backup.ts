@@ -7,7 +7,7 @@ import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { dataAgeOf, type DataAge } from './dataAge';
 import { consulErrors } from './errors';
-import { listLoginMethods, loginMethodGaps } from './loginMethods';
+import { type ListedLoginMethods, listLoginMethods, loginMethodGaps } from './loginMethods';
 import { isSameCluster, originOf } from './origin';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
@@ -18,7 +18,7 @@ import { advise, terminalCommand } from '../../core/advice';
 interface SnapshotResponse {
   status: ConsulStatus;
   reply: HttpReply;
-  loginMethods: string[];
+  loginMethods: ListedLoginMethods;
 }
 
 /** How long the other servers take to notice that the leader is gone. */
@@ -83,7 +83,7 @@ export async function startBackup(
         notes.push(...snapshotRemarks(report).map(remarkText));
         const gaps = [
           ...(unloadableGaps(report.facts, status.version) ?? []),
-          ...loginMethodGaps(report, loginMethods),
+          ...loginMethodGaps(report, loginMethods, status.version),
         ];
         if (gaps.length > 0) source.gaps = gaps;
         // With a leader, a lower index is that of a new cluster.

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { compareReleases } from '../../../src/systems/shared/raft/versions';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import { type FaultProxy, startFaultProxy } from '../../support/faultProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { outputSchemas } from '../cli/support/outputSchemas';
 import {
   MASTER_TOKEN,
   adapterFor,
@@ -89,6 +91,44 @@ describe('Consul: over a faulty connection', function () {
     answer('/v1/acl/token/self', 404, 'Supplied token does not exist');
     const checking = adapter().checkRestored(wholeRequest(report), {}, context());
     await refused(checking, 'consul.restoreUnchecked');
+  });
+
+  it('is at risk if login methods may be missing, and Consul does not list them', async () => {
+    const cli = new CliWorkspace(join(consul.folder, 'login-methods'), { TOKEN: MASTER_TOKEN });
+    await cli.configure({
+      prod: { system: 'consul', address: proxy.address, token: { env: 'TOKEN' } },
+    });
+    const backUpIfListFails = async (status: number, body: string) => {
+      const when = (_: string, path: string) => path.startsWith('/v1/acl/auth-methods');
+      proxy.inject({ kind: 'answer', status, body }, { when });
+      const { code, out } = await cli.run(['create', 'prod', '--json']);
+      const { gaps = [] } = outputSchemas.create.parse(JSON.parse(out)).backup.manifest;
+      return { code, causes: gaps.map(({ cause }) => cause), text: gaps[0]?.text ?? '' };
+    };
+    const green = { code: 0, causes: [], text: '' };
+    assert.deepEqual(await backUpIfListFails(403, 'Permission denied'), green);
+
+    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const Config = { JWTValidationPubKeys: [publicKey.export({ type: 'spki', format: 'pem' })] };
+    const names = ['m1', 'm2'];
+    for (const Name of names)
+      await requestOk(consul, 'PUT', '/v1/acl/auth-method', { Name, Type: 'jwt', Config });
+    try {
+      assert.deepEqual(await backUpIfListFails(401, 'ACL support disabled'), green);
+      const savesAll = compareReleases(consul.version, '1.9.5') >= 0;
+      for (const [status, body] of [
+        [403, 'Permission denied'],
+        [500, 'out of memory'],
+      ] as const) {
+        const { code, causes, text } = await backUpIfListFails(status, body);
+        assert.deepEqual([code, causes], savesAll ? [0, []] : [4, ['omittedObjects']]);
+        assert.equal(text.includes(body), !savesAll, text);
+      }
+      const { out } = await cli.run(['status', '--json']);
+      assert.equal(out.includes('"restorable"'), savesAll, out);
+    } finally {
+      for (const name of names) await requestOk(consul, 'DELETE', `/v1/acl/auth-method/${name}`);
+    }
   });
 
   it('fails if the response is cut off', async () => {
